@@ -16,6 +16,7 @@ from markup import SECTION, Entry, Item, Reference, heading, inline, prose, toct
 CONCEPTS = {
     "Running a member": {"thread": "In a thread", "uv": "On a libuv loop", "node": "The node"},
     "Features of a member": {
+        "credential": "Credentials",
         "node_errors": "Errors",
         "life_cycle": "Life cycle",
         "messages": "Messages",

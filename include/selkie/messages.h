@@ -55,8 +55,10 @@ struct selkie_node_message {
     uint64_t key_size;   /* excludes the zero byte */
     uint64_t timeout_us; /* of a request: how much longer its requester waits at most. 0: this is no request */
 
-    /* Reserved for future fields. Must be zero. */
-    uint64_t reserved_numbers[1];
+    union {
+        const char *certified_name;   /* the sender's name, which its certificate covers. NULL: it used a shared key */
+        uint64_t reserved_numbers[1]; /* keeps the size of the struct */
+    };
 };
 
 /* Send a message. It is copied, and queued when the call returns.

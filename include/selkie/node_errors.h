@@ -54,7 +54,10 @@ extern "C" {
     X(KV_UNCONFIRMED, -42, "some members did not confirm the write in time")                                           \
     X(BAD_KV_FILE, -43, "the file of the key-value store is in use, unreadable, or not valid")                         \
     X(KV_SUPERSEDED, -44, "the write has lost to a value with a time in the future: check the clocks, and repeat it")  \
-    X(KV_TOO_FEW_DISKS, -45, "fewer members have the write in their files than were asked for")
+    X(KV_TOO_FEW_DISKS, -45, "fewer members have the write in their files than were asked for")                        \
+    X(BAD_CREDENTIAL, -46, "the credential or a revocation is not valid")                                              \
+    X(NOT_ALLOWED, -47, "the credential of this member does not allow this")                                           \
+    X(REVOKED, -48, "the credential of this member is revoked")
 
 enum selkie_node_error {
     SELKIE_NODE_OK = 0,

@@ -60,7 +60,13 @@
     X(kv_stalls, "times that the store refused writes of other members because it was at twice its limit")             \
     X(kv_file_errors, "failed writes of the file of the store")                                                        \
     X(kv_restores, "times that the store found that this machine was restored from a VM snapshot")                     \
-    X(kv_deletes_forgotten, "deletes that the store forgot before their 30 days were over, to make space")
+    X(kv_deletes_forgotten, "deletes that the store forgot before their 30 days were over, to make space")             \
+    X(peers_refused, "handshakes that were refused: the certificate was revoked, untrusted or not valid")              \
+    X(refused_not_allowed, "member data, events, votes and records that were refused for lack of a right")             \
+    X(refused_unauthentic, "data, events, payloads and records that were refused as unsigned, forged or revoked")      \
+    X(sessions_opened, "pairwise sessions that were established")                                                      \
+    X(revocations_ignored, "revocations that were not valid, or beyond the limit")                                     \
+    X(revoked_names_returned, "times that a revoked name came back with a newer certificate")
 
 struct selkie_node_stats {
     size_t struct_size;

@@ -25,4 +25,17 @@ static inline size_t utf8_take(const unsigned char *at, size_t left, uint32_t *c
     return is_valid ? size : 0;
 }
 
+/* Returns true if this is UTF-8 without control characters, which is safe to log and display. */
+static inline bool utf8_is_text(const char *text) {
+    for (const unsigned char *at = (const unsigned char *)text; *at != '\0';) {
+        uint32_t character;
+        size_t size = utf8_take(at, 4, &character); /* the final zero continues no character */
+        if (size == 0 || character < ' ' || (character >= 0x7f && character < 0xa0)) {
+            return false;
+        }
+        at += size;
+    }
+    return true;
+}
+
 #endif

@@ -2,6 +2,7 @@
 
 #include "node/core/state.h"
 #include "node/create.h"
+#include "node/credentials.h"
 #include "node/deadlines.h"
 #include "node/kv/kv.h"
 #include "node/leader/leader.h"
@@ -32,6 +33,9 @@ static bool deliver_event(selkie_node *node) {
 
 /* Delivers one queued item. Returns false if there is none. */
 static bool deliver_next(selkie_node *node) {
+    if (node->needs_review) {
+        credentials_review(node);
+    }
     messages_reroute(node);
     requests_reroute(node);
     return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || life_cycle_deliver(node) ||

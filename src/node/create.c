@@ -9,6 +9,7 @@
 #include "base/versioned.h"
 #include "node/core/codec.h"
 #include "node/core/state.h"
+#include "node/credentials.h"
 #include "node/events/gossip.h"
 #include "node/join/absent.h"
 #include "node/kv/kv.h"
@@ -27,6 +28,7 @@ struct options {
     struct selkie_host host;
     struct selkie_config config;
     struct selkie_allocator allocator;
+    struct selkie_credential_info credential; /* zeros: there is none */
 };
 
 #define NOT_UNDERSTOOD(name) name ": struct_size is not set, or a field that this version does not know is set"
@@ -163,7 +165,40 @@ static const char *validate(struct options *options) {
     return selkie_config_validate(&options->config);
 }
 
-/* Returns 0, INVALID or INSECURE. With INVALID, *message is a static text that gives the reason. */
+/* Also gives the name its default. Returns 0, INVALID, BAD_CREDENTIAL or NOT_ALLOWED. */
+static int read_credential(struct options *options, const char **message) {
+    struct selkie_node_options *given = &options->given;
+    const struct selkie_credential_info *info = &options->credential;
+    *message = selkie_credential_read(&options->credential, given->credential, NULL);
+    if (*message != NULL) {
+        return SELKIE_NODE_E_BAD_CREDENTIAL;
+    }
+    if (info->name[0] == '\0') {
+        return 0;
+    }
+    if (given->max_datagram_size < CREDENTIALS_DATAGRAM_MIN) {
+        *message = "max_datagram_size: expected at least 800 with a credential";
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (given->key_count == 0 && given->plaintext != SELKIE_PLAINTEXT_REFUSE) {
+        *message = "plaintext: a member with a certificate accepts it only while it also has a key";
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (given->name[0] == '\0') {
+        given->name = info->name;
+    }
+    if (!certified_name_covers(info->name, given->name)) {
+        *message = "name: expected the name in the certificate, or LABEL.GROUP for the certificate *.GROUP";
+        return SELKIE_NODE_E_NOT_ALLOWED;
+    }
+    if (given->kv_size != 0 && !rights_allow(info->rights, RIGHT_STORE_READ, NULL)) {
+        *message = "kv_size: expected 0, because the credential lacks the right store-read";
+        return SELKIE_NODE_E_NOT_ALLOWED;
+    }
+    return 0;
+}
+
+/* Returns 0, or an error. Except with INSECURE, *message is then a static text that gives the reason. */
 static int options_read(struct options *options, const struct selkie_node_options *given, const char **message) {
     memset(options, 0, sizeof *options);
     *message = copy_structs(options, given);
@@ -175,7 +210,12 @@ static int options_read(struct options *options, const struct selkie_node_option
     if (*message != NULL) {
         return SELKIE_NODE_E_INVALID;
     }
-    bool encrypted = options->given.key_count > 0 && options->given.plaintext == SELKIE_PLAINTEXT_REFUSE;
+    int error = options->given.credential != NULL ? read_credential(options, message) : 0;
+    if (error != 0) {
+        return error;
+    }
+    bool has_secret = options->given.key_count > 0 || options->credential.name[0] != '\0';
+    bool encrypted = has_secret && options->given.plaintext == SELKIE_PLAINTEXT_REFUSE;
     bool allows_plaintext = keys_allow_plaintext(options->given.trusted_network, &options->given.address);
     return encrypted || allows_plaintext ? 0 : SELKIE_NODE_E_INSECURE;
 }
@@ -258,6 +298,7 @@ void node_destroy(selkie_node *node) {
     member_slots_free(node);
     snapshot_free(node);
     sessions_free(node);
+    trust_free(node);
     keys_free(node);
     allocator.resize(allocator.ctx, node, sizeof *node, 0);
 }
@@ -307,12 +348,15 @@ static int init_modules(selkie_node *node, const struct options *options) {
     bool created = keys_init(node, given->cluster) && snapshot_read(node, given->snapshot, given->snapshot_size) &&
                    selkie_schedule_new(&node->timers, &node->allocator, 0) == 0 && create_engine(node, options) == 0;
     events_init(node, node->snapshot.clock, given->replay_events);
-    int error = created ? tags_init(node, given->name, given->runs_jobs) : SELKIE_NODE_E_NO_MEMORY;
-    if (error == 0) {
-        error = own_services_init(node);
-    }
+    int error = created ? credentials_init(node, given->credential, given->revocations) : SELKIE_NODE_E_NO_MEMORY;
     for (size_t i = 0; i < given->key_count && error == 0; i++) {
         error = keys_add(&node->keys, given->keys + i * SELKIE_KEY_SIZE);
+    }
+    if (error == 0) {
+        error = tags_init(node, given->name, given->runs_jobs);
+    }
+    if (error == 0) {
+        error = own_services_init(node);
     }
     return error == 0 ? kv_init(node, given) : error;
 }
@@ -346,7 +390,7 @@ static int create_node(selkie_node **created, const struct options *options) {
         node_destroy(node);
         return error;
     }
-    if (node->keys.count > 0 && !node->keys.locked) {
+    if ((node->keys.count > 0 && !node->keys.locked) || (node->trust != NULL && !node->trust->is_locked)) {
         problem_report(node, PROBLEM_NOT_LOCKED, NULL, NULL);
     }
     leader_init(node);

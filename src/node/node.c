@@ -4,6 +4,7 @@
 
 #include "node/call.h"
 #include "node/core/state.h"
+#include "node/credentials.h"
 #include "node/deadlines.h"
 #include "node/events/events.h"
 #include "node/join/leave.h"
@@ -172,6 +173,16 @@ int selkie_node_use_key(selkie_node *node, const unsigned char *key) {
 
 int selkie_node_remove_key(selkie_node *node, const unsigned char *key) {
     return call_end(node, keys_remove(call_begin(node), key));
+}
+
+/* ---- Credentials ---- */
+
+int selkie_node_set_credential(selkie_node *node, const char *credential) {
+    return call_end(node, credentials_set(call_begin(node), credential));
+}
+
+int selkie_node_revoke(selkie_node *node, const char *text) {
+    return call_end(node, credentials_revoke(call_begin(node), text));
 }
 
 /* ---- Input from the host ---- */

@@ -347,6 +347,9 @@ int network_try(struct network *network, unsigned member_number, const char *see
     options.address = member->address;
     options.snapshot = member->snapshot;
     options.snapshot_size = member->snapshot_size;
+    if (member->credential[0] != '\0') {
+        options.credential = member->credential;
+    }
     int error = selkie_node_new(&member->node, &options);
     if (error == 0) {
         error = selkie_node_join(member->node, seeds);

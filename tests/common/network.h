@@ -32,6 +32,7 @@ struct member {
     unsigned char snapshot[300000]; /* the last one that was stored; passed to the next node at this address */
     size_t snapshot_size;
     unsigned stored;
+    char credential[2 * SELKIE_CREDENTIAL_SIZE]; /* of the next node at this address; "": that of the options */
     char log[NETWORK_LOG][NETWORK_LINE];
     unsigned log_count;
 };

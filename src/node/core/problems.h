@@ -33,6 +33,10 @@
     X(KV_RESTORE, kv_restores, WARNING,                                                                                \
       "this machine was restored from a VM snapshot: its key-value store catches up")                                  \
     X(KV_FORGOTTEN, kv_deletes_forgotten, WARNING, "the key-value store forgets deletes early, for lack of space")     \
+    X(PEER, peers_refused, WARNING, "refused a handshake with")                                                        \
+    X(NOT_ALLOWED, refused_not_allowed, WARNING, "refused something that is not allowed")                              \
+    X(UNAUTHENTIC, refused_unauthentic, WARNING, "refused something that is not authentic")                            \
+    X(REVOCATION, revocations_ignored, ERROR, "ignored a revocation")                                                  \
     X(OLD_VOTER, quorum_warnings, WARNING, "there can be two leaders, because of the voter of version 0.2 at")         \
     X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
 

@@ -11,6 +11,7 @@
 
 #include "base/minmax.h"
 #include "node/core/problems.h"
+#include "node/credentials/trust.h"
 #include "node/events/events.h"
 #include "node/events/propagation.h"
 #include "node/join/leave.h"
@@ -93,6 +94,10 @@ struct selkie_node {
     struct sessions sessions; /* of other nodes */
     struct sent sent;
     unsigned char handshake_secret[16]; /* see transport/handshake.h */
+    struct trust *trust;                /* NULL: this node has no credential */
+    bool needs_review;                  /* the credential, the revocations or the use of a shared key have changed */
+    struct certified_peer *peer;        /* the sender of the payload that is being handled; NULL: it has no session */
+    char missing_right[MISSING_RIGHT_SIZE];
     struct selkie_node_stats stats;
     struct problems problems;
     struct slots slots;

@@ -65,7 +65,6 @@ static int switch_identity(selkie_node *node, const struct selkie_inet *identity
 int move_to(selkie_node *node, struct selkie_inet identity) {
     struct selkie_inet former = *node_self(node);
     uint64_t minimum = selkie_inet_generation(&former) + 1;
-    bool is_encrypted = node->keys.count > 0 && node->plaintext == SELKIE_PLAINTEXT_REFUSE;
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
@@ -75,7 +74,7 @@ int move_to(selkie_node *node, struct selkie_inet identity) {
     if (selkie_inet_same_address(&identity, &former)) {
         return 0;
     }
-    if (!is_encrypted && !keys_allow_plaintext(node->trusted_network, &identity)) {
+    if (!keys_is_encrypted(node) && !keys_allow_plaintext(node->trusted_network, &identity)) {
         return SELKIE_NODE_E_INSECURE;
     }
     if (selkie_inet_generation(&identity) < minimum) {

@@ -566,7 +566,7 @@ static int measure_seeds(const selkie_node *node, const char *text, uint32_t *co
             return SELKIE_NODE_E_TOO_MANY;
         }
         bool is_lan = seed.is_lan && node->host.discover != NULL;
-        if (is_lan && node->keys.count == 0) {
+        if (is_lan && node->keys.count == 0 && trust_own(node) == NULL) {
             return SELKIE_NODE_E_NO_KEY;
         }
         if (!seed.is_address && !is_lan && node->host.resolve == NULL) {

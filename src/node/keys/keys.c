@@ -63,9 +63,6 @@ void key_dates_put(const selkie_node *node, struct selkie_writer *writer) {
 
 /* ---- Keys ---- */
 
-/* The keyring, and encryption of payloads: XChaCha20-Poly1305 with up to eight keys that all members share. The first
- * key is the primary key, which encrypts; all keys decrypt. */
-
 #define FINGERPRINT "selkie key fingerprint 1"
 
 enum { NONCE = 24, TAG = 16, NONCE_AT = 2 };
@@ -88,6 +85,10 @@ bool keys_is_file_text(const unsigned char *key) {
         is_text &= is_space || is_hexadecimal(key[i]) || (is_comment && key[i] > ' ' && key[i] <= '~');
     }
     return is_text;
+}
+
+bool keys_is_encrypted(const selkie_node *node) {
+    return node->keys.count > 0 ? node->plaintext == SELKIE_PLAINTEXT_REFUSE : trust_own(node) != NULL;
 }
 
 bool keys_allow_plaintext(bool trusted_network, const struct selkie_inet *address) {
@@ -175,6 +176,7 @@ int keys_install(selkie_node *node, const void *key) {
     int error = keys_add(keys, key);
     if (keys->count > before) {
         key_dates_add(node, &keys->dates[before]);
+        node->needs_review = true;
         snapshot_change(node, true);
     }
     return error;
@@ -202,13 +204,14 @@ int keys_remove(selkie_node *node, const void *key) {
     if (found == keys->count) {
         return SELKIE_NODE_E_UNKNOWN_KEY;
     }
-    if (found == 0) { /* P31.11 */
+    if (found == 0 && (keys->count > 1 || trust_own(node) == NULL)) { /* P31.11 */
         return SELKIE_NODE_E_KEY_IN_USE;
     }
     for (; found + 1 < keys->count; found++) {
         swap_keys(keys, found, found + 1);
     }
     sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE); /* P31.12 */
+    node->needs_review = true;
     keys->revision++;
     snapshot_change(node, true);
     return 0;
@@ -295,6 +298,9 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
 
 int selkie_node_set_plaintext(selkie_node *node, enum selkie_plaintext plaintext) {
     if (plaintext != SELKIE_PLAINTEXT_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {
+        return SELKIE_NODE_E_INSECURE;
+    }
+    if (plaintext != SELKIE_PLAINTEXT_REFUSE && !trust_accepts_unsigned(node)) {
         return SELKIE_NODE_E_INSECURE;
     }
     node->keys.revision += node->plaintext != plaintext;

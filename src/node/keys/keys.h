@@ -53,6 +53,9 @@ struct keys {
 /* Returns true if this "key" is really the beginning of a key file's text, which is a common mistake. */
 bool keys_is_file_text(const unsigned char *key);
 
+/* Returns true if the node refuses plaintext, because it has a key or a certificate. */
+bool keys_is_encrypted(const selkie_node *node);
+
 /* Returns true if a node at this address may accept plaintext. */
 bool keys_allow_plaintext(bool trusted_network, const struct selkie_inet *address);
 

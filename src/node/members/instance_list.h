@@ -15,10 +15,11 @@
 enum data_section {
     SECTION_INSTANCES = 1,
     SECTION_ELECTIONS = 2,
-    SECTION_AVAILABILITY = 3, /* messages/peers.h */
-    SECTION_KV_LEGACY = 4,    /* only of version 0.3 */
-    SECTION_KV = 5,           /* kv/store.h */
-    SECTION_LAST = SECTION_KV
+    SECTION_AVAILABILITY = 3,  /* messages/peers.h */
+    SECTION_KV_LEGACY = 4,     /* only of version 0.3 */
+    SECTION_KV = 5,            /* kv/store.h */
+    SECTION_LAST = SECTION_KV, /* of those that modules set */
+    SECTION_SIGNATURE = 6      /* signed_data.h */
 };
 
 enum { SECTION_HEADER_SIZE = 3 };

@@ -7,16 +7,7 @@
 enum { NAME_SIZE_MAX = 255 };
 
 bool tags_is_text(const char *text) {
-    const unsigned char *at = (const unsigned char *)text, *end = at + strlen(text);
-    while (at < end) {
-        uint32_t character;
-        size_t size = utf8_take(at, (size_t)(end - at), &character);
-        if (size == 0 || character < ' ' || (character >= 0x7f && character < 0xa0)) {
-            return false;
-        }
-        at += size;
-    }
-    return true;
+    return utf8_is_text(text);
 }
 
 bool tags_is_name(const char *name) {

@@ -1,0 +1,154 @@
+#include "node/credentials.h"
+
+#include <sodium.h>
+
+#include "base/versioned.h"
+#include "node/core/state.h"
+#include "node/members/signed_data.h"
+#include "node/transport/envelope.h"
+
+/* ---- Revocations ---- */
+
+/* Returns 1 if the revocation is new, 0 if it is not, or an error. */
+static int add_revocation(selkie_node *node, const struct revocation_line *line) {
+    struct authority *authority = trust_find_authority(node, authority_id(line->authority));
+    return authority != NULL ? trust_add_revocation(node, authority, &line->revocation) : SELKIE_NODE_E_BAD_CREDENTIAL;
+}
+
+/* A damaged line must not keep the node from starting, or from applying the other lines. */
+static int load_revocations(selkie_node *node, const char *text) {
+    struct revocation_line line;
+    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
+        if (result == LINE_READ && trust_find_authority(node, authority_id(line.authority)) == NULL) {
+            continue;
+        }
+        const int added = result == LINE_READ ? add_revocation(node, &line) : SELKIE_NODE_E_BAD_CREDENTIAL;
+        if (added == SELKIE_NODE_E_NO_MEMORY) {
+            return added;
+        }
+        if (added < 0) {
+            problem_report(node, PROBLEM_REVOCATION, NULL, "a stored line is damaged");
+        }
+    }
+    return 0;
+}
+
+int credentials_revoke(selkie_node *node, const char *text) {
+    struct revocation_line line;
+    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
+        const int added = result == LINE_READ ? add_revocation(node, &line) : SELKIE_NODE_E_BAD_CREDENTIAL;
+        if (added < 0) {
+            return added;
+        }
+    }
+    return 0;
+}
+
+/* ---- The credential ---- */
+
+int credentials_init(selkie_node *node, const char *text, const char *revocations) {
+    struct credential credential;
+    uint32_t line;
+    if (text == NULL) {
+        return 0;
+    }
+    (void)credential_parse(&credential, text, &line);
+    const int error = trust_set_credential(node, &credential);
+    sodium_memzero(&credential, sizeof credential);
+    return error == 0 && revocations != NULL ? load_revocations(node, revocations) : error;
+}
+
+/* Returns the error for a change to this certificate, which may be empty. */
+static int validate_change(selkie_node *node, const struct certificate *certificate) {
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    if (certificate->bytes == NULL) {
+        const bool would_be_open = node->keys.count == 0 && trust_own(node) != NULL;
+        return would_be_open ? SELKIE_NODE_E_INSECURE : 0;
+    }
+    if (node->max_payload_size + ENVELOPE_MAX < CREDENTIALS_DATAGRAM_MIN) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (trust_recheck(node, certificate) == CERTIFICATE_REVOKED) {
+        return SELKIE_NODE_E_REVOKED;
+    }
+    return 0;
+}
+
+static int change_credential(selkie_node *node, const struct credential *credential) {
+    const struct certificate certificate = credential_certificate(credential);
+    const int error = validate_change(node, &certificate);
+    if (error != 0) {
+        return error;
+    }
+    if (credential->authority_count == 0) {
+        trust_free(node);
+        return 0;
+    }
+    return trust_set_credential(node, credential);
+}
+
+int credentials_set(selkie_node *node, const char *text) {
+    struct credential credential = {0};
+    uint32_t line;
+    const bool is_valid = text == NULL || credential_parse(&credential, text, &line) == NULL;
+    const int error = is_valid ? change_credential(node, &credential) : SELKIE_NODE_E_BAD_CREDENTIAL;
+    sodium_memzero(&credential, sizeof credential);
+    return error;
+}
+
+void credentials_review(selkie_node *node) {
+    node->needs_review = false;
+}
+
+/* ---- Inspection ---- */
+
+static void describe_own(const selkie_node *node, struct selkie_credential_info *info) {
+    if (trust_own(node) != NULL) {
+        certificate_describe(trust_own(node), info);
+    }
+    info->is_revoked = trust_is_revoked(node);
+    info->trusts_key = trust_accepts_unsigned(node);
+    info->trusted_count = node->trust->authority_count;
+    for (uint32_t i = 0; i < info->trusted_count; i++) {
+        authority_fingerprint(node->trust->authorities[i].id, info->trusted[i]);
+    }
+}
+
+bool selkie_node_find_credential_(const selkie_node *node, const struct selkie_inet *address,
+                                  struct selkie_credential_info *info, size_t struct_size) {
+    struct selkie_credential_info described = {0};
+    struct signed_data data;
+    if (node->trust == NULL) {
+        return false;
+    }
+    if (address == NULL || selkie_inet_same_address(address, node_self(node))) {
+        describe_own(node, &described);
+    } else if (signed_data_find(node, address, &data)) {
+        certificate_describe(&data.certificate, &described);
+        described.is_revoked = trust_recheck(node, &data.certificate) == CERTIFICATE_REVOKED;
+        described.trusts_key = data.trusts_key;
+    } else {
+        return false;
+    }
+    versioned_give(info, struct_size, &described, sizeof described);
+    return true;
+}
+
+bool selkie_node_next_revocation_(const selkie_node *node, struct selkie_cursor *cursor,
+                                  struct selkie_revocation *revocation, size_t struct_size) {
+    uint32_t index = cursor->next_slot;
+    for (uint32_t i = 0; node->trust != NULL && i < node->trust->authority_count; i++) {
+        const struct authority *authority = &node->trust->authorities[i];
+        if (index < authority->revocations.count) {
+            const struct selkie_revocation described =
+                authority_describe_revocation(authority, &authority->revocations.items[index]->revocation);
+            versioned_give(revocation, struct_size, &described, sizeof described);
+            cursor->next_slot++;
+            return true;
+        }
+        index -= authority->revocations.count;
+    }
+    return false;
+}

@@ -1,0 +1,56 @@
+/* The text of credentials and revocations: selkie/credential.h has the lines. */
+#ifndef SELKIE_NODE_CREDENTIALS_FILE_H
+#define SELKIE_NODE_CREDENTIALS_FILE_H
+
+#include "node/credentials/certificate.h"
+#include "selkie/credential.h"
+
+enum { GATE_KEY_SIZE = 32, EXCHANGE_SECRET_SIZE = 32, SEED_SIZE = 32 };
+
+/* An `authority` line. The gate key hides handshakes from outsiders, and grants nothing. */
+struct authority_keys {
+    unsigned char key[PUBLIC_KEY_SIZE];
+    unsigned char gate_key[GATE_KEY_SIZE];
+};
+
+/* A valid credential. It holds secrets: erase it after use. */
+struct credential {
+    unsigned char signing_secret[SIGNING_SECRET_SIZE];
+    unsigned char exchange_secret[EXCHANGE_SECRET_SIZE];
+    unsigned char certificate[CERTIFICATE_MAX];
+    size_t certificate_size; /* 0: the credential only trusts authorities, and has no secrets */
+    struct authority_keys authorities[SELKIE_AUTHORITIES_MAX];
+    uint32_t authority_count;
+    uint32_t issuer; /* the index of the authority that signed the certificate */
+};
+
+/* Parses and validates a credential. Returns NULL, or a static error message and the number of its line, or 0. */
+const char *credential_parse(struct credential *credential, const char *text, uint32_t *line);
+
+/* Returns the certificate with its authority. It points into the credential. */
+struct certificate credential_certificate(const struct credential *credential);
+
+/* The ID of an authority is a hash of its key, and its fingerprint is the ID in hexadecimal. */
+uint64_t authority_id(const unsigned char key[PUBLIC_KEY_SIZE]);
+void authority_fingerprint(uint64_t id, char text[SELKIE_FINGERPRINT_SIZE]);
+
+/* Sets the name, rights, serial and authority. */
+void certificate_describe(const struct certificate *certificate, struct selkie_credential_info *info);
+
+/* A `revocation` line. Its signature is not verified. */
+struct revocation_line {
+    struct revocation revocation; /* points to `bytes` */
+    unsigned char bytes[REVOCATION_MAX];
+    unsigned char authority[PUBLIC_KEY_SIZE];
+};
+
+enum line_result { LINE_READ, LINE_NOT_VALID, LINE_END };
+
+/* Reads the next revocation, and advances *text, also past an invalid line. It skips `certificate` lines. */
+enum line_result revocation_parse_next(const char **text, struct revocation_line *line);
+
+/* Writes a `revocation` line with its newline. */
+void revocation_format(char *text, size_t size, const struct revocation *revocation,
+                       const unsigned char authority[PUBLIC_KEY_SIZE]);
+
+#endif

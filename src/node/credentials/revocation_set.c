@@ -1,0 +1,78 @@
+#include "node/credentials/revocation_set.h"
+
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+
+enum { INITIAL_CAPACITY = 8 };
+
+/* Only the authority chooses what is in the set, so the hashes need no secret. */
+static uint64_t hash_name(const char *name) {
+    return codec_hash(0, name, strlen(name));
+}
+
+static struct held_revocation *find_by_name(const struct revocation_set *set, const char *name) {
+    HASH_TABLE_EACH_MATCH (held, &set->by_name, hash_name(name), struct held_revocation, by_name) {
+        if (strcmp(held->revocation.name, name) == 0) {
+            return held;
+        }
+    }
+    return NULL;
+}
+
+const struct held_revocation *revocation_set_find(const struct revocation_set *set, const char *name) {
+    return set->count > 0 ? find_by_name(set, name) : NULL;
+}
+
+bool revocation_set_lacks(const struct revocation_set *set, const struct revocation *revocation) {
+    const struct held_revocation *held = revocation_set_find(set, revocation->name);
+    return held == NULL || held->revocation.before < revocation->before;
+}
+
+static struct held_revocation *add_name(selkie_node *node, struct revocation_set *set, const char *name) {
+    struct held_revocation **items = node_grow_array(node, set->items, &set->capacity, sizeof(struct held_revocation *),
+                                                     set->count, INITIAL_CAPACITY);
+    if (items == NULL) {
+        return NULL;
+    }
+    set->items = items;
+    struct held_revocation *held = node_allocate(node, sizeof *held);
+    if (held == NULL) {
+        return NULL;
+    }
+    *held = (struct held_revocation){.bucket = (uint32_t)(hash_name(name) % REVOCATION_BUCKETS)};
+    hash_table_add(&set->by_name, &held->by_name, hash_name(name), &node->allocator);
+    set->items[set->count++] = held;
+    return held;
+}
+
+int revocation_set_add(selkie_node *node, struct revocation_set *set, const struct revocation *revocation) {
+    SELKIE_ASSERT(revocation_set_lacks(set, revocation));
+    struct held_revocation *held = find_by_name(set, revocation->name);
+    if (held == NULL && set->count == REVOCATIONS_MAX) {
+        return SELKIE_NODE_E_TOO_MANY;
+    }
+    if (held == NULL) {
+        held = add_name(node, set, revocation->name);
+    }
+    if (held == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    const uint32_t hash = (uint32_t)codec_hash(0, revocation->bytes, revocation->size - SIGNATURE_SIZE);
+    set->sums[held->bucket] += hash - held->hash;
+    set->digest += hash - held->hash;
+    held->hash = hash;
+    memcpy(held->bytes, revocation->bytes, revocation->size);
+    (void)revocation_read(&(struct selkie_reader){held->bytes, revocation->size, false}, &held->revocation);
+    return 0;
+}
+
+void revocation_set_free(selkie_node *node, struct revocation_set *set) {
+    for (uint32_t i = 0; i < set->count; i++) {
+        node_release(node, set->items[i], sizeof *set->items[i]);
+    }
+    node_release(node, set->items, set->capacity * sizeof(struct held_revocation *));
+    hash_table_free(&set->by_name, &node->allocator);
+    *set = (struct revocation_set){0};
+}
