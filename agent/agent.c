@@ -6,6 +6,7 @@
 #include "agent/leave.h"
 #include "agent/reload.h"
 #include "agent/reserve.h"
+#include "agent/serve.h"
 #include "agent/start.h"
 #include "cli/help.h"
 
@@ -20,6 +21,7 @@ static void on_end(uv_signal_t *handle, int number) {
     struct agent *agent = handle->data;
     if (agent->is_leaving) {
         (void)unlink(agent->options.socket);
+        serve_close_client_sockets(agent);
         _exit(128 + number);
     }
     agent_leave(agent);

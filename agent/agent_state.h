@@ -35,6 +35,14 @@ struct http_listener {
     struct http_server server;
 };
 
+/* A socket of --client-socket. It is the context of its server. */
+struct client_socket {
+    struct agent *agent;
+    const struct client_socket_setting *setting; /* in the agent's options, where a reload does not change it */
+    struct http_server server;
+    uint64_t changes_due_ms, query_due_ms; /* in loop time: the state of the rate limits */
+};
+
 struct agent {
     int argc; /* the command line, which a reload parses again */
     char **argv;
@@ -51,6 +59,8 @@ struct agent {
     struct http_listener http_listeners[HTTP_ADDRESSES_MAX]; /* of --http, in the order of the settings */
     size_t http_listener_count;
     struct http_tokens http_tokens;
+    struct client_socket client_sockets[CLIENT_SOCKETS_MAX];
+    size_t client_socket_count;    /* those that are open */
     struct dns *dns;               /* NULL: off */
     struct list searches;          /* the programs that list hosts to join */
     struct registry *registry;     /* NULL: not used yet */

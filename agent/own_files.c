@@ -68,13 +68,50 @@ const char *own_files_snapshot_conflict(const struct agent_options *options) {
 
 /* ---- What stops a start ---- */
 
-static bool check_socket(const char *path, struct error *error) {
+static bool check_socket(const char *setting, const char *path, struct error *error) {
     struct stat about;
     if (lstat(path, &about) != 0) {
-        return errno != ENOTDIR || error_set(error, "--socket %s: %s", path, strerror(errno));
+        return errno != ENOTDIR || error_set(error, "--%s %s: %s", setting, path, strerror(errno));
     }
     return (stat(path, &about) == 0 && S_ISSOCK(about.st_mode)) ||
-           error_set(error, "--socket %s: there is a file that is not a socket: choose another path", path);
+           error_set(error, "--%s %s: there is a file that is not a socket: choose another path", setting, path);
+}
+
+/* Returns what else needs the path of this client socket, or NULL. */
+static const char *find_other_use(const struct agent_options *options, size_t index) {
+    const char *path = options->client_sockets.items[index].path;
+    char usual[SOCKET_PATH_SIZE]; /* commands look there, and under systemd it links to the control socket */
+    control_socket_default(usual);
+    if (is_same_file(path, options->socket) || is_same_file(path, usual)) {
+        return "the control socket";
+    }
+    if (options->snapshot[0] != '\0' && (is_used_for_snapshot(path, options->snapshot) ||
+                                         is_file_with_suffix(path, options->snapshot, REGISTRY_FILE_SUFFIX ".new"))) {
+        return "the snapshot or the registrations";
+    }
+    if (is_used_for(path, options->kv.file)) {
+        return "the key-value store";
+    }
+    for (size_t i = 0; i < index; i++) {
+        if (is_same_file(path, options->client_sockets.items[i].path)) {
+            return "another client socket";
+        }
+    }
+    return NULL;
+}
+
+static bool check_client_socket(const struct agent_options *options, size_t index, struct error *error) {
+    const struct client_socket_setting *socket = &options->client_sockets.items[index];
+    const char *other_use = find_other_use(options, index);
+    gid_t gid;
+    if (other_use != NULL) {
+        return error_set(error, "--client-socket %s: the agent needs this path for %s", socket->path, other_use);
+    }
+    if (!control_socket_find_group(socket->group, &gid, error)) {
+        error_prefix(error, "--client-socket %s: ", socket->path);
+        return false;
+    }
+    return check_socket("client-socket", socket->path, error);
 }
 
 /* systemd may create the directory of the path just before the start, but not that of a link's target. */
@@ -99,7 +136,11 @@ bool own_files_check(const struct agent_options *options, struct error *error) {
     if (is_same_file(kv_file, options->socket)) {
         return error_set(error, "--kv-file %s is also the socket: the store needs a file of its own", kv_file);
     }
-    return check_kv_link(kv_file, error) && check_socket(options->socket, error);
+    bool good = check_kv_link(kv_file, error) && check_socket("socket", options->socket, error);
+    for (size_t i = 0; good && i < options->client_sockets.count; i++) {
+        good = check_client_socket(options, i, error);
+    }
+    return good;
 }
 
 /* ---- The lock of the snapshot ---- */

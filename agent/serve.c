@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <time.h>
+#include <unistd.h>
 
 static void on_accept_error(void *agent, int why) {
     log_write(&((struct agent *)agent)->options.log, SELKIE_LOG_ERROR,
@@ -28,6 +29,50 @@ static bool serve_commands(struct agent *agent, struct error *error) {
     agent->server = (struct http_server){.handler = api_handle, .on_error = on_accept_error, .context = agent};
     int failed = http_server_start(&agent->server, &agent->loop, file);
     return failed == 0 || error_set(error, "%s: %s", agent->options.socket, uv_strerror(failed));
+}
+
+static void on_client_accept_error(void *context, int why) {
+    const struct client_socket *socket = context;
+    log_write(&socket->agent->options.log, SELKIE_LOG_ERROR, "cannot accept a connection on %s for now: %s",
+              socket->setting->path, uv_strerror(why));
+}
+
+static bool open_client_socket(struct agent *agent, const struct client_socket_setting *setting, struct error *error) {
+    struct client_socket *socket = &agent->client_sockets[agent->client_socket_count];
+    const int file = control_socket_open_for_clients(setting->path, setting->group, error);
+    if (file < 0) {
+        return false;
+    }
+    *socket = (struct client_socket){.agent = agent, .setting = setting};
+    socket->server = (struct http_server){
+        .handler = api_handle_client, .on_error = on_client_accept_error, .context = socket, .is_client_socket = true};
+    const int failed = http_server_start(&socket->server, &agent->loop, file);
+    if (failed != 0) {
+        (void)unlink(setting->path);
+        return error_set(error, "%s", uv_strerror(failed));
+    }
+    agent->client_socket_count++;
+    return true;
+}
+
+static bool serve_clients(struct agent *agent, struct error *error) {
+    const struct client_socket_settings *settings = &agent->options.client_sockets;
+    for (size_t i = 0; i < settings->count; i++) {
+        if (!open_client_socket(agent, &settings->items[i], error)) {
+            error_prefix(error, "--client-socket %s: ", settings->items[i].path);
+            return false;
+        }
+    }
+    return true;
+}
+
+void serve_close_client_sockets(struct agent *agent) {
+    for (size_t i = 0; i < agent->client_socket_count; i++) {
+        (void)unlink(
+            agent->client_sockets[i].setting->path); /* first: once it is closed, the next agent may replace it */
+        http_server_stop(&agent->client_sockets[i].server);
+    }
+    agent->client_socket_count = 0;
 }
 
 /* The system refuses two sockets whose addresses overlap. Of equal addresses, the first gets the socket. */
@@ -90,11 +135,17 @@ bool serve(struct agent *agent, struct error *error) {
     agent->started_at = (uint64_t)time(NULL);
     history_init(&agent->history);
     log_listen(api_publish_log_line, agent);
-    return serve_http(agent, error) && dns_open(agent, &agent->options, error) && serve_commands(agent, error);
+    const bool good = serve_http(agent, error) && dns_open(agent, &agent->options, error) &&
+                      serve_clients(agent, error) && serve_commands(agent, error);
+    if (!good) {
+        serve_close_client_sockets(agent);
+    }
+    return good;
 }
 
 void serve_stop(struct agent *agent) {
     http_server_stop(&agent->server);
+    serve_close_client_sockets(agent);
     for (size_t i = 0; i < agent->http_listener_count; i++) {
         if (agent->http_listeners[i].has_server) {
             http_server_stop(&agent->http_listeners[i].server);

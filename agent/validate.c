@@ -268,6 +268,9 @@ static void check_directories(const struct agent_options *options, struct origin
     if (strcmp(options->socket, usual) != 0) {
         check_directory("socket", options->socket, origins);
     }
+    for (size_t i = 0; i < options->client_sockets.count; i++) {
+        check_directory("client-socket", options->client_sockets.items[i].path, origins);
+    }
     check_directory("snapshot", options->snapshot, origins);
     check_directory("kv-file", options->kv.file, origins);
 }
@@ -285,6 +288,9 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     bool good = own_files_check(options, error) && check_state_file("snapshot", snapshot, error) &&
                 check_kv_file(options->kv.file, error) &&
                 check_directory_is_writable("socket", options->socket, error) && check_seeds(agent, error);
+    for (size_t i = 0; good && i < options->client_sockets.count; i++) {
+        good = check_directory_is_writable("client-socket", options->client_sockets.items[i].path, error);
+    }
     options->kv.file[0] = '\0';
     bind_to_free_port(bind, options->bind);
     int failed = uv_loop_init(&agent->loop);

@@ -4,10 +4,12 @@ info:
   version: '1'
   description: >
     All routes under /v1 are on the control socket, and the GET routes also on TCP. Later versions add response fields.
+    A client socket serves the routes that its rights allow, and responds to the others with status 403.
     For a stream, the schema describes one line or the data of one server-sent event.
 externalDocs: {url: api.md, description: 'The meaning of each field, limits and examples'}
 servers:
   - {url: 'http://agent', description: 'The Unix socket /run/selkie/agent.sock, with any host name'}
+  - {url: 'http://client', description: 'A Unix socket of the setting `client-socket`, with any host name'}
   - {url: 'http://127.0.0.1:9746', description: The address of the setting `http`}
 security: [{}, {token: []}, {browser: []}]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import struct
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from kv_agent_seeds import kv_export, kv_requests
 
@@ -22,6 +22,7 @@ GOOD_SETTINGS = (
     "dns 127.0.0.1:8600,::1",
     "dns-domain .Consul.",
     "dns-ttl 5s",
+    "client-socket /run/a.sock group=web allow=service:web,service:db-*,store-read /run/b.sock allow=service:*",
     "service web:80,db:5432",
     "tag service=cache",
     "tag role=db",
@@ -43,6 +44,10 @@ WRONG_SETTINGS = (
     *(f"check web=tcp:{text}" for text in ("a", "a@b:1", "a:1?b", "a!:1", "x" * 260 + ":1")),
     *(f"check web=http://{text}" for text in ("a/b c", "a@b", "a:0")),
     *(f"on {text}" for text in ("leader:a=b=c", "member-joined=a")),
+    *(f"client-socket {text}" for text in ("a", "/\u00e4", "/a", "/a b", "/a b=c", "/a group=", "/a group=a group=b")),
+    *(f"client-socket /a allow={text}" for text in ("all", "service:", "service:a*b", "x" * 401, "store-read /a")),
+    "client-socket" + " /a allow=store-read" * 2,
+    "client-socket" + "".join(f" /{number} allow=store-read" for number in range(9)),
     "tag a=" + "x" * 1000,
 )
 
@@ -237,12 +242,24 @@ def requests() -> Seeds:
     while_leaving = [request("POST", path, body) for path, body in late] + [request("GET", "views")]
     yield "while-leaving", b"---\n".join((announce, b"6", *while_leaving))
     yield from requests_over_tcp()
+    yield from requests_of_clients(request)
     yield from kv_requests()
     yield "continue", b"POST /v1/event HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"
     refused = (b"EAT /v1 HTTP/1.1\r\n\r\n", b"POST / HTTP/1.1\r\nContent-Length: 99999\r\n\r\n")
     odd = (request("GET", "agent") + request("POST", "event", "{}"), b"GET http://a/v1/%61gent%00%zz HTTP/1.1\r\n\r\n")
     yield "odd", b"---\n".join((*refused, *odd, request("GET", "agent?x"), request("POST", "leave", "[1]")))
     yield "long-target", request("GET", "x" * 8200)
+
+
+def requests_of_clients(request: Callable[..., bytes]) -> Seeds:
+    for route in "register", "drain", "deregister":
+        services = ("api-a:1", "web:1", "web:2", "db:1", "web", "web:10.0.0.9:1", "-")
+        changes = [request("POST", route, f'{{"service": "{service}"}}') for service in services]
+        first = request("POST", "register", '{"service": "web:1"}')
+        yield f"client-{route}", b"---\n".join(b"8" + part for part in (first, *changes))
+    view = request("POST", "query", '{"name": "selkie:view", "payload": "10.0.0.1:7946", "timeout_s": 1}')
+    refused = (request("POST", "query", "{}"), request("POST", "leave"), request("GET", "kv"), request("GET", "none"))
+    yield "client-routes", b"---\n".join(b"8" + part for part in (view, view, request("GET", "services"), *refused))
 
 
 def requests_over_tcp() -> Seeds:

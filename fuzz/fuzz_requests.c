@@ -25,7 +25,8 @@ enum part {
     ANSWER = '4',         /* what members answer to the agent's queries from now on */
     PAYLOAD = '5',        /* what a member sends to the node, so that there are other members to ask about */
     STOP = '6',           /* the agent gets SIGTERM, and serves requests until it has left */
-    ENTRY = '7'           /* a key, a newline and a value: any member can write the agent's own keys in the store */
+    ENTRY = '7',          /* a key, a newline and a value: any member can write the agent's own keys in the store */
+    CLIENT = '8'          /* a request on a client socket */
 };
 
 static void must_be_json(const char *body, size_t size) {
@@ -60,7 +61,22 @@ static void must_be_valid(const char *response, size_t size) {
     http_message_free(message);
 }
 
-/* The server keeps its Unix socket, and only treats its clients as those of --http. */
+static void handle_as_client(void *context, struct http_request *request) {
+    static const struct client_socket_setting setting = {.path = "/client", .rights = "service:web,service:api-*"};
+    struct agent *agent = context;
+    struct client_socket *socket = &agent->client_sockets[0];
+    socket->agent = agent;
+    socket->setting = &setting;
+    agent->options.client_sockets.count = 1;
+    agent->server.is_client_socket = request->is_restricted = true;
+    agent->server.context = socket;
+    api_handle_client(socket, request);
+    agent->server.is_client_socket = false;
+    agent->server.context = agent;
+}
+
+/* The server keeps its Unix socket, and only treats its clients as those of --http or of a client socket. Returns false
+ * for the control socket. */
 static bool choose_listener(struct agent *agent, char part) {
     bool is_tcp = part == TCP_WITH_TOKEN || part == TCP_LOOPBACK || part == TCP_PUBLIC;
     agent->server.is_tcp = is_tcp;
@@ -69,7 +85,10 @@ static bool choose_listener(struct agent *agent, char part) {
     FUZZ_MUST(selkie_inet_parse(&agent->server.address, part == TCP_LOOPBACK ? "127.0.0.1:80" : "10.0.0.1:80"));
     agent->http_listeners[0].address = agent->server.address;
     agent->http_listener_count = 1;
-    return is_tcp;
+    if (part == CLIENT) {
+        agent->server.handler = handle_as_client;
+    }
+    return is_tcp || part == CLIENT;
 }
 
 static void send_request(struct served *served, const char *part, size_t size) {

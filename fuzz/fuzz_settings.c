@@ -106,6 +106,12 @@ static void use_options(const struct agent_options *options) {
     for (const char *text = options->checks.texts; *text != '\0'; text += strlen(text) + 1) {
         use_check(text);
     }
+    for (size_t i = 0; i < options->client_sockets.count; i++) {
+        const char *rights = options->client_sockets.items[i].rights;
+        const bool has_services = rights_allow(rights, RIGHT_SERVICE, NULL);
+        FUZZ_MUST(has_services || rights_allow(rights, RIGHT_STORE_READ, NULL));
+        FUZZ_MUST(has_services || !rights_allow(rights, RIGHT_SERVICE, "web"));
+    }
     use_seeds(options);
 }
 

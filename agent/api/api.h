@@ -14,6 +14,9 @@ struct agent_event;
 void api_handle(void *agent, struct http_request *request);
 void api_handle_remote(void *agent, struct http_request *request);
 
+/* The same for a client socket. Its context is a struct client_socket. */
+void api_handle_client(void *context, struct http_request *request);
+
 /* A member answered selkie_node_ping. */
 void reachability_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us);
 

@@ -193,10 +193,10 @@ void get_agent(struct agent *agent, struct http_request *request) {
              agent->http_listener_count > 0 ? describe_address(&agent->http_listeners[0].address) : json_null());
     json_put(object, "http_addresses", list_http(agent));
     json_put(object, "dns", list_dns(agent->dns));
-    if (!request->is_tcp) { /* they may contain passwords */
+    if (!request->is_restricted) { /* they may contain passwords */
         json_put(object, "handlers", list_handlers(agent));
     }
-    json_put(object, "seeds", list_seeds(agent, !request->is_tcp));
+    json_put(object, "seeds", list_seeds(agent, !request->is_restricted));
     respond(request, 200, object);
 }
 

@@ -124,7 +124,7 @@ void get_owners(struct agent *agent, struct http_request *request) {
         respond_error(request, 400, error.text);
     } else if (asked->quorum == 0) {
         respond(request, 200, find_owners(agent->member.node, asked));
-    } else if (request->is_tcp) {
+    } else if (request->is_restricted) {
         respond_error(request, 403, "the parameter quorum is only accepted on the control socket");
     } else if (agent->is_leaving) {
         respond_error(request, 503, "the agent is leaving the cluster");

@@ -1,5 +1,7 @@
 /* Queries: the response streams one line for each queried member, as its result arrives. */
 #include "agent/api/api.h"
+#include "agent/api/audit.h"
+#include "agent/api/clients.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "cli/memory.h"
@@ -155,6 +157,11 @@ static bool send_query(struct query_request *request, const json_t *body, unsign
     return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));
 }
 
+/* Other queries run handlers, or change the keys. */
+static bool is_read_only(const char *name) {
+    return strncmp(name, "selkie:", strlen("selkie:")) == 0 && strcmp(name, "selkie:keys") != 0;
+}
+
 void post_query(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"name", "payload", "names", "tags", "timeout_s", NULL};
     struct error error;
@@ -162,6 +169,13 @@ void post_query(struct agent *agent, struct http_request *request) {
     json_t *body = read_object(request, fields);
     if (body == NULL) {
         return;
+    }
+    if (!clients_admit_query(request, body)) {
+        json_decref(body);
+        return;
+    }
+    if (!is_read_only(json_text_of(body, "name"))) {
+        audit_log(agent, requester_of(request), json_text_of(body, "name"));
     }
     struct query_request *query = memory_zeroed(1, sizeof *query);
     *query = (struct query_request){.agent = agent, .request = request, .is_starting = true};

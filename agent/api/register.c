@@ -1,4 +1,5 @@
 /* Routes that register and deregister instances at run time. */
+#include "agent/api/clients.h"
 #include "agent/api/requests.h"
 #include "agent/registry/registry.h"
 #include "agent/services/lost.h"
@@ -45,12 +46,24 @@ void post_register(struct agent *agent, struct http_request *request) {
     }
     bool is_valid = definition_read(&definition, body, &error);
     json_decref(body);
-    enum registry_result result = is_valid ? registry_add(agent, &definition, request, &error) : REGISTRY_REFUSED;
+    if (!is_valid) {
+        respond_error(request, 400, error.text);
+        return;
+    }
+    if (!clients_admit_registration(request, &definition)) {
+        return;
+    }
+    instance_id_format(&definition.spec.id, id);
+    const struct requester requester = requester_of(request); /* a stream may release the request at once */
+    enum registry_result result = registry_add(agent, &definition, request, &error);
+    if (result == REGISTRY_CHANGED) {
+        clients_record_change(agent, requester, id);
+    }
     if (result == REGISTRY_REFUSED || result == REGISTRY_CONFLICT) {
         respond_error(request, result == REGISTRY_CONFLICT ? 409 : 400, error.text);
     } else if (!definition.is_attached) {
         json_t *object = json_object();
-        json_put(object, "id", json_text(instance_id_format(&definition.spec.id, id)));
+        json_put(object, "id", json_text(id));
         json_put(object, "renewed", json_boolean(result == REGISTRY_RENEWED));
         respond_when_stored(agent, request, object);
     }
@@ -80,12 +93,16 @@ static void explain_unregistered(const struct agent *agent, const struct instanc
 
 static void deregister(struct agent *agent, struct http_request *request, const struct instance_id *id) {
     struct error error;
+    char text[INSTANCE_ID_SIZE];
     bool was_stored;
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
     const size_t forgotten = lost_forget(agent, id);
     json_put(object, "removed", removed);
     json_put(object, "forgotten", json_count(forgotten));
     json_put(object, "warning", json_null());
+    if (json_array_size(removed) > 0 || forgotten > 0) {
+        clients_record_change(agent, requester_of(request), instance_id_format(id, text));
+    }
     if (json_array_size(removed) == 0 && forgotten == 0) {
         json_decref(object);
         explain_unregistered(agent, id, &error);
@@ -110,7 +127,7 @@ void post_deregister(struct agent *agent, struct http_request *request) {
         respond_error(request, 400, "\"service\" is expected: NAME, NAME:PORT or NAME:ADDRESS:PORT");
     } else if (!instance_id_read(&id, text, &error)) {
         respond_error(request, 400, error.text);
-    } else {
+    } else if (clients_admit_deregistration(request, text)) {
         deregister(agent, request, &id);
     }
     json_decref(body);

@@ -1,4 +1,5 @@
 /* Routes about services: listing and draining. */
+#include "agent/api/clients.h"
 #include "agent/api/join_waits.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
@@ -136,10 +137,13 @@ static void drain(struct agent *agent, struct http_request *request, bool is_dra
     if (name == NULL) {
         respond_error(request, 400,
                       "\"service\" is expected: a service of this member, as NAME, NAME:PORT or NAME:ADDRESS:PORT");
-    } else if (services_drain(agent, name, is_draining, &error)) {
-        respond(request, 200, json_object());
-    } else {
-        respond_error(request, 400, error.text);
+    } else if (clients_admit_drain(request, name)) {
+        if (services_drain(agent, name, is_draining, &error)) {
+            clients_record_change(agent, requester_of(request), name);
+            respond(request, 200, json_object());
+        } else {
+            respond_error(request, 400, error.text);
+        }
     }
     json_decref(body);
 }

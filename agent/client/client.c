@@ -26,7 +26,7 @@ enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
 
 static const struct setting common_settings[] = {
     {"json", NULL, "print JSON", FIELD(json, SETTING_SWITCH)},
-    {"socket", "PATH", "the control socket of the agent (this user's socket, or else the system's)",
+    {"socket", "PATH", "the control socket of the agent, or a client socket (this user's socket, or else the system's)",
      FIELD(socket, SETTING_TEXT)},
     {"help", NULL, "print this help", FIELD(help, SETTING_SWITCH)},
     SETTING_END};

@@ -174,9 +174,12 @@ static json_t *get_connected_agent(const struct client_options *options, int *co
 static int compare_views(const struct client_options *options, const char *address, bool *may_retry,
                          struct error *error) {
     const struct member_query query = {.name = "selkie:view", .payload = address};
+    struct client_options retrying = *options;
     int code;
-    json_t *answers = member_query_send(options, &query, &code, error);
-    *may_retry = answers != NULL;
+    retrying.will_retry = true; /* a client socket limits the rate of queries */
+    json_t *answers = member_query_send(&retrying, &query, &code, error);
+    *may_retry = answers != NULL || code == EXIT_NO_AGENT;
+    code = EXIT_FAILURE; /* if the agent is gone, the next attempt says so */
     if (answers != NULL) {
         code = all_know(answers, address, error) ? EXIT_SUCCESS : EXIT_FAILURE;
         json_decref(answers);

@@ -1,6 +1,10 @@
+#define _GNU_SOURCE      /* struct ucred */
+#define _DARWIN_C_SOURCE /* getpeereid */
+
 #include "agent/http/control_socket.h"
 
 #include "agent/base/systemd.h"
+#include "cli/value.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -106,12 +110,24 @@ static void give_to_group(const char *path) {
     (void)chmod(path, is_shared ? 0660 : 0600);
 }
 
-/* Only the owner can connect. */
-static bool listen_at(int file, const struct sockaddr_un *address) {
-    mode_t before = umask(0177);
-    bool good = bind(file, (const struct sockaddr *)address, sizeof *address) == 0;
+/* Returns a socket whose file has this mode from the start. On error, returns -1 and sets errno. */
+static int bind_to(const struct sockaddr_un *address, mode_t mode) {
+    errno = 0;
+    remove_stale(address);
+    int file = socket(AF_UNIX, SOCK_STREAM, 0);
+    if (file < 0) {
+        return -1;
+    }
+    const mode_t before = umask(0777 & ~mode);
+    const bool good =
+        fcntl(file, F_SETFD, FD_CLOEXEC) == 0 && bind(file, (const struct sockaddr *)address, sizeof *address) == 0;
+    const int why = errno;
     (void)umask(before);
-    return good && listen(file, CLIENTS_WAITING) == 0;
+    if (!good) {
+        close(file);
+    }
+    errno = why;
+    return good ? file : -1;
 }
 
 int control_socket_open(const char *path, struct error *error) {
@@ -121,10 +137,8 @@ int control_socket_open(const char *path, struct error *error) {
     if ((strcmp(path, usual) == 0 && !make_default_directory(path, error)) || !make_address(path, &address, error)) {
         return -1;
     }
-    errno = 0;
-    remove_stale(&address);
-    int file = socket(AF_UNIX, SOCK_STREAM, 0);
-    if (file >= 0 && fcntl(file, F_SETFD, FD_CLOEXEC) == 0 && listen_at(file, &address)) {
+    int file = bind_to(&address, 0600);
+    if (file >= 0 && listen(file, CLIENTS_WAITING) == 0) {
         give_to_group(path);
         return file;
     }
@@ -138,6 +152,62 @@ int control_socket_open(const char *path, struct error *error) {
         close(file);
     }
     return -1;
+}
+
+bool control_socket_find_group(const char *group, gid_t *gid, struct error *error) {
+    uint64_t number;
+    *gid = (gid_t)-1;
+    if (group[0] == '\0') {
+        return true;
+    }
+    const struct group *found = getgrnam(group);
+    if (found == NULL && !parse_count(group, 0, UINT32_MAX - 1, &number, error)) {
+        return error_set(error, "there is no group \"%s\"", group);
+    }
+    *gid = found != NULL ? found->gr_gid : (gid_t)number;
+    return true;
+}
+
+/* Nobody can connect before `listen`, and by then the file has its group. Clients may be able to write to the
+ * directory, so no call here follows a symbolic link. */
+int control_socket_open_for_clients(const char *path, const char *group, struct error *error) {
+    struct sockaddr_un address;
+    gid_t gid;
+    if (!make_address(path, &address, error) || !control_socket_find_group(group, &gid, error)) {
+        return -1;
+    }
+    const bool has_group = group[0] != '\0';
+    const int file = bind_to(&address, has_group ? 0660 : 0600);
+    if (file < 0) {
+        error_set(error, "%s", errno == EADDRINUSE ? "another process uses this path" : strerror(errno));
+        return -1;
+    }
+    if (has_group && lchown(path, (uid_t)-1, gid) != 0) {
+        error_set(error,
+                  "cannot give the socket to the group %s: %s: the agent must be in that group, under systemd with "
+                  "SupplementaryGroups=%s",
+                  group, strerror(errno), group);
+    } else if (listen(file, CLIENTS_WAITING) != 0) {
+        error_set(error, "%s", strerror(errno));
+    } else {
+        return file;
+    }
+    (void)unlink(path);
+    close(file);
+    return -1;
+}
+
+bool control_socket_peer_uid(int client, uid_t *uid) {
+#ifdef __linux__
+    struct ucred peer = {.uid = 0};
+    socklen_t size = sizeof peer;
+    const bool is_known = getsockopt(client, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
+    *uid = peer.uid;
+    return is_known;
+#else
+    gid_t gid;
+    return getpeereid(client, uid, &gid) == 0;
+#endif
 }
 
 /* ---- Connecting ---- */
@@ -158,6 +228,14 @@ static int connect_to_default(struct sockaddr_un *address) {
         file = connect_to(address);
     }
     return file;
+}
+
+/* Returns the name of the group that may use a socket. */
+static const char *group_of(const char *path) {
+    struct stat about;
+    const bool is_shared = stat(path, &about) == 0 && (about.st_mode & S_IWGRP) != 0;
+    const struct group *group = is_shared ? getgrgid(about.st_gid) : NULL;
+    return group != NULL ? group->gr_name : SOCKET_GROUP;
 }
 
 int control_socket_connect(const char *path, bool *no_agent, struct error *error) {
@@ -181,8 +259,8 @@ int control_socket_connect(const char *path, bool *no_agent, struct error *error
     } else if (why == EAGAIN) {
         error_set(error, "the agent at %s does not respond: is it stopped?", address.sun_path);
     } else if (why == EACCES) {
-        error_set(error, "permission denied for %s: run as root, or as a member of the group " SOCKET_GROUP,
-                  address.sun_path);
+        error_set(error, "permission denied for %s: run as root, or as a member of the group %s", address.sun_path,
+                  group_of(address.sun_path));
     } else {
         error_set(error, "cannot connect to %s: %s", address.sun_path, strerror(why));
     }

@@ -1,6 +1,7 @@
 #include "agent/http/server.h"
 
 #include "agent/http/body.h"
+#include "agent/http/control_socket.h"
 #include "agent/http/head.h"
 #include "agent/http/parser.h"
 #include "agent/http/target.h"
@@ -58,6 +59,7 @@ struct http_connection {
     enum phase phase;
     unsigned open_handles;
     bool is_closing;
+    bool has_reached_handler;
     bool is_half_closed;            /* the client sends no more, and may still read */
     bool holds_slot;                /* counts towards the server's limit */
     void (*ended)(void *context);   /* set while the response is a stream; otherwise NULL */
@@ -126,6 +128,13 @@ static void release_slot(struct http_connection *connection) {
     }
 }
 
+/* Otherwise the clients of a client socket could use up the agent's file descriptors. */
+static void release_slot_if_allowed(struct http_connection *connection) {
+    if (!connection->server->is_client_socket) {
+        release_slot(connection);
+    }
+}
+
 static void free_if_done(struct http_connection *connection) {
     if (connection->open_handles > 0 || connection->phase == PHASE_HANDLER) {
         return;
@@ -174,7 +183,7 @@ static void on_timeout(uv_timer_t *timer) {
 /* Runs while a half-closed client waits for its response, and while lines of a stream are unsent. */
 static void on_poll(uv_timer_t *timer) {
     struct http_connection *connection = timer->data;
-    bool may_pause = connection->drained != NULL && !connection->server->is_tcp;
+    bool may_pause = connection->drained != NULL && !connection->request.is_restricted;
     bool is_stalled = connection->lines > 0 && !may_pause && measure_idle_ms(connection) >= RESPONSE_MS;
     if (is_stalled || is_gone(connection)) {
         close_connection(connection);
@@ -283,7 +292,16 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
 }
 
 void http_defer(struct http_request *request) {
-    release_slot((struct http_connection *)(void *)request);
+    release_slot_if_allowed((struct http_connection *)(void *)request);
+}
+
+unsigned http_count_pending(const struct http_request *request) {
+    unsigned count = 0;
+    LIST_EACH (other, &http_request_server(request)->connections, const struct http_connection, link) {
+        const bool is_pending = other->has_reached_handler && other->phase == PHASE_HANDLER;
+        count += is_pending && &other->request != request && strcmp(other->request.path, request->path) == 0;
+    }
+    return count;
 }
 
 /* ---- Streaming responses ---- */
@@ -353,7 +371,7 @@ void http_begin_lines(struct http_request *request, const char *type, const char
     connection->ended = ended;
     connection->ended_context = context;
     connection->unread_max = UNREAD_MAX + strlen(text);
-    release_slot(connection);
+    release_slot_if_allowed(connection);
     write_line(connection, head, text);
 }
 
@@ -423,6 +441,7 @@ bool http_request_is_abandoned(const struct http_request *request) {
 /* Also if the client has gone meanwhile: it may not need the response. */
 static void call_handler(void *context) {
     struct http_connection *connection = context;
+    connection->has_reached_handler = true;
     connection->server->handler(connection->server->context, &connection->request);
 }
 
@@ -442,7 +461,7 @@ static void handle(struct http_connection *connection) {
     }
     http_target_split(connection->target, &request->path, &request->query);
     request->body = http_message_body(message, &request->body_size);
-    request->is_tcp = server->is_tcp;
+    request->is_restricted = server->is_tcp || server->is_client_socket;
     connection->phase = PHASE_HANDLER;
     (void)uv_timer_stop(&connection->timer);
     http_turns_take(&server->turns, &connection->turn, call_handler, connection);
@@ -535,6 +554,8 @@ static void open_connection(struct http_server *server, int client) {
     }
     if (server->is_tcp) {
         limit_unacknowledged_time(client);
+    } else {
+        connection->request.has_uid = control_socket_peer_uid(client, &connection->request.uid);
     }
     int failed =
         server->is_tcp ? uv_tcp_open(&connection->client.tcp, client) : uv_pipe_open(&connection->client.pipe, client);

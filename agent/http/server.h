@@ -1,4 +1,4 @@
-/* The HTTP server, which runs in the agent's loop: on the control socket, and over TCP for --http. Each connection
+/* The HTTP server, which runs in the agent's loop: on Unix sockets, and over TCP for --http. Each connection
  * carries one request. */
 #ifndef SELKIE_AGENT_HTTP_SERVER_H
 #define SELKIE_AGENT_HTTP_SERVER_H
@@ -10,6 +10,7 @@
 #include "selkie/inet.h"
 
 #include <stddef.h>
+#include <sys/types.h>
 
 /* Valid until http_respond. */
 struct http_request {
@@ -18,7 +19,9 @@ struct http_request {
     const char *query;  /* "status=alive"; "": none */
     const char *body;
     size_t body_size;
-    bool is_tcp;        /* it arrived over TCP rather than a Unix socket */
+    bool is_restricted; /* it arrived over TCP or on a client socket, rather than on the control socket */
+    bool has_uid;
+    uid_t uid;          /* the user who connected to a Unix socket */
     const char *allow;  /* for a response with status 405: the allowed methods, a static string */
     const char *fields; /* extra response headers, each ending in "\r\n": a static string, or NULL */
 };
@@ -40,6 +43,7 @@ struct http_server {
     http_accept_error_cb *on_error;
     void *context;
     bool is_tcp;                /* otherwise it is a Unix socket */
+    bool is_client_socket;      /* streams and deferred requests count towards its limit too */
     struct selkie_inet address; /* with is_tcp: the address that it listens on */
     /* The remaining fields are private. */
     uv_loop_t *loop;
@@ -73,6 +77,9 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
 /* The response will take seconds, so the request stops counting towards the server's limit. The caller limits how many
  * such requests there are. */
 void http_defer(struct http_request *request);
+
+/* Counts the other requests for the same path that this server's handler has not finished, including streams. */
+unsigned http_count_pending(const struct http_request *request);
 
 /* ---- Streaming responses, which consist of lines ----
  *

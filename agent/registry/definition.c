@@ -130,6 +130,7 @@ static bool read_switch(const json_t *object, const char *name, bool *is_on, str
 bool definition_read(struct definition *definition, json_t *object, struct error *error) {
     const char *name;
     json_t *value;
+    definition->client_socket[0] = '\0';
     json_object_foreach(object, name, value) {
         if (!check_name(name, error)) {
             return false;

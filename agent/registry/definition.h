@@ -2,6 +2,7 @@
 #ifndef SELKIE_AGENT_REGISTRY_DEFINITION_H
 #define SELKIE_AGENT_REGISTRY_DEFINITION_H
 
+#include "agent/http/control_socket.h"
 #include "agent/services/instance.h"
 #include "cli/json.h"
 
@@ -13,6 +14,8 @@ struct definition {
     bool is_attached;  /* it lasts as long as the client's connection, and is not stored */
     bool is_resumed;   /* it was registered with the previous run of the agent, so it may still be draining */
     bool reports_loss; /* if its connection closes before it is deregistered, the instance is lost */
+    /* The path of the client socket that owns it; "": the control socket. No field of a request sets it. */
+    char client_socket[SOCKET_PATH_SIZE];
 };
 
 /* Reads and validates a JSON object. */

@@ -13,6 +13,18 @@ enum { VERSION = 1, SET_ASIDE_MAX = 100, SALVAGE_MAX = 1 << 20 /* bytes; an inta
 
 /* ---- Reading ---- */
 
+static bool read_owner(struct definition *definition, const json_t *owner, struct error *error) {
+    const size_t length = json_string_length(owner);
+    if (owner == NULL) {
+        return true;
+    }
+    if (length == 0 || length >= sizeof definition->client_socket) {
+        return error_set(error, "\"client_socket\": the path of a socket is expected");
+    }
+    memcpy(definition->client_socket, json_string_value(owner), length + 1);
+    return true;
+}
+
 static bool read_entry(struct definition *definition, const json_t *entry, struct error *error) {
     const char *words = json_string_value(json_object_get(entry, "instance"));
     *definition = (struct definition){.is_resumed = true};
@@ -20,6 +32,7 @@ static bool read_entry(struct definition *definition, const json_t *entry, struc
         return error_set(error, "\"instance\" is expected");
     }
     return instance_spec_read(&definition->spec, words, error) &&
+           read_owner(definition, json_object_get(entry, "client_socket"), error) &&
            definition_read_ttl(json_object_get(entry, "ttl_s"), &definition->ttl_us, error);
 }
 
@@ -141,6 +154,9 @@ json_t *registry_file_entry(const struct definition *definition) {
     json_put(entry, "instance", json_text(words));
     if (definition->ttl_us != 0) {
         json_put(entry, "ttl_s", json_seconds(definition->ttl_us));
+    }
+    if (definition->client_socket[0] != '\0') {
+        json_put(entry, "client_socket", json_text(definition->client_socket));
     }
     free(words);
     return entry;

@@ -2,6 +2,10 @@
  *
  *     {"version": 1, "registrations": [{"instance": "web:8080 tag=canary", "ttl_s": 30}]}
  *
+ * Since version 0.4, an entry that was registered through a client socket has that socket's path in `client_socket`.
+ * Version 0.3 restores such an entry, and drops the field at its next write. Only the control socket can change the
+ * entry after that, which is safe.
+ *
  * Readers ignore fields that they do not know. The version changes only if that would be wrong. */
 #ifndef SELKIE_AGENT_REGISTRY_FILE_H
 #define SELKIE_AGENT_REGISTRY_FILE_H

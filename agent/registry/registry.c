@@ -9,6 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
+enum { CLIENT_LOSSES_MAX = 200 };
+
 struct registration {
     struct list_link link;
     struct agent *agent;
@@ -45,6 +47,22 @@ static struct registration *find_registration(const struct registry *registry, c
         }
     }
     return NULL;
+}
+
+const struct definition *registry_find(struct agent *agent, const struct instance_id *id, bool *is_offered) {
+    const struct registration *registration = find_registration(registry_of(agent), id);
+    *is_offered = registration != NULL && registration->is_offered;
+    return registration != NULL ? &registration->definition : NULL;
+}
+
+size_t registry_sum(struct agent *agent, const char *client_socket, size_t (*measure)(const struct definition *)) {
+    size_t sum = 0;
+    LIST_EACH (each, &registry_of(agent)->registrations, const struct registration, link) {
+        if (strcmp(each->definition.client_socket, client_socket) == 0) {
+            sum += measure(&each->definition);
+        }
+    }
+    return sum;
 }
 
 /* Adds or replaces a registration in the list, and starts its TTL. */
@@ -88,6 +106,20 @@ static void save(const struct registry *registry) {
     writer_set(registry->writer, registry_file_format(entries));
 }
 
+/* Each lost instance is an entry of the store, which a client must not be able to fill. */
+static void announce_loss(const struct registration *registration, const char *cause) {
+    json_t *counts = lost_count(registration->agent), *count;
+    const char *service;
+    json_int_t total = 0;
+    json_object_foreach(counts, service, count) {
+        total += json_integer_value(count);
+    }
+    json_decref(counts);
+    if (registration->definition.client_socket[0] == '\0' || total < CLIENT_LOSSES_MAX) {
+        lost_announce(registration->agent, &registration->definition.spec.id, cause);
+    }
+}
+
 /* ---- TTLs ---- */
 
 static void on_expiry(uv_timer_t *timer);
@@ -114,7 +146,7 @@ static void on_expiry(uv_timer_t *timer) {
     LIST_EACH_SAFE (each, &agent->registry->registrations, struct registration, link) {
         if (each->definition.ttl_us != 0 && each->expires_ms <= uv_now(&agent->loop)) {
             if (each->is_offered) {
-                lost_announce(agent, &each->definition.spec.id, "ttl-expired");
+                announce_loss(each, "ttl-expired");
             }
             remove_registration(each, ": its TTL has expired");
             has_removed = true;
@@ -133,7 +165,7 @@ static void on_stream_ended(void *context) {
     registration->stream = NULL;
     if (!registration->is_dismissed) {
         if (registration->definition.reports_loss && !registration->agent->is_leaving) {
-            lost_announce(registration->agent, &registration->definition.spec.id, "command-failed");
+            announce_loss(registration, "command-failed");
         }
         remove_registration(registration, ": its client has disconnected");
     }
@@ -246,12 +278,20 @@ void registry_wait_until_stored(struct agent *agent, writer_done *done, void *co
 
 /* ---- Start and stop ---- */
 
+/* Taking a right away also withdraws the instances that needed it. */
+static bool check_right(const struct agent *agent, const struct definition *definition, struct error *error) {
+    const char *path = definition->client_socket, *service = definition->spec.id.service;
+    const struct client_socket_setting *socket = client_socket_settings_find(&agent->options.client_sockets, path);
+    return path[0] == '\0' || (socket != NULL && rights_allow(socket->rights, RIGHT_SERVICE, service)) ||
+           error_set(error, "the settings have no client socket %s with the right service:%s", path, service);
+}
+
 /* A TTL starts anew, since its client could not renew it while the agent was down. */
 static void restore_entry(void *context, const struct definition *definition) {
     struct agent *agent = context;
     char id[INSTANCE_ID_SIZE];
     struct error error;
-    bool is_offered = services_register(agent, &definition->spec, &error);
+    bool is_offered = check_right(agent, definition, &error) && services_register(agent, &definition->spec, &error);
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,

@@ -28,6 +28,12 @@ enum registry_result registry_add(struct agent *agent, const struct definition *
  * whether that changes the file. */
 json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool *was_stored);
 
+/* Returns NULL if the instance is not registered. *is_offered is false then, and if it could not be restored. */
+const struct definition *registry_find(struct agent *agent, const struct instance_id *id, bool *is_offered);
+
+/* Adds up `measure` over the registrations of a client socket. */
+size_t registry_sum(struct agent *agent, const char *client_socket, size_t (*measure)(const struct definition *));
+
 /* Calls `done` once, now or later: with NULL when the registrations are on disk, or else with the reason. */
 void registry_wait_until_stored(struct agent *agent, writer_done *done, void *context);
 

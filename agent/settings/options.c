@@ -113,6 +113,17 @@ static bool read_http(void *values, const struct setting *setting, const char *t
             error_set(error, "at most %d addresses are expected", HTTP_ADDRESSES_MAX));
 }
 
+/* Sockets from the same source accumulate, and replace those from other sources. */
+static bool read_client_socket(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct agent_options *options = values;
+    (void)setting;
+    if (options->client_sockets_source != options->source) {
+        memset(&options->client_sockets, 0, sizeof options->client_sockets);
+        options->client_sockets_source = options->source;
+    }
+    return client_socket_settings_add(&options->client_sockets, text, error);
+}
+
 static bool set_tag(struct agent_options *options, const char *text, struct error *error) {
     char *tag = plain_pair(text);
     bool good = tag_list_set(&options->tags, tag, error);
@@ -255,6 +266,10 @@ static const struct setting member_settings[] = {
     {"replay", NULL, "also receive recent events that were sent before this member joined", SWITCH(replay, ON_RESTART)},
     {"socket", "PATH", "the control socket, which the other commands connect to (" SOCKET_OF_SYSTEM " for root)",
      TEXT(socket, ON_RESTART)},
+    {"client-socket", "SOCKET",
+     "a further socket with limited rights, for a service: 'PATH group=NAME allow=RIGHTS', where the group is optional "
+     "and the rights are service:PATTERN and store-read, separated by commas; can be repeated",
+     SETTING_FUNCTION, 0, 0, FIELD(client_sockets), NULL, read_client_socket, ON_RESTART},
     {"http", "ADDRESS",
      "serve /metrics, /healthz, the web UI and the read-only API on this address and port, such as 127.0.0.1:9746; "
      "can be repeated, or separated by commas (off)",

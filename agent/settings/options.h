@@ -9,6 +9,7 @@
 #include "agent/http/control_socket.h"
 #include "agent/join/seed_commands.h"
 #include "agent/kv/settings.h"
+#include "agent/settings/client_sockets.h"
 #include "agent/settings/elections.h"
 #include "agent/settings/origins.h"
 #include "agent/settings/services.h"
@@ -35,6 +36,7 @@ struct agent_options {
     char cluster[NAME_SIZE];
     char key[PATH_SIZE], snapshot[PATH_SIZE], config[PATH_SIZE];
     char socket[SOCKET_PATH_SIZE];
+    struct client_socket_settings client_sockets;
     char http[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
     char http_token[PATH_SIZE], http_view_token[PATH_SIZE];
     bool metrics_omit_alive;
@@ -58,7 +60,8 @@ struct agent_options {
     struct log log;
     bool help;
     unsigned source; /* the source being read: the file, the environment or the flags */
-    unsigned seeds_source, handlers_source, checks_source, dns_source, http_source; /* the source of each list */
+    /* The source of each list: */
+    unsigned seeds_source, handlers_source, checks_source, dns_source, http_source, client_sockets_source;
 };
 
 extern const struct setting_groups agent_settings;

@@ -27,7 +27,9 @@ enum repetition {
 };
 
 static enum repetition repetition_of(const struct setting *setting) {
-    if (setting->size > 0 && strcmp(setting->name, "http") != 0) { /* a list, with a size because it needs a restart */
+    /* These lists have a size because they need a restart. */
+    const bool is_list = strcmp(setting->name, "http") == 0 || strcmp(setting->name, "client-socket") == 0;
+    if (setting->size > 0 && !is_list) {
         return REPLACES;
     }
     if (setting->kind == SETTING_PAIR_FUNCTION) {

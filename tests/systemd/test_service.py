@@ -4,6 +4,7 @@ import time
 import unittest
 
 import _debian
+import _manual
 
 KEY = f"key {_debian.KEY}\n"
 LOCAL = KEY + "bind 127.0.0.1\n"
@@ -100,6 +101,21 @@ class Service(unittest.TestCase):
         self.succeed(debian, "selkie members && systemctl reload selkie")  # which find it, too
         self.succeed(debian, "systemctl stop selkie && test -s /var/lib/selkie/other")
         self.succeed(debian, "sed -i /^socket/d /etc/selkie/agent.conf && systemctl start selkie && selkie members")
+
+    def test_the_client_socket_of_the_manual_works_in_the_sandbox(self):
+        debian = self.boot(LOCAL)
+        self.succeed(debian, "useradd --user-group web && mkdir -p /etc/systemd/system/selkie.service.d")
+        setting = _manual.file("docs/registration.md", "/etc/selkie/conf.d/web.conf")
+        drop_in = _manual.file("docs/registration.md", "/etc/systemd/system/selkie.service.d/web.conf")
+        for block in setting, drop_in:
+            self.succeed(debian, f"printf '%s\\n' '{block}' >{block.path}")
+        self.succeed(debian, "systemctl daemon-reload && systemctl restart selkie && selkie validate")
+        commands = _manual.block("docs/registration.md", "export SELKIE_SOCKET")
+        self.succeed(debian, f"runuser -u web -- sh -ec '{commands}'")
+        self.assertIn("permission denied", debian.run("runuser -u web -- selkie members")[1])
+        debian.until("journalctl -u selkie", "(web) on /run/selkie-web/agent.sock: POST /v1/drain web:8080")
+        self.succeed(debian, "systemctl kill --kill-who main --signal KILL selkie")
+        debian.until("runuser -u web -- selkie members --socket /run/selkie-web/agent.sock", "alive")
 
     def test_a_mount_of_its_runtime_directory_has_the_socket_after_a_restart(self):
         debian = self.boot(LOCAL)

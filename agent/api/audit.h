@@ -1,0 +1,24 @@
+/* Logs the Unix user behind a change. */
+#ifndef SELKIE_AGENT_API_AUDIT_H
+#define SELKIE_AGENT_API_AUDIT_H
+
+#include "agent/agent_state.h"
+
+/* Who sent a request. It stays valid after the response. */
+struct requester {
+    struct client_socket *socket; /* NULL: the control socket */
+    bool has_uid;
+    uid_t uid;
+    char route[64]; /* "POST /v1/drain" */
+};
+
+/* Returns NULL for a request on the control socket. */
+struct client_socket *client_socket_of(const struct http_request *request);
+
+struct requester requester_of(const struct http_request *request);
+
+/* `subject` may be "". Every reader of the API can read the log, so never pass a payload, or a key or value of the
+ * store. */
+void audit_log(const struct agent *agent, struct requester requester, const char *subject);
+
+#endif

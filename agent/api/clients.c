@@ -1,0 +1,192 @@
+#include "agent/api/clients.h"
+
+#include "agent/api/respond.h"
+#include "agent/events/describe.h"
+#include "agent/own_member.h"
+#include "agent/registry/registry.h"
+
+#include <string.h>
+#include <strings.h>
+
+enum {
+    SHARED_BYTES = 500,  /* of the member's 1,000 bytes, for all client sockets together */
+    INSTANCE_BYTES = 10, /* more than an instance takes in the member data besides its name and tags */
+
+    /* Each change is gossiped to all members, runs their handlers, and adds a line to the log. */
+    CHANGE_INTERVAL_MS = 100,
+    CHANGE_BURST = 100,
+
+    /* With this timeout and rate, all client sockets together stay below the node's 64 open queries. */
+    QUERY_TIMEOUT_S = 1,
+    QUERY_INTERVAL_MS = 250
+};
+
+static bool refuse(struct http_request *request, unsigned status, const struct error *error) {
+    respond_error(request, status, error->text);
+    return false;
+}
+
+/* ---- The rate of changes ---- */
+
+static bool admit_change(const struct client_socket *socket, struct http_request *request) {
+    struct error error;
+    if (socket->changes_due_ms < uv_now(&socket->agent->loop) + (uint64_t)CHANGE_BURST * CHANGE_INTERVAL_MS) {
+        return true;
+    }
+    error_set(&error, "a client socket may make %d changes per second: try again later", 1000 / CHANGE_INTERVAL_MS);
+    return refuse(request, 503, &error);
+}
+
+void clients_record_change(const struct agent *agent, struct requester requester, const char *instance) {
+    struct client_socket *socket = requester.socket;
+    audit_log(agent, requester, instance);
+    if (socket != NULL) {
+        if (socket->changes_due_ms < uv_now(&agent->loop)) {
+            socket->changes_due_ms = uv_now(&agent->loop);
+        }
+        socket->changes_due_ms += CHANGE_INTERVAL_MS;
+    }
+}
+
+/* ---- Instances ---- */
+
+/* A name alone would select the instances of others. An address would aim clients and checks at another host. */
+static bool check_id(const struct client_socket *socket, const struct instance_id *id, struct error *error) {
+    if (!rights_allow(socket->setting->rights, RIGHT_SERVICE, id->service)) {
+        return error_set(error, "this client socket lacks the right service:%s", id->service);
+    }
+    if (selkie_inet_port(&id->address) == 0) {
+        return error_set(error, "a client socket cannot change a whole service: %s:PORT is expected", id->service);
+    }
+    return selkie_inet_is_unspecified(&id->address) ||
+           error_set(error, "a client socket only has instances at the member's address: %s:%u is expected",
+                     id->service, selkie_inet_port(&id->address));
+}
+
+static bool check_owner(const struct client_socket *socket, const struct instance_id *id,
+                        const struct definition *registered, struct error *error) {
+    char text[INSTANCE_ID_SIZE];
+    return (registered != NULL && strcmp(registered->client_socket, socket->setting->path) == 0) ||
+           error_set(error, "%s was not registered through this client socket", instance_id_format(id, text));
+}
+
+static size_t size_of(const struct definition *definition) {
+    return strlen(definition->spec.id.service) + strlen(definition->spec.tags) + INSTANCE_BYTES;
+}
+
+/* The share shrinks when the operator adds a socket. What is registered already can still be renewed then. */
+static bool check_share(const struct client_socket *socket, const struct definition *definition,
+                        const struct definition *old, struct error *error) {
+    const size_t share = SHARED_BYTES / socket->agent->options.client_sockets.count;
+    const size_t old_size = old != NULL ? size_of(old) : 0;
+    const size_t total = registry_sum(socket->agent, socket->setting->path, size_of) - old_size + size_of(definition);
+    return size_of(definition) <= old_size || total <= share ||
+           error_set(error,
+                     "the instances of this client socket would take %zu bytes, and its limit is %zu: each takes %d "
+                     "bytes, plus its name and tags",
+                     total, share, INSTANCE_BYTES);
+}
+
+static bool has_other_instance(const struct agent *agent, const struct instance_id *id) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    struct selkie_node_instance instance;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
+        const struct instance_id other = instance_id_of(&instance);
+        if (strcasecmp(other.service, id->service) == 0 && !instance_id_equal(&other, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member with two instances of an election's service cannot lead. */
+static bool check_elections(const struct agent *agent, const struct instance_id *id, struct error *error) {
+    const struct election_settings *elections = &agent->options.elections;
+    for (size_t i = 0; i < elections->count; i++) {
+        if (strcasecmp(elections->items[i].service, id->service) == 0 && has_other_instance(agent, id)) {
+            return error_set(error, "the election %s needs exactly one instance of %s, and this member has another",
+                             elections->items[i].name, id->service);
+        }
+    }
+    return true;
+}
+
+/* services_register protects the instances of the settings and of the tags. */
+bool clients_admit_registration(struct http_request *request, struct definition *definition) {
+    const struct client_socket *socket = client_socket_of(request);
+    const struct instance_id *id = &definition->spec.id;
+    struct error error;
+    bool is_offered;
+    if (socket == NULL) {
+        return true;
+    }
+    const struct definition *old = registry_find(socket->agent, id, &is_offered);
+    if (!check_id(socket, id, &error) || (old != NULL && !check_owner(socket, id, old, &error)) ||
+        !check_share(socket, definition, old, &error) || !check_elections(socket->agent, id, &error)) {
+        return refuse(request, 403, &error);
+    }
+    memcpy(definition->client_socket, socket->setting->path, sizeof definition->client_socket);
+    return admit_change(socket, request);
+}
+
+static bool admit_instance(struct http_request *request, const char *instance, bool must_be_offered) {
+    const struct client_socket *socket = client_socket_of(request);
+    struct instance_id id;
+    struct error error;
+    bool is_offered;
+    if (socket == NULL) {
+        return true;
+    }
+    if (!instance_id_read(&id, instance, &error)) {
+        return refuse(request, 400, &error);
+    }
+    const struct definition *registered = registry_find(socket->agent, &id, &is_offered);
+    if (must_be_offered && !is_offered) { /* it is only stored, and the settings may now have this instance */
+        registered = NULL;
+    }
+    if (!check_id(socket, &id, &error) || !check_owner(socket, &id, registered, &error)) {
+        return refuse(request, 403, &error);
+    }
+    return admit_change(socket, request);
+}
+
+bool clients_admit_drain(struct http_request *request, const char *instance) {
+    return admit_instance(request, instance, true);
+}
+
+bool clients_admit_deregistration(struct http_request *request, const char *instance) {
+    return admit_instance(request, instance, false);
+}
+
+/* ---- Queries ---- */
+
+/* `selkie drain` asks all members what they know about this member. The query changes nothing. */
+static bool is_drain_confirmation(const struct agent *agent, const json_t *body) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    const double timeout_s = json_number_value(json_object_get(body, "timeout_s"));
+    json_t *address = describe_address(&self.address);
+    const bool is_about_self = json_equal(json_object_get(body, "payload"), address);
+    json_decref(address);
+    const bool has_filter =
+        json_array_size(json_object_get(body, "names")) > 0 || json_array_size(json_object_get(body, "tags")) > 0;
+    return strcmp(json_text_of(body, "name"), "selkie:view") == 0 && is_about_self && !has_filter && timeout_s > 0 &&
+           timeout_s <= QUERY_TIMEOUT_S;
+}
+
+bool clients_admit_query(struct http_request *request, const json_t *body) {
+    struct client_socket *socket = client_socket_of(request);
+    if (socket == NULL) {
+        return true;
+    }
+    const uint64_t now_ms = uv_now(&socket->agent->loop);
+    if (!is_drain_confirmation(socket->agent, body)) {
+        respond_error(request, 403, "this query needs the right event:*, which only the control socket has");
+        return false;
+    }
+    if (now_ms < socket->query_due_ms) {
+        respond_error(request, 503, "this client socket has just sent a query: try again later");
+        return false;
+    }
+    socket->query_due_ms = now_ms + QUERY_INTERVAL_MS;
+    return true;
+}

@@ -1,0 +1,94 @@
+#include "agent/settings/client_sockets.h"
+
+#include "cli/memory.h"
+#include "cli/suggestion.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define BLANKS " \t\r\n"
+
+const struct client_socket_setting *client_socket_settings_find(const struct client_socket_settings *settings,
+                                                                const char *path) {
+    for (size_t i = 0; i < settings->count; i++) {
+        if (strcmp(settings->items[i].path, path) == 0) {
+            return &settings->items[i];
+        }
+    }
+    return NULL;
+}
+
+static bool set_text(char *to, size_t size, const char *what, const char *text, struct error *error) {
+    if (to[0] != '\0') {
+        return error_set(error, "%s is given twice", what);
+    }
+    if (text[0] == '\0' || strlen(text) >= size) {
+        return error_set(error, "%s: 1 to %zu characters are expected", what, size - 1);
+    }
+    memcpy(to, text, strlen(text) + 1);
+    return true;
+}
+
+/* The path must be the same after a round trip through the JSON of stored registrations. */
+static bool read_path(struct client_socket_setting *socket, const char *path, struct error *error) {
+    if (path == NULL || path[0] != '/') {
+        return error_set(error, "an absolute path is expected first, as in /run/selkie/web.sock allow=service:web");
+    }
+    for (const char *c = path; *c != '\0'; c++) {
+        if (*c < ' ' || *c > '~') {
+            return error_set(error, "the path may only have printable ASCII characters");
+        }
+    }
+    return set_text(socket->path, sizeof socket->path, "the path", path, error);
+}
+
+/* Splits `word` in place. */
+static bool read_option(struct client_socket_setting *socket, char *word, struct error *error) {
+    static const char *const names[] = {"group", "allow", NULL};
+    char *value = strchr(word, '=');
+    if (value == NULL) {
+        return error_set(error, "unexpected \"%s\": group=NAME or allow=RIGHTS is expected, without spaces", word);
+    }
+    *value++ = '\0';
+    if (strcmp(word, "group") == 0) {
+        return set_text(socket->group, sizeof socket->group, word, value, error);
+    }
+    if (strcmp(word, "allow") == 0) {
+        return set_text(socket->rights, sizeof socket->rights, word, value, error);
+    }
+    return suggestion_refuse("option", word, names, error);
+}
+
+static bool add_socket(struct client_socket_settings *settings, const struct client_socket_setting *socket,
+                       struct error *error) {
+    if (socket->rights[0] == '\0') {
+        return error_set(error, "allow=RIGHTS is expected, as in allow=service:web,store-read");
+    }
+    if (client_socket_settings_find(settings, socket->path) != NULL) {
+        return error_set(error, "the socket %s is given twice", socket->path);
+    }
+    if (settings->count == CLIENT_SOCKETS_MAX) {
+        return error_set(error, "at most %d client sockets are expected", CLIENT_SOCKETS_MAX);
+    }
+    if (!rights_validate(socket->rights, error)) {
+        return false;
+    }
+    settings->items[settings->count++] = *socket;
+    return true;
+}
+
+bool client_socket_settings_add(struct client_socket_settings *settings, const char *text, struct error *error) {
+    char *copy = memory_copy(text), *rest;
+    char *word = strtok_r(copy, BLANKS, &rest);
+    bool good;
+    do {
+        struct client_socket_setting socket = {.path = ""};
+        good = read_path(&socket, word, error);
+        while (good && (word = strtok_r(NULL, BLANKS, &rest)) != NULL && word[0] != '/') {
+            good = read_option(&socket, word, error);
+        }
+        good = good && add_socket(settings, &socket, error);
+    } while (good && word != NULL);
+    free(copy);
+    return good;
+}
