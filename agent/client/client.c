@@ -254,6 +254,12 @@ static void explain_older_agent(const struct client_options *options, const char
     }
 }
 
+static void note_if_forbidden(const struct client_options *options, unsigned status) {
+    if (status == 403 && options->was_forbidden != NULL) {
+        *options->was_forbidden = true;
+    }
+}
+
 static bool set_refusal_error(const json_t *answer, struct error *error) {
     const char *refusal = json_string_value(json_object_get(answer, "error"));
     return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
@@ -286,6 +292,7 @@ json_t *client_request(const struct client_options *options, const char *method,
     }
     const unsigned status = http_message_status(message);
     json_t *answer = parse_response(message, error);
+    note_if_forbidden(options, status);
     explain_older_agent(options, target, status, error);
     return answer;
 }
@@ -425,6 +432,7 @@ int client_stream_open(const struct client_options *options, const char *method,
         *code = EXIT_NO_AGENT;
     }
     close(file);
+    note_if_forbidden(options, status);
     explain_older_agent(options, target, status, error);
     return -1;
 }

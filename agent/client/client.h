@@ -11,9 +11,10 @@ struct client_options {
     char socket[SOCKET_PATH_SIZE]; /* "": find the local agent */
     bool json;
     bool help;
-    bool takes_long; /* the response may take up to a minute */
-    unsigned wait_s; /* the timeout for any other response; 0: the default */
-    bool will_retry; /* for streams: an agent that is busy, leaving or silent also gives EXIT_NO_AGENT */
+    bool takes_long;     /* the response may take up to a minute */
+    unsigned wait_s;     /* the timeout for any other response; 0: the default */
+    bool will_retry;     /* for streams: an agent that is busy, leaving or silent also gives EXIT_NO_AGENT */
+    bool *was_forbidden; /* unless NULL, status 403 sets it: this is a client socket, and a retry cannot succeed */
 };
 
 /* The `main` of all client commands. Parses the command line into the command's options, and calls its `run`, which

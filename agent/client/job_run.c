@@ -137,6 +137,9 @@ static enum admission ask_to_start(struct job_wrapper *wrapper, struct error *er
     if (wrapper->stream >= 0) {
         return read_admission(wrapper, error);
     }
+    if (*options.was_forbidden) {
+        return SKIPPED;
+    }
     warn_of_overlap(wrapper, problem.text);
     if (code != EXIT_NO_AGENT) {
         return UNRECORDED;

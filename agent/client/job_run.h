@@ -20,7 +20,8 @@ struct job_options {
  * that different names stay different. */
 json_t *job_name_describe(const char *name);
 
-/* The words of the arguments are the command. Returns the exit status, unless a signal has killed the command. */
+/* The words of the arguments are the command. Returns the exit status, unless a signal has killed the command.
+ * The options need `was_forbidden`: on a client socket, the command does not start. */
 int job_run(const struct client_options *options, const struct job_options *job, const struct arguments *arguments,
             struct error *error);
 

@@ -169,7 +169,15 @@ static int run(void *values, const struct arguments *arguments, struct error *er
         error_set(error, "--one JOB is expected before the command, or --leader ELECTION");
         return EXIT_USAGE;
     }
-    return run_job(options, arguments, error);
+    bool was_forbidden = false;
+    struct run_options job = *options;
+    job.common.was_forbidden = &was_forbidden;
+    const int code = run_job(&job, arguments, error);
+    if (was_forbidden) {
+        error_set(error, "%s does not run: jobs need the control socket, and this is a client socket", job.job.name);
+        return EXIT_FAILURE;
+    }
+    return code;
 }
 
 const struct command run_command = {

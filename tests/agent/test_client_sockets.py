@@ -121,6 +121,17 @@ class Rights(Case):
         self.assertEqual(self.run_through(self.web, "undrain", "web:1")[0], 0)
 
 
+class Commands(Case):
+    def test_a_job_is_refused_whichever_member_owns_it(self):
+        agent = self.serve("--tag", "role=here")
+        self.agents.start("--tag", "role=there", join=agent)
+        until(lambda: len(agent.members()) == 2, agent)
+        for flags in "--tag role=here", "--tag role=there", "--tag role=here --no-overlap", "--quorum 2":
+            code, out, err = _selkie.run("run", "--socket", self.web.socket, "--one", "a", *flags.split(), "echo", "b")
+            self.assertEqual((code, out), (1, ""), flags)
+            self.assertRegex(err, r"^selkie run: a does not run: jobs need the control socket.*\n$")
+
+
 class Instances(Case):
     def test_instances_of_others_are_out_of_reach(self):
         agent = self.serve("--service", "web:1", "--tag", "service=api-a", "--tag", "port=4")
