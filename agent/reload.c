@@ -1,6 +1,7 @@
 #include "agent/reload.h"
 
 #include "agent/dns/dns.h"
+#include "agent/registry/registry.h"
 #include "agent/settings/member.h"
 #include "agent/settings/programs.h"
 #include "cli/memory.h"
@@ -124,6 +125,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     }
     dns_close_others(agent);
     services_use_settings(agent); /* also after an error, to complete the rollback */
+    registry_remove_evicted(agent);
     cluster_keys_wipe(&keys);
     return waiting;
 }

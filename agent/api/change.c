@@ -5,6 +5,7 @@
 #include "agent/leave.h"
 #include "agent/maintenance.h"
 #include "agent/own_member.h"
+#include "agent/registry/registry.h"
 #include "agent/reload.h"
 #include "agent/services/lost.h"
 #include "agent/settings/member.h"
@@ -151,6 +152,8 @@ static bool change_tags(struct change_request *change) {
         !member_set_tags(change->agent, &before, &after, &change->error)) {
         return false;
     }
+    services_use_tags(change->agent);
+    registry_remove_evicted(change->agent);
     json_put(change->result, "tags", describe_tags(own_member(change->agent->member.node).tags));
     return true;
 }

@@ -6,7 +6,6 @@
 #include "agent/registry/registry.h"
 
 #include <string.h>
-#include <strings.h>
 
 enum {
     SHARED_BYTES = 500,  /* of the member's 1,000 bytes, for all client sockets together */
@@ -87,31 +86,7 @@ static bool check_share(const struct client_socket *socket, const struct definit
                      total, share, INSTANCE_BYTES);
 }
 
-static bool has_other_instance(const struct agent *agent, const struct instance_id *id) {
-    const struct selkie_node_member self = own_member(agent->member.node);
-    struct selkie_node_instance instance;
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
-        const struct instance_id other = instance_id_of(&instance);
-        if (strcasecmp(other.service, id->service) == 0 && !instance_id_equal(&other, id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A member with two instances of an election's service cannot lead. */
-static bool check_elections(const struct agent *agent, const struct instance_id *id, struct error *error) {
-    const struct election_settings *elections = &agent->options.elections;
-    for (size_t i = 0; i < elections->count; i++) {
-        if (strcasecmp(elections->items[i].service, id->service) == 0 && has_other_instance(agent, id)) {
-            return error_set(error, "the election %s needs exactly one instance of %s, and this member has another",
-                             elections->items[i].name, id->service);
-        }
-    }
-    return true;
-}
-
-/* services_register protects the instances of the settings and of the tags. */
+/* services_register refuses conflicts with other instances. */
 bool clients_admit_registration(struct http_request *request, struct definition *definition) {
     const struct client_socket *socket = client_socket_of(request);
     const struct instance_id *id = &definition->spec.id;
@@ -122,7 +97,7 @@ bool clients_admit_registration(struct http_request *request, struct definition 
     }
     const struct definition *old = registry_find(socket->agent, id, &is_offered);
     if (!check_id(socket, id, &error) || (old != NULL && !check_owner(socket, id, old, &error)) ||
-        !check_share(socket, definition, old, &error) || !check_elections(socket->agent, id, &error)) {
+        !check_share(socket, definition, old, &error)) {
         return refuse(request, 403, &error);
     }
     memcpy(definition->client_socket, socket->setting->path, sizeof definition->client_socket);

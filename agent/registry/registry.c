@@ -40,6 +40,10 @@ static struct registry *registry_of(struct agent *agent) {
 
 /* ---- The list ---- */
 
+static bool is_of_client(const struct definition *definition) {
+    return definition->client_socket[0] != '\0';
+}
+
 static struct registration *find_registration(const struct registry *registry, const struct instance_id *id) {
     LIST_EACH (each, &registry->registrations, struct registration, link) {
         if (instance_id_equal(&each->definition.spec.id, id)) {
@@ -115,7 +119,7 @@ static void announce_loss(const struct registration *registration, const char *c
         total += json_integer_value(count);
     }
     json_decref(counts);
-    if (registration->definition.client_socket[0] == '\0' || total < CLIENT_LOSSES_MAX) {
+    if (!is_of_client(&registration->definition) || total < CLIENT_LOSSES_MAX) {
         lost_announce(registration->agent, &registration->definition.spec.id, cause);
     }
 }
@@ -189,6 +193,30 @@ static void dismiss_client(struct registration *registration) {
     }
 }
 
+/* ---- Evictions ---- */
+
+void registry_remove_evicted(struct agent *agent) {
+    char id[INSTANCE_ID_SIZE];
+    if (agent->registry == NULL) {
+        return;
+    }
+    LIST_EACH_SAFE (each, &agent->registry->registrations, struct registration, link) {
+        const struct definition *definition = &each->definition;
+        if (!is_of_client(definition) || !each->is_offered || services_has_client(agent, &definition->spec.id)) {
+            continue;
+        }
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "evicting %s of the client socket %s: it conflicts with an instance or an election of the operator",
+                  instance_id_format(&definition->spec.id, id), definition->client_socket);
+        if (definition->is_attached) {
+            dismiss_client(each);
+        }
+        each->is_offered = false;
+        remove_registration(each, "");
+        save(agent->registry);
+    }
+}
+
 /* ---- Requests ---- */
 
 static bool is_same_definition(const struct definition *a, const struct definition *b) {
@@ -211,17 +239,23 @@ static void forget_earlier_drain(struct agent *agent, const char *id) {
 enum registry_result registry_add(struct agent *agent, const struct definition *definition,
                                   struct http_request *request, struct error *error) {
     struct registry *registry = registry_of(agent);
-    const struct registration *old = find_registration(registry, &definition->spec.id);
+    struct registration *old = find_registration(registry, &definition->spec.id);
     char id[INSTANCE_ID_SIZE];
     instance_id_format(&definition->spec.id, id);
-    if (old != NULL && (old->definition.is_attached || definition->is_attached)) {
+    const bool evicts_old = old != NULL && is_of_client(&old->definition) && !is_of_client(definition);
+    if (old != NULL && !evicts_old && (old->definition.is_attached || definition->is_attached)) {
         error_set(error, "%s is registered already%s: `selkie deregister %s` removes that registration", id,
                   old->definition.is_attached ? ", for a running command" : "", id);
         return REGISTRY_CONFLICT;
     }
-    if (!services_register(agent, &definition->spec, error)) {
+    if (!services_register(agent, &definition->spec, is_of_client(definition), error)) {
         return REGISTRY_REFUSED;
     }
+    if (evicts_old) {
+        old->is_offered = true; /* one that could not be restored is evicted too */
+        old = NULL;
+    }
+    registry_remove_evicted(agent);
     if (old == NULL && !definition->is_resumed) {
         forget_earlier_drain(agent, id);
     }
@@ -291,7 +325,8 @@ static void restore_entry(void *context, const struct definition *definition) {
     struct agent *agent = context;
     char id[INSTANCE_ID_SIZE];
     struct error error;
-    bool is_offered = check_right(agent, definition, &error) && services_register(agent, &definition->spec, &error);
+    bool is_offered = check_right(agent, definition, &error) &&
+                      services_register(agent, &definition->spec, is_of_client(definition), &error);
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
@@ -333,6 +368,7 @@ void registry_restore(struct agent *agent) {
         struct registry *registry = registry_of(agent);
         snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);
         restore_from(agent, path);
+        registry_remove_evicted(agent);
         schedule_expiry(registry);
     }
 }

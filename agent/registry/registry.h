@@ -28,6 +28,9 @@ enum registry_result registry_add(struct agent *agent, const struct definition *
  * whether that changes the file. */
 json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool *was_stored);
 
+/* Ends the registrations of client sockets whose instances a change has evicted (services.h), and tells their clients. */
+void registry_remove_evicted(struct agent *agent);
+
 /* Returns NULL if the instance is not registered. *is_offered is false then, and if it could not be restored. */
 const struct definition *registry_find(struct agent *agent, const struct instance_id *id, bool *is_offered);
 

@@ -86,3 +86,15 @@ json_t *service_select(const json_t *services, const struct instance_id *selecto
     }
     return selected;
 }
+
+bool service_refuse_unknown(const json_t *own, const char *instances, struct error *error) {
+    struct suggestion suggestion = suggestion_for(instances);
+    bool is_name = strchr(instances, ':') == NULL;
+    const json_t *service;
+    size_t i;
+    json_array_foreach(own, i, service) {
+        suggestion_add(&suggestion, json_string_value(json_object_get(service, is_name ? "name" : "id")));
+    }
+    error_set(error, "this member has no %s \"%s\"", is_name ? "service" : "instance", instances);
+    return suggestion_complete(&suggestion, "", "`selkie services` lists the services of all members", error);
+}

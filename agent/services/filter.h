@@ -31,4 +31,7 @@ const char *service_shown_state(const json_t *service);
  * with that port. */
 json_t *service_select(const json_t *services, const struct instance_id *selector);
 
+/* Explains that the text `instances` selects none of this member's instances, and returns false. */
+bool service_refuse_unknown(const json_t *own, const char *instances, struct error *error);
+
 #endif

@@ -7,12 +7,12 @@
 #include "agent/events/describe.h"
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
+#include "agent/services/conflict.h"
 #include "agent/services/filter.h"
 #include "agent/settings/address_text.h"
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
-#include "cli/suggestion.h"
 #include "selkie/node.h"
 
 #include <stdio.h>
@@ -28,7 +28,7 @@ enum { FIRST_CHECKS_WITHIN_MS = 1000, FIRST_CHECKS_STEP_MAX_MS = 20 };
  * One instance that this agent offers. It connects the instance's health checks to the node, which keeps and gossips
  * the state. */
 
-enum instance_origin { ORIGIN_SETTINGS, ORIGIN_REGISTRATION };
+enum instance_origin { ORIGIN_SETTINGS, ORIGIN_REGISTRATION, ORIGIN_CLIENT /* registered on a client socket */ };
 
 struct own_instance {
     struct list_link link;
@@ -294,7 +294,8 @@ static bool own_instance_recheck(struct own_instance *instance, struct error *er
 
 static struct own_instance *find_by_id(const struct agent *agent, const struct instance_id *id) {
     LIST_EACH (instance, &agent->services.instances, struct own_instance, link) {
-        if (instance_id_equal(&instance->spec.id, id)) {
+        const bool is_evicted = instance->origin == ORIGIN_CLIENT && !instance->is_offered;
+        if (!is_evicted && instance_id_equal(&instance->spec.id, id)) {
             return instance;
         }
     }
@@ -342,6 +343,47 @@ static bool check_no_alias(const struct agent *agent, const struct instance_id *
     return true;
 }
 
+/* ---- The instances of client sockets, which yield to all others ---- */
+
+/* Returns an instance that conflicts with a client's instance with this id, or NULL. */
+static const struct own_instance *find_conflict(const struct agent *agent, const struct agent_options *options,
+                                                const struct instance_id *id) {
+    LIST_EACH (other, &agent->services.instances, const struct own_instance, link) {
+        if (other->is_offered && conflict_reason(&options->elections, id, &other->spec.id) != NULL) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* `kept` may be NULL. */
+static bool evict_clients(struct agent *agent, const struct agent_options *options, const struct instance_id *id,
+                          const struct own_instance *kept, struct error *error) {
+    LIST_EACH (each, &agent->services.instances, struct own_instance, link) {
+        if (each != kept && each->origin == ORIGIN_CLIENT && each->is_offered &&
+            conflict_reason(&options->elections, &each->spec.id, id) != NULL && !own_instance_withdraw(each, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Undoes the evictions of a change that was rolled back. */
+static void restore_clients(struct agent *agent, const struct agent_options *options) {
+    struct error ignored;
+    LIST_EACH (each, &agent->services.instances, struct own_instance, link) {
+        if (each->origin == ORIGIN_CLIENT && !each->is_offered &&
+            find_conflict(agent, options, &each->spec.id) == NULL) {
+            (void)own_instance_offer(each, &each->spec, &ignored);
+        }
+    }
+}
+
+bool services_has_client(const struct agent *agent, const struct instance_id *id) {
+    const struct own_instance *instance = find_by_id(agent, id);
+    return instance != NULL && instance->origin == ORIGIN_CLIENT;
+}
+
 /* ---- The service in the tags, which any instance of that name at the member's address hides ---- */
 
 static bool hides_tags(const struct instance_id *id, const char *service_tag) {
@@ -349,10 +391,10 @@ static bool hides_tags(const struct instance_id *id, const char *service_tag) {
            selkie_inet_is_unspecified(&id->address) && selkie_inet_port(&id->address) != 0;
 }
 
-/* Returns an instance that hides the service of this name in the tags, or NULL. */
+/* Returns an instance of the operator that hides the service of this name in the tags, or NULL. */
 static const struct own_instance *find_hiding(const struct agent *agent, const char *service_tag) {
     LIST_EACH (instance, &agent->services.instances, const struct own_instance, link) {
-        if (instance->is_offered && hides_tags(&instance->spec.id, service_tag)) {
+        if (instance->is_offered && instance->origin != ORIGIN_CLIENT && hides_tags(&instance->spec.id, service_tag)) {
             return instance;
         }
     }
@@ -376,7 +418,7 @@ bool services_check_tags(const struct agent *agent, const struct tag_list *befor
         return true;
     }
     LIST_EACH (instance, &agent->services.instances, const struct own_instance, link) {
-        if (hides_tags(&instance->spec.id, service)) {
+        if (instance->origin != ORIGIN_CLIENT && hides_tags(&instance->spec.id, service)) {
             if (selkie_inet_port(&instance->spec.id.address) == number) {
                 return true;
             }
@@ -388,6 +430,17 @@ bool services_check_tags(const struct agent *agent, const struct tag_list *befor
                      "the tags service and port would have no effect, because this member has the instance %s: add "
                      "another instance with `selkie register %s:%s`",
                      instance_id_format(&hiding->spec.id, id), service, port);
+}
+
+void services_use_tags(struct agent *agent) {
+    struct instance_id id = {.service = ""};
+    struct error ignored;
+    snprintf(id.service, sizeof id.service, "%s", tag_value(&agent->tags, "service"));
+    if (find_hiding(agent, id.service) == NULL) {
+        (void)evict_clients(agent, &agent->options, &id, NULL, &ignored);
+        free_withdrawn(agent);
+        notify_if_running(agent);
+    }
 }
 
 /* ---- The settings ---- */
@@ -407,7 +460,8 @@ static bool withdraw_removed(struct agent *agent, const struct agent_options *op
 static bool replaces_drained(const struct agent *agent, const char *service) {
     unsigned removed = 0, drained = 0;
     LIST_EACH (instance, &agent->services.instances, const struct own_instance, link) {
-        if (!instance->is_offered && strcasecmp(instance->spec.id.service, service) == 0) {
+        if (!instance->is_offered && instance->origin == ORIGIN_SETTINGS &&
+            strcasecmp(instance->spec.id.service, service) == 0) {
             removed++;
             drained += instance->is_drained;
         }
@@ -448,8 +502,12 @@ bool services_change(struct agent *agent, const struct agent_options *options, s
     struct instance_spec spec;
     bool good = withdraw_removed(agent, options, error);
     for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
-        good = offer_setting(agent, options, &spec, error);
+        good = evict_clients(agent, options, &spec.id, NULL, error) && offer_setting(agent, options, &spec, error);
     }
+    LIST_EACH (each, &agent->services.instances, const struct own_instance, link) { /* an election may be new */
+        good = good && (!each->is_offered || evict_clients(agent, options, &each->spec.id, each, error));
+    }
+    restore_clients(agent, options);
     return good;
 }
 
@@ -484,10 +542,11 @@ static bool would_hide_tags(const struct agent *agent, const struct instance_id 
     return hides_tags(id, service_tag) && find_hiding(agent, service_tag) == NULL;
 }
 
-bool services_register(struct agent *agent, const struct instance_spec *spec, struct error *error) {
+static bool offer_registration(struct agent *agent, const struct instance_spec *spec, enum instance_origin origin,
+                               struct error *error) {
     struct own_instance *instance = find_by_id(agent, &spec->id);
     char id[INSTANCE_ID_SIZE];
-    if (instance != NULL && instance->origin != ORIGIN_REGISTRATION) {
+    if (instance != NULL && instance->origin == ORIGIN_SETTINGS) {
         return error_set(error, "the instance %s is in the settings of the agent: change it there",
                          instance_id_format(&spec->id, id));
     }
@@ -501,23 +560,37 @@ bool services_register(struct agent *agent, const struct instance_spec *spec, st
         if (!check_no_alias(agent, &spec->id, error)) {
             return false;
         }
-        instance = own_instance_new(agent, ORIGIN_REGISTRATION, instance_spec_has_check(spec));
+        const struct own_instance *other =
+            origin == ORIGIN_CLIENT ? find_conflict(agent, &agent->options, &spec->id) : NULL;
+        if (other != NULL) {
+            return conflict_refuse(&agent->options.elections, &spec->id, &other->spec.id, error);
+        }
+        instance = own_instance_new(agent, origin, instance_spec_has_check(spec));
     }
     if (!own_instance_offer(instance, spec, error)) {
-        free_withdrawn(agent);
         return false;
     }
     if (agent->services.is_running) {
         own_instance_use_checks(instance, 0);
     }
-    notify_if_running(agent);
     return true;
+}
+
+bool services_register(struct agent *agent, const struct instance_spec *spec, bool is_client, struct error *error) {
+    const bool good = (is_client || evict_clients(agent, &agent->options, &spec->id, NULL, error)) &&
+                      offer_registration(agent, spec, is_client ? ORIGIN_CLIENT : ORIGIN_REGISTRATION, error);
+    if (!good && !is_client) {
+        restore_clients(agent, &agent->options);
+    }
+    free_withdrawn(agent);
+    notify_if_running(agent);
+    return good;
 }
 
 bool services_deregister(struct agent *agent, const struct instance_id *id, struct error *error) {
     struct own_instance *instance = find_by_id(agent, id);
     char text[INSTANCE_ID_SIZE];
-    if (instance == NULL || instance->origin != ORIGIN_REGISTRATION) {
+    if (instance == NULL || instance->origin == ORIGIN_SETTINGS) {
         return error_set(error, "the instance %s %s", instance_id_format(id, text),
                          instance == NULL ? "is not registered" : "is in the settings of the agent: remove it there");
     }
@@ -546,18 +619,6 @@ static bool find_in_node(const struct agent *agent, const struct instance_id *se
     return false;
 }
 
-static bool refuse_unknown(const json_t *own, const char *instances, struct error *error) {
-    struct suggestion suggestion = suggestion_for(instances);
-    bool is_name = strchr(instances, ':') == NULL;
-    const json_t *service;
-    size_t i;
-    json_array_foreach(own, i, service) {
-        suggestion_add(&suggestion, json_string_value(json_object_get(service, is_name ? "name" : "id")));
-    }
-    error_set(error, "this member has no %s \"%s\"", is_name ? "service" : "instance", instances);
-    return suggestion_complete(&suggestion, "", "`selkie services` lists the services of all members", error);
-}
-
 static bool recheck_if_drained(struct agent *agent, const struct instance_id *id, struct error *error) {
     struct selkie_node_instance in_node;
     bool is_drained = find_in_node(agent, id, &in_node) && in_node.is_draining;
@@ -581,7 +642,7 @@ bool services_drain(struct agent *agent, const char *instances, bool is_draining
     }
     json_t *own = describe_services(&self), *selected = service_select(own, &id), *service;
     const bool is_name = selkie_inet_port(&id.address) == 0;
-    bool good = json_array_size(selected) > 0 || refuse_unknown(own, instances, error);
+    bool good = json_array_size(selected) > 0 || service_refuse_unknown(own, instances, error);
     size_t i;
     json_array_foreach(selected, i, service) {
         good = good && instance_id_read(&id, json_text_of(service, "id"), error);

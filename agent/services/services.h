@@ -14,7 +14,7 @@ struct services {
     bool is_running; /* the agent has started, so checks run and changes are delivered */
 };
 
-/* ---- The settings. Registrations are left alone ---- */
+/* ---- The settings. They evict conflicting instances of client sockets, and leave other registrations alone ---- */
 
 /* Makes the node offer the instances of these settings. Set the tags afterwards, which notifies handlers. An error can
  * leave a partial change: undo it by calling again with the previous settings. */
@@ -28,8 +28,12 @@ void services_stop(struct agent *agent);
 
 /* ---- Registrations ---- */
 
-/* Adds or replaces a registered instance. An unchanged check keeps its state. On error, nothing changes. */
-bool services_register(struct agent *agent, const struct instance_spec *spec, struct error *error);
+/* Adds or replaces a registered instance. An unchanged check keeps its state. On error, nothing changes.
+ * In a conflict (conflict.h), the instance of a client socket is refused or evicted. */
+bool services_register(struct agent *agent, const struct instance_spec *spec, bool is_client, struct error *error);
+
+/* Returns false if a client socket's instance has been evicted. */
+bool services_has_client(const struct agent *agent, const struct instance_id *id);
 
 /* Removes the registered instance that has exactly this identity. */
 bool services_deregister(struct agent *agent, const struct instance_id *id, struct error *error);
@@ -55,5 +59,8 @@ const char *services_origin(const struct agent *agent, const struct selkie_node_
 /* Refuses a change of the tags `service` and `port` that would have no effect, because an instance hides it. */
 bool services_check_tags(const struct agent *agent, const struct tag_list *before, const struct tag_list *after,
                          struct error *error);
+
+/* After a change of the tags: evicts the instances of client sockets that hide the service in the tags. */
+void services_use_tags(struct agent *agent);
 
 #endif

@@ -154,7 +154,7 @@ class Instances(Case):
 
     def test_a_second_instance_cannot_depose_a_leader(self):
         self.serve("--service", "web:1", "--election", "a service=web", "--election", "b service=api-b")
-        self.refuse(self.web, "register", "WEB:2", "the election a")
+        self.refuse(self.web, "register", "WEB:2", "an election needs exactly one", 400)
         for _ in range(2):
             self.register(self.web, "api-b:1")
 
@@ -208,6 +208,75 @@ class Instances(Case):
         agent = self.serve(web="service:db")
         self.assertEqual(set(instances(agent)), {"web:1"})
         self.assertIn("with the right service:web", agent.text())
+
+
+class Conflicts(Case):
+    def configure(self, text=""):
+        config = self.agents.folder / "agent.conf"
+        config.write_text(f"log-level info\n{text}\n")
+        return config
+
+    def test_a_reload_evicts_conflicting_instances(self):
+        agent = self.serve("--config", self.configure())
+        cases = {
+            "service web:1": {"web:1", "web:2"},
+            "service web:127.0.0.1:1": {"web:127.0.0.1:1", "web:2"},
+            "service web:127.0.0.2:1": {"web:127.0.0.2:1", "web:2"},
+            "service web:3\nelection a service=web": {"web:3"},
+            "tag service=web\ntag port=3": {"web:3"},
+            "election a service=web": {"web:2"},
+        }
+        for text, expected in cases.items():
+            self.register(self.web, "web:2")
+            self.register(self.web, "web:1")
+            self.configure(text)
+            self.assertEqual(request(agent, "POST", "reload")[0], 200, text)
+            self.assertEqual(set(instances(agent)), expected, text)
+            self.assertEqual(request(self.web, "POST", "register", {"service": "web:1"})[0], 400, text)
+            until(lambda: set(self.stored()) == expected & {"web:2"}, agent)
+            self.configure()
+            self.assertEqual(request(agent, "POST", "reload")[0], 200)
+        self.assertIn(f"evicting web:1 of the client socket {self.web.socket}", agent.text())
+
+    def test_a_change_that_fails_evicts_nothing(self):
+        agent = self.serve("--config", self.configure())
+        self.register(self.web, "web:1")
+        request(agent, "POST", "drain", {"service": "web:1"})
+        self.configure("service web:1\nservice web:2\nservice zz:1")
+        self.register(agent, "zz:1")
+        self.assertEqual(request(agent, "POST", "reload")[0], 400)
+        self.assertEqual(request(agent, "PATCH", "tags", {"a": "x" * 450, "b": "x" * 450})[0], 200)
+        self.refuse(agent, "register", "web:1", "does not fit", 400, tags=["a" * 60, "b" * 60])
+        self.assertEqual(instances(agent), {"zz:1": "passing", "web:1": "draining"})
+        self.assertEqual(request(self.web, "POST", "deregister", {"service": "web:1"})[0], 200)
+
+    def test_a_registration_evicts_a_wrapper_and_tells_it(self):
+        agent = self.serve("--election", "a service=api-a")
+        for own, operators in ("web:1", "web:1"), ("web:2", "web:127.0.0.2:2"), ("api-a:1", "api-a:2"):
+            stream = self.open(self.web, "POST", "/v1/register", {"service": own, "attached": True})
+            self.register(agent, operators)
+            self.assertEqual(set(instances(agent)), {operators})
+            self.assertEqual([json.loads(line)["event"] for line in stream], ["registered", "deregistered"])
+            self.assertIn(request(self.web, "POST", "register", {"service": own})[0], (400, 403))
+            request(agent, "POST", "deregister", {"service": operators})
+
+    def test_the_tags_evict_an_instance_that_hides_their_service(self):
+        agent = self.serve()
+        self.register(self.web, "web:1")
+        self.assertEqual(request(agent, "PATCH", "tags", {"service": "web", "port": "2"})[0], 200)
+        self.assertEqual(set(instances(agent)), {"web:2"})
+        until(lambda: not self.stored(), agent)
+
+    def test_stored_instances_yield_in_either_order(self):
+        entries = [{"instance": name, "client_socket": str(self.web.socket)} for name in ("web:1", "api-a:1")]
+        entries += [{"instance": "web:127.0.0.2:1"}, {"instance": "api-a:2"}]
+        for order in entries, entries[::-1]:
+            self.file.write_text(json.dumps({"version": 1, "registrations": order}))
+            agent = self.serve("--election", "a service=api-a")
+            self.assertEqual(set(instances(agent)), {"web:127.0.0.2:1", "api-a:2"})
+            attached = {"service": "web:1", "attached": True}
+            self.assertEqual(self.open(agent, "POST", "/v1/register", attached).status, 200)
+            stop(agent)
 
 
 class Limits(Case):
