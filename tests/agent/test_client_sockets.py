@@ -131,6 +131,17 @@ class Commands(Case):
             self.assertEqual((code, out), (1, ""), flags)
             self.assertRegex(err, r"^selkie run: a does not run: jobs need the control socket.*\n$")
 
+    def test_wait_needs_no_right(self):
+        agent = self.serve("--service", "db:1", other="store-read")
+        peer = self.agents.start(join=agent)
+        for flags in "--members 2", "--joined --synced", "--service db":
+            code, _, err = self.run_through(self.other, "wait", *flags.split(), "--timeout", f"{DEADLINE // 2}s")
+            self.assertEqual((code, err), (0, ""))
+        peer.signal(signal.SIGSTOP)
+        self.addCleanup(peer.signal, signal.SIGCONT)
+        request(agent, "PATCH", "tags", {"a": "b"})  # the cached views still agree
+        self.assertEqual(self.run_through(self.other, "wait", "--members", "2", "--timeout", "0")[0], 1)
+
 
 class Instances(Case):
     def test_instances_of_others_are_out_of_reach(self):
