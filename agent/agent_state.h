@@ -60,7 +60,9 @@ struct agent {
     size_t http_listener_count;
     struct http_tokens http_tokens;
     struct client_socket client_sockets[CLIENT_SOCKETS_MAX];
-    size_t client_socket_count;    /* those that are open */
+    size_t client_socket_count; /* those that are open */
+    json_t *audit_lines;        /* the recent lines of the audit log, with their repeats; NULL: not serving */
+    uv_timer_t audit_timer;
     struct dns *dns;               /* NULL: off */
     struct list searches;          /* the programs that list hosts to join */
     struct registry *registry;     /* NULL: not used yet */

@@ -1,6 +1,7 @@
 /* The node's callbacks: how the agent reacts to what happens in the cluster. */
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
+#include "agent/api/audit.h"
 #include "agent/api/join_waits.h"
 #include "agent/base/systemd.h"
 #include "agent/dns/dns.h"
@@ -112,6 +113,7 @@ static void on_left(void *ctx, bool heard) {
     services_stop(agent);
     seed_search_stop(agent);
     accusers_clear(&agent->accused);
+    audit_stop(agent);
     registry_stop(agent);
     job_quorum_stop(agent);
     job_runs_stop(agent);

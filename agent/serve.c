@@ -1,6 +1,7 @@
 #include "agent/serve.h"
 
 #include "agent/api/api.h"
+#include "agent/api/audit.h"
 #include "agent/base/systemd.h"
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
@@ -139,8 +140,10 @@ bool serve(struct agent *agent, struct error *error) {
                       serve_clients(agent, error) && serve_commands(agent, error);
     if (!good) {
         serve_close_client_sockets(agent);
+        return false;
     }
-    return good;
+    audit_start(agent);
+    return true;
 }
 
 void serve_stop(struct agent *agent) {

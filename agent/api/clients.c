@@ -21,7 +21,11 @@ enum {
 };
 
 static bool refuse(struct http_request *request, unsigned status, const struct error *error) {
-    respond_error(request, status, error->text);
+    if (status == 403) {
+        audit_refuse(request, error->text);
+    } else {
+        respond_error(request, status, error->text);
+    }
     return false;
 }
 
@@ -36,7 +40,7 @@ static bool admit_change(const struct client_socket *socket, struct http_request
     return refuse(request, 503, &error);
 }
 
-void clients_record_change(const struct agent *agent, struct requester requester, const char *instance) {
+void clients_record_change(struct agent *agent, struct requester requester, const char *instance) {
     struct client_socket *socket = requester.socket;
     audit_log(agent, requester, instance);
     if (socket != NULL) {
@@ -155,7 +159,7 @@ bool clients_admit_query(struct http_request *request, const json_t *body) {
     }
     const uint64_t now_ms = uv_now(&socket->agent->loop);
     if (!is_drain_confirmation(socket->agent, body)) {
-        respond_error(request, 403, "this query needs the right event:*, which only the control socket has");
+        audit_refuse(request, "this query needs the right event:*, which only the control socket has");
         return false;
     }
     if (now_ms < socket->query_due_ms) {

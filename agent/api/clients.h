@@ -18,6 +18,6 @@ bool clients_admit_deregistration(struct http_request *request, const char *inst
 bool clients_admit_query(struct http_request *request, const json_t *body);
 
 /* Logs a change of an instance with its user, and counts it towards the rate limit of a client socket. */
-void clients_record_change(const struct agent *agent, struct requester requester, const char *instance);
+void clients_record_change(struct agent *agent, struct requester requester, const char *instance);
 
 #endif

@@ -1,4 +1,5 @@
 /* The route that finds the owners of a key, and checks the quorum of a job. */
+#include "agent/api/audit.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
@@ -125,7 +126,7 @@ void get_owners(struct agent *agent, struct http_request *request) {
     } else if (asked->quorum == 0) {
         respond(request, 200, find_owners(agent->member.node, asked));
     } else if (request->is_restricted) {
-        respond_error(request, 403, "the parameter quorum is only accepted on the control socket");
+        audit_refuse(request, "the parameter quorum is only accepted on the control socket");
     } else if (agent->is_leaving) {
         respond_error(request, 503, "the agent is leaving the cluster");
     } else if (!job_quorum_check(agent, asked->among, asked->quorum, on_quorum_checked, lookup)) {

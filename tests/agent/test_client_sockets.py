@@ -80,7 +80,7 @@ class Rights(Case):
                     status, answer = request(client, method, path, {})
                     self.assertEqual(status, 403, path)
                     self.assertRegex(answer["error"], r"the right (all|operate|\w+:\S+)")
-        self.assertNotIn("uid ", agent.text())
+        self.assertNotIn(": POST ", agent.text())
 
     def test_commands_work_and_print_the_missing_right(self):
         agent = self.serve("--name", "db-1")
@@ -432,6 +432,21 @@ class Users(Case):
         self.assertEqual(lines[:5], [*expected, "the control socket: POST /v1/kv/set"])
         self.assertRegex(lines[5], r"POST /v1/query a\S+b%s$")
         self.assertNotIn("hunter2", agent.text())
+
+    def test_repeats_and_refusals_are_logged_once_and_then_counted(self):
+        agent = self.serve()
+        for number in range(20):
+            request(agent, "POST", "kv/set", {"key": "a", "value": "b"})
+            request(self.web, "POST", "register", {"service": f"db:{number + 1}"})
+            for client in self.web, self.other:
+                request(client, "POST", "kv/set", {})
+        request(agent, "POST", "kv/delete", {"key": "a"})
+        stop(agent)
+        lines = re.findall(r"info +(?:(\d+) more from )?uid .*? on (.*)", agent.text())
+        repeated = ["the control socket: POST /v1/kv/set", f"{self.web.socket}: refused /v1/register"]
+        repeated += [f"{client.socket}: refused /v1/kv/set" for client in (self.web, self.other)]
+        first = [("", line) for line in (*repeated, "the control socket: POST /v1/kv/delete")]
+        self.assertEqual(lines, first + [("19", line) for line in repeated])
 
     @unittest.skipUnless(os.geteuid() == 0 and sys.platform == "linux", "only root can act as another user")
     def test_only_the_group_can_connect(self):
