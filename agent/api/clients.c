@@ -158,8 +158,8 @@ bool clients_admit_query(struct http_request *request, const json_t *body) {
         return true;
     }
     const uint64_t now_ms = uv_now(&socket->agent->loop);
-    if (!is_drain_confirmation(socket->agent, body)) {
-        audit_refuse(request, "this query needs the right event:*, which only the control socket has");
+    if (!rights_allow(socket->setting->rights, RIGHT_SERVICE, NULL) || !is_drain_confirmation(socket->agent, body)) {
+        audit_refuse(request, "only the control socket accepts this query, and this is a client socket");
         return false;
     }
     if (now_ms < socket->query_due_ms) {

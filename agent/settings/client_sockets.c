@@ -61,16 +61,13 @@ static bool read_option(struct client_socket_setting *socket, char *word, struct
 
 static bool add_socket(struct client_socket_settings *settings, const struct client_socket_setting *socket,
                        struct error *error) {
-    if (socket->rights[0] == '\0') {
-        return error_set(error, "allow=RIGHTS is expected, as in allow=service:web,store-read");
-    }
     if (client_socket_settings_find(settings, socket->path) != NULL) {
         return error_set(error, "the socket %s is given twice", socket->path);
     }
     if (settings->count == CLIENT_SOCKETS_MAX) {
         return error_set(error, "at most %d client sockets are expected", CLIENT_SOCKETS_MAX);
     }
-    if (!rights_validate(socket->rights, error)) {
+    if (socket->rights[0] != '\0' && !rights_validate(socket->rights, error)) {
         return false;
     }
     settings->items[settings->count++] = *socket;

@@ -267,7 +267,8 @@ static const struct setting member_settings[] = {
     {"socket", "PATH", "the control socket, which the other commands connect to (" SOCKET_OF_SYSTEM " for root)",
      TEXT(socket, ON_RESTART)},
     {"client-socket", "SOCKET",
-     "a further socket with limited rights, for a service: 'PATH group=NAME allow=RIGHTS', where the group is optional "
+     "a further socket with limited rights, for a service: 'PATH group=NAME allow=RIGHTS', where both options are "
+     "optional "
      "and the rights are service:PATTERN and store-read, separated by commas; can be repeated",
      SETTING_FUNCTION, 0, 0, FIELD(client_sockets), NULL, read_client_socket, ON_RESTART},
     {"http", "ADDRESS",

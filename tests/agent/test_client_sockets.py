@@ -71,15 +71,15 @@ class Rights(Case):
             self.assertEqual(code, 0, err)
             until(lambda: instances(peer) == expected, peer)
 
-    def test_every_other_change_is_refused_with_its_right(self):
+    def test_every_other_change_is_refused(self):
         agent = self.serve(other="store-read")
         allowed = {"register", "drain", "undrain", "deregister"}
         for method, path in ROUTES:
             for client in (self.other,) if path in allowed else (self.web, self.other):
-                if method != "GET":
+                if method != "GET" and path != "monitor":
                     status, answer = request(client, method, path, {})
                     self.assertEqual(status, 403, path)
-                    self.assertRegex(answer["error"], r"the right (all|operate|\w+:\S+)")
+                    self.assertIn("right service:" if path in allowed else "only the control socket", answer["error"])
         self.assertNotIn(": POST ", agent.text())
 
     def test_commands_work_and_print_the_missing_right(self):
@@ -87,13 +87,22 @@ class Rights(Case):
         self.assertEqual(request(agent, "POST", "kv/set", {"key": "a", "value": "b"})[0], 200)
         self.assertIn("db-1", self.run_through(self.other, "members")[1])
         self.assertEqual(self.run_through(self.web, "kv", "get", "--stale", "a")[1].strip(), "b")
-        for words, right in (("kv get a", "store-read"), ("kv set a c", "store:*"), ("register db:1", "service:db")):
+        for words, right in (("kv get a", "store-read"), ("register db:1", "service:db")):
             code, _, err = self.run_through(self.other, *words.split())
             self.assertEqual(code, 1)
             self.assertIn(f"lacks the right {right}", err)
-        self.assertIn("lacks the right all", self.run_through(self.web, "drain", "--all")[2])
+        self.assertIn("only the control socket", self.run_through(self.web, "drain", "--all")[2])
         for path in "kv", "kv/watch":
             self.assertEqual(request(self.other, "GET", path)[0], 403)
+
+    def test_a_socket_without_rights_only_reads(self):
+        agent = self.start("--client-socket", self.web.socket)
+        self.register(agent, "db:1")
+        self.assertIn("registered db:1", self.run_through(self.web, "monitor", "log", "--last", "100")[1])
+        self.refuse_all_changes(self.web, "web:1", "lacks the right service:")
+        self.assertEqual(request(self.web, "GET", "kv")[0], 403)
+        view = {"name": "selkie:view", "payload": agent.address, "timeout_s": 1}
+        self.assertEqual(request(self.web, "POST", "query", view)[0], 403)
 
     def test_a_client_reads_no_more_than_tcp(self):
         self.serve("--on", "event=/bin/true hunter2", "--join", "exec:/bin/true hunter2")
@@ -394,7 +403,7 @@ class Files(Case):
         start += f"client-socket {folder}/c allow=service:*\n"
         mistakes = {
             "a allow=store-read": "an absolute path",
-            "/a": "allow=RIGHTS is expected",
+            "/a allow=": "1 to 400 characters",
             "/a alow=store-read": "did you mean allow",
             "/a allow=all": 'unknown right "all"',
             "/a allow=store-read,": 'unknown right ""',
