@@ -4,6 +4,7 @@
 #include "agent/events/describe.h"
 #include "agent/own_member.h"
 #include "agent/registry/registry.h"
+#include "agent/services/filter.h"
 
 #include <string.h>
 
@@ -69,7 +70,7 @@ static bool check_id(const struct client_socket *socket, const struct instance_i
 static bool check_owner(const struct client_socket *socket, const struct instance_id *id,
                         const struct definition *registered, struct error *error) {
     char text[INSTANCE_ID_SIZE];
-    return (registered != NULL && strcmp(registered->client_socket, socket->setting->path) == 0) ||
+    return strcmp(registered->client_socket, socket->setting->path) == 0 ||
            error_set(error, "%s was not registered through this client socket", instance_id_format(id, text));
 }
 
@@ -108,6 +109,36 @@ bool clients_admit_registration(struct http_request *request, struct definition 
     return admit_change(socket, request);
 }
 
+static bool has_instance(const json_t *instances, const struct instance_id *id) {
+    json_t *selected = service_select(instances, id);
+    const bool is_found = json_array_size(selected) > 0;
+    json_decref(selected);
+    return is_found;
+}
+
+/* A lost record does not name its socket, so only the operator may clear it. */
+static bool refuse_unregistered(const struct agent *agent, struct http_request *request, const struct instance_id *id) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    json_t *own = describe_services(&self), *lost = lost_list(agent, &(struct service_filter){.name = id->service});
+    const bool exists = has_instance(own, id), is_lost = has_instance(lost, id);
+    char text[INSTANCE_ID_SIZE];
+    struct error error;
+    json_decref(own);
+    json_decref(lost);
+    instance_id_format(id, text);
+    if (exists) {
+        error_set(&error, "%s was not registered through this client socket", text);
+    } else if (is_lost) {
+        error_set(
+            &error,
+            "%s is a lost instance: only the operator can clear it, with `selkie deregister %s` on the control socket",
+            text, text);
+    } else {
+        error_set(&error, "this member has no instance %s", text);
+    }
+    return refuse(request, exists || is_lost ? 403 : 404, &error);
+}
+
 static bool admit_instance(struct http_request *request, const char *instance, bool must_be_offered) {
     const struct client_socket *socket = client_socket_of(request);
     struct instance_id id;
@@ -123,10 +154,10 @@ static bool admit_instance(struct http_request *request, const char *instance, b
     if (must_be_offered && !is_offered) { /* it is only stored, and the settings may now have this instance */
         registered = NULL;
     }
-    if (!check_id(socket, &id, &error) || !check_owner(socket, &id, registered, &error)) {
+    if (!check_id(socket, &id, &error) || (registered != NULL && !check_owner(socket, &id, registered, &error))) {
         return refuse(request, 403, &error);
     }
-    return admit_change(socket, request);
+    return registered != NULL ? admit_change(socket, request) : refuse_unregistered(socket->agent, request, &id);
 }
 
 bool clients_admit_drain(struct http_request *request, const char *instance) {

@@ -172,6 +172,15 @@ class Instances(Case):
         self.refuse(self.web, "register", "web:7", "unknown field", 400, client_socket=str(self.other.socket))
         self.assertEqual(instances(agent), before)
 
+    def test_missing_and_lost_instances_have_their_own_errors(self):
+        agent = self.serve()
+        for route in "drain", "undrain", "deregister":
+            self.refuse(self.web, route, "web:1", "has no instance web:1", 404)
+        self.register(self.web, "web:1", ttl_s=1)
+        until(lambda: request(agent, "GET", "services?stale=true")[1]["lost"], agent)
+        self.refuse(self.web, "deregister", "web:1", "only the operator can clear it")
+        self.assertEqual(request(agent, "POST", "deregister", {"service": "web:1"})[1]["forgotten"], 1)
+
     def test_a_second_instance_cannot_depose_a_leader(self):
         self.serve("--service", "web:1", "--election", "a service=web", "--election", "b service=api-b")
         self.refuse(self.web, "register", "WEB:2", "an election needs exactly one", 400)
