@@ -262,6 +262,46 @@ static void check_directory(const char *setting, const char *path, struct origin
     free(copy);
 }
 
+static bool is_in_group(gid_t gid) {
+    const int capacity = getgroups(0, NULL);
+    gid_t *groups = memory_zeroed((size_t)(capacity > 0 ? capacity : 1), sizeof *groups);
+    const int count = getgroups(capacity, groups);
+    bool is_member = getegid() == gid;
+    for (int i = 0; i < count; i++) {
+        is_member = is_member || groups[i] == gid;
+    }
+    free(groups);
+    return is_member;
+}
+
+static void add_warning(struct origins *origins, struct error *message) {
+    origins_locate(origins, message);
+    origins_add_notice(origins, SELKIE_LOG_WARNING, message);
+}
+
+/* Only notices: the agent may run as another user, and systemd may give it further groups. */
+static void check_client_access(const struct client_socket_setting *socket, struct origins *origins) {
+    char *copy = path_resolve(socket->path);
+    const char *directory = dirname(copy);
+    struct error message;
+    struct stat about;
+    gid_t gid;
+    if (stat(directory, &about) == 0 && (about.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+        error_set(&message, "--client-socket %s: other users can write to %s, and so put their own socket there",
+                  socket->path, directory);
+        add_warning(origins, &message);
+    }
+    if (socket->group[0] != '\0' && geteuid() != 0 && control_socket_find_group(socket->group, &gid, &message) &&
+        !is_in_group(gid)) {
+        error_set(&message,
+                  "--client-socket %s: this user is not in the group %s: the agent must be, under systemd with "
+                  "SupplementaryGroups=%s",
+                  socket->path, socket->group, socket->group);
+        add_warning(origins, &message);
+    }
+    free(copy);
+}
+
 static void check_directories(const struct agent_options *options, struct origins *origins) {
     char usual[SOCKET_PATH_SIZE];
     control_socket_default(usual);
@@ -270,6 +310,7 @@ static void check_directories(const struct agent_options *options, struct origin
     }
     for (size_t i = 0; i < options->client_sockets.count; i++) {
         check_directory("client-socket", options->client_sockets.items[i].path, origins);
+        check_client_access(&options->client_sockets.items[i], origins);
     }
     check_directory("snapshot", options->snapshot, origins);
     check_directory("kv-file", options->kv.file, origins);

@@ -32,7 +32,8 @@ static bool set_text(char *to, size_t size, const char *what, const char *text, 
 /* The path must be the same after a round trip through the JSON of stored registrations. */
 static bool read_path(struct client_socket_setting *socket, const char *path, struct error *error) {
     if (path == NULL || path[0] != '/') {
-        return error_set(error, "an absolute path is expected first, as in /run/selkie/web.sock allow=service:web");
+        return error_set(error,
+                         "an absolute path is expected first, as in /run/selkie-web/agent.sock allow=service:web");
     }
     for (const char *c = path; *c != '\0'; c++) {
         if (*c < ' ' || *c > '~') {

@@ -411,7 +411,7 @@ class Files(Case):
         start = f"socket {folder}/s\nsnapshot {folder}/n\nkv-file {folder}/k\n"
         start += f"client-socket {folder}/c allow=service:*\n"
         mistakes = {
-            "a allow=store-read": "an absolute path",
+            "a allow=store-read": "an absolute path is expected first, as in /run/selkie-web/agent.sock",
             "/a allow=": "1 to 400 characters",
             "/a alow=store-read": "did you mean allow",
             "/a allow=all": 'unknown right "all"',
@@ -434,6 +434,20 @@ class Files(Case):
         config.write_text(f"{start}client-socket {folder}/d allow=store-read\n")
         self.assertEqual(_selkie.run("validate", config), (0, "the settings are valid\n", ""))
         self.assertEqual(list(folder.iterdir()), [config])
+
+    def test_validate_warns_of_an_open_directory_and_a_missing_group(self):
+        folder = self.agents.folder
+        folder.chmod(0o777)
+        config, program = folder / "agent.conf", folder / "selkie"  # the build may be in a private directory
+        config.write_text(f"socket {folder}/s\nclient-socket {folder}/c group=54321\n")
+        config.chmod(0o644)
+        program.write_bytes(pathlib.Path(_selkie.SELKIE).read_bytes())
+        program.chmod(0o755)
+        user = 65534 if os.geteuid() == 0 else None
+        done = subprocess.run([program, "validate", config], user=user, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stderr, "agent.conf:2: .*other users can write to")
+        self.assertRegex(done.stderr, "agent.conf:2: .*not in the group 54321")
 
 
 class Users(Case):
