@@ -4,6 +4,7 @@
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
+#include "agent/registry/registry.h"
 #include "agent/services/filter.h"
 #include "agent/services/lost.h"
 #include "cli/memory.h"
@@ -139,6 +140,7 @@ static void drain(struct agent *agent, struct http_request *request, bool is_dra
                       "\"service\" is expected: a service of this member, as NAME, NAME:PORT or NAME:ADDRESS:PORT");
     } else if (clients_admit_drain(request, name)) {
         if (services_drain(agent, name, is_draining, &error)) {
+            registry_save_drains(agent);
             clients_record_change(agent, requester_of(request), name);
             respond(request, 200, json_object());
         } else {

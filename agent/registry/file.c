@@ -127,6 +127,19 @@ enum registry_file_state registry_file_read(const char *path, registry_file_on_e
     return state;
 }
 
+json_t *registry_file_read_drains(const char *path) {
+    FILE *stream = open_regular(path);
+    if (stream == NULL) {
+        return NULL;
+    }
+    json_t *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, NULL);
+    const bool is_known = json_integer_value(json_object_get(contents, "version")) == VERSION;
+    json_t *drains = is_known ? json_incref(json_object_get(contents, "client_drains")) : NULL;
+    (void)fclose(stream);
+    json_decref(contents);
+    return drains;
+}
+
 char *registry_file_set_aside(const char *path, struct error *error) {
     size_t size = strlen(path) + sizeof ".damaged-100";
     char *name = memory_zeroed(size, 1);
@@ -162,10 +175,13 @@ json_t *registry_file_entry(const struct definition *definition) {
     return entry;
 }
 
-char *registry_file_format(json_t *entries) {
+char *registry_file_format(json_t *entries, json_t *client_drains) {
     json_t *contents = json_object();
     json_put(contents, "version", json_count(VERSION));
     json_put(contents, "registrations", entries);
+    if (json_array_size(client_drains) > 0) {
+        json_put(contents, "client_drains", json_incref(client_drains));
+    }
     char *text = json_dumps(contents, JSON_INDENT(1) | JSON_REAL_PRECISION(14));
     json_decref(contents);
     if (text == NULL) {

@@ -6,6 +6,8 @@
  * Version 0.3 restores such an entry, and drops the field at its next write. Only the control socket can change the
  * entry after that, which is safe.
  *
+ * The list `client_drains` names the drained instances of client sockets, including attached ones (drains.h).
+ *
  * Readers ignore fields that they do not know. The version changes only if that would be wrong. */
 #ifndef SELKIE_AGENT_REGISTRY_FILE_H
 #define SELKIE_AGENT_REGISTRY_FILE_H
@@ -26,13 +28,16 @@ typedef void registry_file_on_entry(void *context, const struct definition *defi
 enum registry_file_state registry_file_read(const char *path, registry_file_on_entry *on_entry, void *context,
                                             struct error *error);
 
+/* Returns the file's `client_drains`, which the caller frees, or NULL. */
+json_t *registry_file_read_drains(const char *path);
+
 /* Renames a damaged file to a name that is not in use. Returns that name, which the caller frees, or NULL. */
 char *registry_file_set_aside(const char *path, struct error *error);
 
 /* Returns an entry, for the list that registry_file_format takes. */
 json_t *registry_file_entry(const struct definition *definition);
 
-/* Returns the contents of a file with these entries, and frees the list. The caller frees the text. */
-char *registry_file_format(json_t *entries);
+/* Returns the contents of a file with these entries, and frees their list. The caller frees the text. */
+char *registry_file_format(json_t *entries, json_t *client_drains);
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/registry/registry.h"
 
 #include "agent/agent_state.h"
+#include "agent/registry/drains.h"
 #include "agent/registry/file.h"
 #include "agent/services/lost.h"
 #include "cli/memory.h"
@@ -26,6 +27,8 @@ struct registry {
     uv_timer_t expiry;
     struct writer *writer;  /* NULL: nothing is stored */
     struct error no_writer; /* why */
+    json_t *held_drains;    /* see drains.h */
+    json_t *saved_drains;   /* the `client_drains` of the file; may be NULL */
 };
 
 static struct registry *registry_of(struct agent *agent) {
@@ -33,6 +36,7 @@ static struct registry *registry_of(struct agent *agent) {
         agent->registry = memory_zeroed(1, sizeof *agent->registry);
         (void)uv_timer_init(&agent->loop, &agent->registry->expiry);
         agent->registry->expiry.data = agent;
+        agent->registry->held_drains = json_object();
         error_set(&agent->registry->no_writer, "the agent has no --snapshot, next to which it stores registrations");
     }
     return agent->registry;
@@ -95,6 +99,7 @@ static void remove_registration(struct registration *registration, const char *w
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot remove %s: %s", text, error.text);
     }
     free(registration);
+    registry_save_drains(agent);
 }
 
 static void save(const struct registry *registry) {
@@ -107,7 +112,28 @@ static void save(const struct registry *registry) {
             json_append(entries, registry_file_entry(&each->definition));
         }
     }
-    writer_set(registry->writer, registry_file_format(entries));
+    writer_set(registry->writer, registry_file_format(entries, registry->saved_drains));
+}
+
+/* A leaving node keeps its instances, so the file keeps their drains. */
+void registry_save_drains(struct agent *agent) {
+    struct registry *registry = agent->registry;
+    char id[INSTANCE_ID_SIZE];
+    if (registry == NULL || agent->is_leaving) {
+        return;
+    }
+    json_t *drains = json_array(), *before = registry->saved_drains;
+    LIST_EACH (each, &registry->registrations, const struct registration, link) {
+        const struct instance_id *instance = &each->definition.spec.id;
+        if (services_has_client(agent, instance) && drains_is_drained(agent->member.node, instance)) {
+            json_append(drains, json_text(instance_id_format(instance, id)));
+        }
+    }
+    registry->saved_drains = drains;
+    if (json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before)) {
+        save(registry);
+    }
+    json_decref(before);
 }
 
 /* Each lost instance is an entry of the store, which a client must not be able to fill. */
@@ -236,6 +262,26 @@ static void forget_earlier_drain(struct agent *agent, const char *id) {
     }
 }
 
+/* Offers the instance. A new one is drained only if it resumes, and was drained under the same kind of owner. */
+static bool offer(struct agent *agent, const struct definition *definition, bool is_new, struct error *error) {
+    const struct instance_id *id = &definition->spec.id;
+    json_t *held = agent->registry->held_drains;
+    char text[INSTANCE_ID_SIZE];
+    const bool is_client = is_of_client(definition);
+    const bool is_drained = definition->is_resumed && drains_is_held(held, id, is_client);
+    if (!services_register(agent, &definition->spec, is_client, is_drained, error)) {
+        return false;
+    }
+    drains_release(held, id, is_client);
+    if (is_new && !is_drained && (is_client || !definition->is_resumed) && drains_is_drained(agent->member.node, id)) {
+        if (is_client) { /* the node has used up the drain that it remembered for the operator */
+            drains_hold(held, id, false);
+        }
+        forget_earlier_drain(agent, instance_id_format(id, text));
+    }
+    return true;
+}
+
 enum registry_result registry_add(struct agent *agent, const struct definition *definition,
                                   struct http_request *request, struct error *error) {
     struct registry *registry = registry_of(agent);
@@ -248,7 +294,7 @@ enum registry_result registry_add(struct agent *agent, const struct definition *
                   old->definition.is_attached ? ", for a running command" : "", id);
         return REGISTRY_CONFLICT;
     }
-    if (!services_register(agent, &definition->spec, is_of_client(definition), error)) {
+    if (!offer(agent, definition, old == NULL || evicts_old, error)) {
         return REGISTRY_REFUSED;
     }
     if (evicts_old) {
@@ -256,11 +302,9 @@ enum registry_result registry_add(struct agent *agent, const struct definition *
         old = NULL;
     }
     registry_remove_evicted(agent);
-    if (old == NULL && !definition->is_resumed) {
-        forget_earlier_drain(agent, id);
-    }
     bool is_renewal = old != NULL && old->is_offered && is_same_definition(&old->definition, definition);
     struct registration *registration = put_registration(agent, definition, true);
+    registry_save_drains(agent);
     if (!is_renewal) {
         log_write(&agent->options.log, SELKIE_LOG_INFO, "registered %s", id);
     }
@@ -325,8 +369,7 @@ static void restore_entry(void *context, const struct definition *definition) {
     struct agent *agent = context;
     char id[INSTANCE_ID_SIZE];
     struct error error;
-    bool is_offered = check_right(agent, definition, &error) &&
-                      services_register(agent, &definition->spec, is_of_client(definition), &error);
+    bool is_offered = check_right(agent, definition, &error) && offer(agent, definition, true, &error);
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
@@ -360,6 +403,17 @@ static void restore_from(struct agent *agent, const char *path) {
     }
 }
 
+void registry_take_drains(struct agent *agent) {
+    char path[sizeof agent->options.snapshot + sizeof REGISTRY_FILE_SUFFIX];
+    snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);
+    const bool has_file = agent->snapshot_conflict == NULL && agent->options.snapshot[0] != '\0';
+    json_t *drains = has_file ? registry_file_read_drains(path) : NULL;
+    if (drains != NULL) {
+        registry_of(agent)->saved_drains = drains;
+        drains_take(agent->registry->held_drains, agent->member.node, drains);
+    }
+}
+
 void registry_restore(struct agent *agent) {
     char path[sizeof agent->options.snapshot + sizeof REGISTRY_FILE_SUFFIX];
     if (agent->snapshot_conflict != NULL) {
@@ -369,6 +423,7 @@ void registry_restore(struct agent *agent) {
         snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);
         restore_from(agent, path);
         registry_remove_evicted(agent);
+        registry_save_drains(agent);
         schedule_expiry(registry);
     }
 }
@@ -391,6 +446,8 @@ void registry_stop(struct agent *agent) {
     if (registry->writer != NULL) {
         writer_close(registry->writer);
     }
+    json_decref(registry->held_drains);
+    json_decref(registry->saved_drains);
     agent->registry = NULL;
     registry->expiry.data = registry;
     uv_close((uv_handle_t *)&registry->expiry, on_closed);

@@ -19,6 +19,12 @@ enum registry_result {
 /* Registers the stored instances. Problems are logged, and do not keep the agent from starting. */
 void registry_restore(struct agent *agent);
 
+/* Call it before the node has instances, so that none of the operator's inherits the drain of a client. */
+void registry_take_drains(struct agent *agent);
+
+/* Call it after a drain or an undrain. */
+void registry_save_drains(struct agent *agent);
+
 /* Adds, replaces or renews a registration. For an attached registration, success takes over `request` and answers it
  * with a stream; otherwise `request` is not used. */
 enum registry_result registry_add(struct agent *agent, const struct definition *definition,

@@ -543,7 +543,7 @@ static bool would_hide_tags(const struct agent *agent, const struct instance_id 
 }
 
 static bool offer_registration(struct agent *agent, const struct instance_spec *spec, enum instance_origin origin,
-                               struct error *error) {
+                               bool is_drained, struct error *error) {
     struct own_instance *instance = find_by_id(agent, &spec->id);
     char id[INSTANCE_ID_SIZE];
     if (instance != NULL && instance->origin == ORIGIN_SETTINGS) {
@@ -566,6 +566,7 @@ static bool offer_registration(struct agent *agent, const struct instance_spec *
             return conflict_refuse(&agent->options.elections, &spec->id, &other->spec.id, error);
         }
         instance = own_instance_new(agent, origin, instance_spec_has_check(spec));
+        instance->is_drained = is_drained;
     }
     if (!own_instance_offer(instance, spec, error)) {
         return false;
@@ -576,9 +577,11 @@ static bool offer_registration(struct agent *agent, const struct instance_spec *
     return true;
 }
 
-bool services_register(struct agent *agent, const struct instance_spec *spec, bool is_client, struct error *error) {
-    const bool good = (is_client || evict_clients(agent, &agent->options, &spec->id, NULL, error)) &&
-                      offer_registration(agent, spec, is_client ? ORIGIN_CLIENT : ORIGIN_REGISTRATION, error);
+bool services_register(struct agent *agent, const struct instance_spec *spec, bool is_client, bool is_drained,
+                       struct error *error) {
+    const bool good =
+        (is_client || evict_clients(agent, &agent->options, &spec->id, NULL, error)) &&
+        offer_registration(agent, spec, is_client ? ORIGIN_CLIENT : ORIGIN_REGISTRATION, is_drained, error);
     if (!good && !is_client) {
         restore_clients(agent, &agent->options);
     }

@@ -29,8 +29,10 @@ void services_stop(struct agent *agent);
 /* ---- Registrations ---- */
 
 /* Adds or replaces a registered instance. An unchanged check keeps its state. On error, nothing changes.
- * In a conflict (conflict.h), the instance of a client socket is refused or evicted. */
-bool services_register(struct agent *agent, const struct instance_spec *spec, bool is_client, struct error *error);
+ * In a conflict (conflict.h), the instance of a client socket is refused or evicted. With `is_drained`, a new
+ * instance is draining from the start. */
+bool services_register(struct agent *agent, const struct instance_spec *spec, bool is_client, bool is_drained,
+                       struct error *error);
 
 /* Returns false if a client socket's instance has been evicted. */
 bool services_has_client(const struct agent *agent, const struct instance_id *id);

@@ -308,6 +308,53 @@ class Conflicts(Case):
             stop(agent)
 
 
+class Drains(Case):
+    def attach(self, client, service="web:1", **fields):
+        body = {"service": service, "attached": True, **fields}
+        self.assertEqual(self.open(client, "POST", "/v1/register", body).status, 200)
+
+    def drain(self, client):
+        self.assertEqual(request(client, "POST", "drain", {"service": "web:1"})[0], 200)
+
+    def test_the_operator_does_not_inherit_the_drain_of_a_client(self):
+        for register in self.register, self.attach:
+            for flags in "--service web:1", "--tag service=web --tag port=1":
+                agent = self.serve()
+                register(self.web, "web:1")
+                self.drain(self.web)
+                stop(agent)
+                for state in "passing", "draining":
+                    agent = self.serve(*flags.split())
+                    self.assertEqual(instances(agent), {"web:1": state}, flags)
+                    self.drain(agent)
+                    stop(agent)
+                self.snapshot.unlink()
+
+    def test_a_client_keeps_its_own_drain(self):
+        agent = self.serve()
+        self.register(self.web, "web:1")
+        self.attach(self.web, "web:2")
+        for service in "web:1", "web:2":
+            request(self.web, "POST", "drain", {"service": service})
+        for _ in range(2):
+            stop(agent)
+            agent = self.serve()
+            self.attach(self.web, "web:2", resumed=True)
+            self.assertEqual(instances(agent), {"web:1": "draining", "web:2": "draining"})
+
+    def test_a_client_neither_inherits_nor_ends_the_drain_of_the_operator(self):
+        agent = self.serve()
+        self.attach(agent)
+        self.drain(agent)
+        for resumed in False, True:
+            stop(agent)
+            agent = self.serve()
+            self.attach(self.web, "WEB:1", resumed=resumed)
+            self.assertEqual(list(instances(agent).values()), ["passing"])
+            self.attach(agent, resumed=True)
+            self.assertEqual(instances(agent), {"web:1": "draining"})
+
+
 class Limits(Case):
     def test_clients_leave_half_of_the_members_bytes(self):
         agent = self.serve(web="service:*", other="service:*")

@@ -1,0 +1,63 @@
+#include "agent/registry/drains.h"
+
+#include "agent/own_member.h"
+
+#include <stdio.h>
+
+enum { KEY_SIZE = sizeof "operator " + INSTANCE_ID_SIZE };
+
+static const char *format_key(char key[KEY_SIZE], const struct instance_id *id, bool is_client) {
+    char text[INSTANCE_ID_SIZE];
+    struct instance_id lower = *id;
+    service_name_lower(id->service, lower.service);
+    snprintf(key, KEY_SIZE, "%s %s", is_client ? "client" : "operator", instance_id_format(&lower, text));
+    return key;
+}
+
+void drains_hold(json_t *held, const struct instance_id *id, bool is_client) {
+    char key[KEY_SIZE];
+    json_put(held, format_key(key, id, is_client), json_true());
+}
+
+bool drains_is_held(const json_t *held, const struct instance_id *id, bool is_client) {
+    char key[KEY_SIZE];
+    return json_flag_of(held, format_key(key, id, is_client));
+}
+
+void drains_release(json_t *held, const struct instance_id *id, bool is_client) {
+    char key[KEY_SIZE];
+    (void)json_object_del(held, format_key(key, id, is_client));
+}
+
+bool drains_is_drained(const selkie_node *node, const struct instance_id *id) {
+    const struct selkie_node_member self = own_member(node);
+    struct selkie_node_instance instance;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
+        const struct instance_id other = instance_id_of(&instance);
+        if (instance_id_equal(&other, id)) {
+            return instance.is_draining;
+        }
+    }
+    return false;
+}
+
+/* The call fails if the snapshot has no such drain, which is as good. */
+static void forget_in_node(selkie_node *node, const struct instance_id *id) {
+    const int failed = selkie_node_remove_instance(node, id->service, &id->address);
+    (void)failed;
+}
+
+void drains_take(json_t *held, selkie_node *node, const json_t *instances) {
+    const json_t *text;
+    struct instance_id id;
+    struct error ignored;
+    size_t i;
+    json_array_foreach(instances, i, text) {
+        if (json_is_string(text) && instance_id_read(&id, json_string_value(text), &ignored)) {
+            drains_hold(held, &id, true);
+            forget_in_node(node, &id);
+            selkie_inet_set_port(&id.address, 0); /* the only instance of a service is also stored by name */
+            forget_in_node(node, &id);
+        }
+    }
+}
