@@ -369,6 +369,10 @@ static void restore_entry(void *context, const struct definition *definition) {
     struct agent *agent = context;
     char id[INSTANCE_ID_SIZE];
     struct error error;
+    if (is_of_client(definition) && services_has_conflict(agent, &definition->spec.id)) {
+        (void)put_registration(agent, definition, true); /* for registry_remove_evicted */
+        return;
+    }
     bool is_offered = check_right(agent, definition, &error) && offer(agent, definition, true, &error);
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);

@@ -542,6 +542,10 @@ static bool would_hide_tags(const struct agent *agent, const struct instance_id 
     return hides_tags(id, service_tag) && find_hiding(agent, service_tag) == NULL;
 }
 
+bool services_has_conflict(const struct agent *agent, const struct instance_id *id) {
+    return find_conflict(agent, &agent->options, id) != NULL || would_hide_tags(agent, id);
+}
+
 static bool offer_registration(struct agent *agent, const struct instance_spec *spec, enum instance_origin origin,
                                bool is_drained, struct error *error) {
     struct own_instance *instance = find_by_id(agent, &spec->id);

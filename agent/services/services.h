@@ -34,6 +34,9 @@ void services_stop(struct agent *agent);
 bool services_register(struct agent *agent, const struct instance_spec *spec, bool is_client, bool is_drained,
                        struct error *error);
 
+/* Returns true if a new instance of a client socket with this id would be refused for a conflict. */
+bool services_has_conflict(const struct agent *agent, const struct instance_id *id);
+
 /* Returns false if a client socket's instance has been evicted. */
 bool services_has_client(const struct agent *agent, const struct instance_id *id);
 

@@ -229,7 +229,7 @@ class Instances(Case):
         self.file.write_text(STORED % self.web.socket)
         agent = self.serve("--service", "web:2")
         self.refuse(self.web, "drain", "web:2", "not registered through")
-        self.assertEqual(request(self.web, "POST", "deregister", {"service": "web:2"})[0], 200)
+        self.refuse(self.web, "deregister", "web:2", "not registered through")
         self.assertEqual(instances(agent)["web:2"], "passing")
 
     def test_an_instance_goes_with_its_right(self):
@@ -295,6 +295,16 @@ class Conflicts(Case):
         self.assertEqual(request(agent, "PATCH", "tags", {"service": "web", "port": "2"})[0], 200)
         self.assertEqual(set(instances(agent)), {"web:2"})
         until(lambda: not self.stored(), agent)
+
+    def test_a_restart_evicts_for_good(self):
+        for flags in "--service web:1", "--tag service=web --tag port=3", "--service web:3 --election a":
+            entry = {"instance": "web:1", "client_socket": str(self.web.socket)}
+            self.file.write_text(json.dumps({"version": 1, "registrations": [entry]}))
+            agent = self.serve(*("a service=web" if word == "a" else word for word in flags.split()))
+            stop(agent)
+            self.assertEqual(self.stored(), [], flags)
+            self.assertIn("evicting web:1", agent.text())
+            self.assertNotIn("cannot restore", agent.text())
 
     def test_stored_instances_yield_in_either_order(self):
         entries = [{"instance": name, "client_socket": str(self.web.socket)} for name in ("web:1", "api-a:1")]
