@@ -170,17 +170,17 @@ bool clients_admit_deregistration(struct http_request *request, const char *inst
 
 /* ---- Queries ---- */
 
-/* `selkie drain` asks all members what they know about this member. The query changes nothing. */
-static bool is_drain_confirmation(const struct agent *agent, const json_t *body) {
+/* `selkie drain` asks all members what they know about this member, and `selkie wait` asks some for their views. The query changes nothing. */
+static bool is_view_query(const struct agent *agent, const json_t *body) {
     const struct selkie_node_member self = own_member(agent->member.node);
     const double timeout_s = json_number_value(json_object_get(body, "timeout_s"));
     json_t *address = describe_address(&self.address);
     const bool is_about_self = json_equal(json_object_get(body, "payload"), address);
     json_decref(address);
-    const bool has_filter =
-        json_array_size(json_object_get(body, "names")) > 0 || json_array_size(json_object_get(body, "tags")) > 0;
-    return strcmp(json_text_of(body, "name"), "selkie:view") == 0 && is_about_self && !has_filter && timeout_s > 0 &&
-           timeout_s <= QUERY_TIMEOUT_S;
+    const bool has_no_payload = json_string_length(json_object_get(body, "payload")) == 0;
+    const bool has_tags = json_array_size(json_object_get(body, "tags")) > 0;
+    return strcmp(json_text_of(body, "name"), "selkie:view") == 0 && (is_about_self || has_no_payload) && !has_tags &&
+           timeout_s > 0 && timeout_s <= QUERY_TIMEOUT_S;
 }
 
 bool clients_admit_query(struct http_request *request, const json_t *body) {
@@ -189,7 +189,7 @@ bool clients_admit_query(struct http_request *request, const json_t *body) {
         return true;
     }
     const uint64_t now_ms = uv_now(&socket->agent->loop);
-    if (!rights_allow(socket->setting->rights, RIGHT_SERVICE, NULL) || !is_drain_confirmation(socket->agent, body)) {
+    if (!is_view_query(socket->agent, body)) {
         audit_refuse(request, "only the control socket accepts this query, and this is a client socket");
         return false;
     }

@@ -101,8 +101,6 @@ class Rights(Case):
         self.assertIn("registered db:1", self.run_through(self.web, "monitor", "log", "--last", "100")[1])
         self.refuse_all_changes(self.web, "web:1", "lacks the right service:")
         self.assertEqual(request(self.web, "GET", "kv")[0], 403)
-        view = {"name": "selkie:view", "payload": agent.address, "timeout_s": 1}
-        self.assertEqual(request(self.web, "POST", "query", view)[0], 403)
 
     def test_a_client_reads_no_more_than_tcp(self):
         self.serve("--on", "event=/bin/true hunter2", "--join", "exec:/bin/true hunter2")
@@ -117,11 +115,11 @@ class Rights(Case):
         for name in "we", "web2", "api", "xapi-a", "store-read":
             self.refuse_all_changes(self.web, f"{name}:1", f"lacks the right service:{name}")
 
-    def test_the_only_query_is_that_of_a_drain(self):
+    def test_the_only_query_is_that_for_views(self):
         agent = self.serve()
         view = {"name": "selkie:view", "payload": agent.address, "timeout_s": 1}
         others = {"name": "selkie:keys"}, {"name": "a"}, {"payload": "a"}, {"timeout_s": 2}, {"timeout_s": None}
-        for change in (*others, {"names": ["a"]}, {"tags": ["a=b"]}):
+        for change in (*others, {"tags": ["a=b"]}):
             self.assertEqual(request(self.web, "POST", "query", {**view, **change})[0], 403, change)
         statuses = [self.open(self.web, "POST", "/v1/query", view).status for _ in range(30)]
         self.assertEqual((statuses[0], set(statuses)), (200, {200, 503}))
@@ -146,9 +144,10 @@ class Commands(Case):
         for flags in "--members 2", "--joined --synced", "--service db":
             code, _, err = self.run_through(self.other, "wait", *flags.split(), "--timeout", f"{DEADLINE // 2}s")
             self.assertEqual((code, err), (0, ""))
+        self.assertEqual(self.run_through(self.other, "wait", "--timeout", "0")[0], 0)  # despite the rate limit
+        self.assertNotIn("refused /v1/query", agent.text())
         peer.signal(signal.SIGSTOP)
         self.addCleanup(peer.signal, signal.SIGCONT)
-        request(agent, "PATCH", "tags", {"a": "b"})  # the cached views still agree
         self.assertEqual(self.run_through(self.other, "wait", "--members", "2", "--timeout", "0")[0], 1)
 
 
