@@ -71,7 +71,8 @@ static bool check_owner(const struct client_socket *socket, const struct instanc
                         const struct definition *registered, struct error *error) {
     char text[INSTANCE_ID_SIZE];
     return strcmp(registered->client_socket, socket->setting->path) == 0 ||
-           error_set(error, "%s was not registered through this client socket", instance_id_format(id, text));
+           error_set(error, "another owner holds %s: it was not registered through this client socket",
+                     instance_id_format(id, text));
 }
 
 static size_t size_of(const struct definition *definition) {
@@ -127,7 +128,7 @@ static bool refuse_unregistered(const struct agent *agent, struct http_request *
     json_decref(lost);
     instance_id_format(id, text);
     if (exists) {
-        error_set(&error, "%s was not registered through this client socket", text);
+        error_set(&error, "another owner holds %s: it was not registered through this client socket", text);
     } else if (is_lost) {
         error_set(
             &error,

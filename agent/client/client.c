@@ -24,12 +24,12 @@ enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
 
 #define FIELD(field, kind) SETTING_FIELD(struct client_options, field, kind, 0, 1)
 
-static const struct setting common_settings[] = {
-    {"json", NULL, "print JSON", FIELD(json, SETTING_SWITCH)},
-    {"socket", "PATH", "the control socket of the agent, or a client socket (this user's socket, or else the system's)",
-     FIELD(socket, SETTING_TEXT)},
-    {"help", NULL, "print this help", FIELD(help, SETTING_SWITCH)},
-    SETTING_END};
+static const struct setting common_settings[] = {{"json", NULL, "print JSON", FIELD(json, SETTING_SWITCH)},
+                                                 {"socket", "PATH",
+                                                  "the socket of the agent (this user's socket, or else the system's)",
+                                                  FIELD(socket, SETTING_TEXT)},
+                                                 {"help", NULL, "print this help", FIELD(help, SETTING_SWITCH)},
+                                                 SETTING_END};
 
 /* A command that runs a program has no --json. A command that needs no agent has only --help. */
 static const struct setting *settings_of(const struct command *command) {

@@ -255,7 +255,10 @@ int control_socket_connect(const char *path, bool *no_agent, struct error *error
     } else if (*no_agent && path[0] == '\0') {
         error_set(error, "no agent is running on this machine: start one with `selkie agent`");
     } else if (*no_agent) {
-        error_set(error, "no agent is running at %s: start one with `selkie agent --socket %s`", path, path);
+        error_set(error,
+                  "no agent is running at %s: if this is a client socket, ask the operator; otherwise "
+                  "start one with `selkie agent --socket %s`",
+                  path, path);
     } else if (why == EAGAIN) {
         error_set(error, "the agent at %s does not respond: is it stopped?", address.sun_path);
     } else if (why == EACCES) {

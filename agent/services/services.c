@@ -551,14 +551,14 @@ static bool offer_registration(struct agent *agent, const struct instance_spec *
     struct own_instance *instance = find_by_id(agent, &spec->id);
     char id[INSTANCE_ID_SIZE];
     if (instance != NULL && instance->origin == ORIGIN_SETTINGS) {
-        return error_set(error, "the instance %s is in the settings of the agent: change it there",
-                         instance_id_format(&spec->id, id));
+        return error_set(error, "the instance %s is in the settings of the agent: %s",
+                         instance_id_format(&spec->id, id),
+                         origin == ORIGIN_CLIENT ? "it is the operator's" : "change it there");
     }
     if (would_hide_tags(agent, &spec->id)) {
-        return error_set(error,
-                         "the instance %s would replace the service in this member's tags: give that service a "
-                         "`service` line in the settings",
-                         instance_id_format(&spec->id, id));
+        return error_set(error, "the instance %s would replace the service in this member's tags%s",
+                         instance_id_format(&spec->id, id),
+                         origin == ORIGIN_CLIENT ? "" : ": give that service a `service` line in the settings");
     }
     if (instance == NULL) {
         if (!check_no_alias(agent, &spec->id, error)) {

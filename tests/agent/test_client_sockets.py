@@ -138,6 +138,15 @@ class Commands(Case):
             self.assertEqual((code, out), (1, ""), flags)
             self.assertRegex(err, r"^selkie run: a does not run: jobs need the control socket.*\n$")
 
+    def test_advice_suits_a_client(self):
+        self.assertIn("if this is a client socket, ask the operator", self.run_through(self.web, "members")[2])
+        self.assertNotIn("client socket", _selkie.run("help", "run")[1])
+        agent = self.serve("--service", "web:1", "--tag", "service=api-a", "--tag", "port=4")
+        self.register(agent, "web:2")
+        self.refuse(self.web, "register", "web:2", "another owner holds web:2")
+        self.refuse(self.web, "register", "web:1", "it is the operator's", 400)
+        self.assertNotIn("settings", self.run_through(self.web, "register", "api-a:9")[2])
+
     def test_wait_needs_no_right(self):
         agent = self.serve("--service", "db:1", other="store-read")
         peer = self.agents.start(join=agent)
