@@ -103,6 +103,7 @@ static bool start_joining(struct agent *agent, struct error *error) {
 }
 
 static bool offer_services(struct agent *agent, struct error *error) {
+    agent->lost.is_of_client = services_has_client;
     registry_take_drains(agent);
     return services_change(agent, &agent->options, error);
 }

@@ -96,7 +96,7 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     char text[INSTANCE_ID_SIZE];
     bool was_stored;
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
-    const size_t forgotten = lost_forget(agent, id);
+    const size_t forgotten = lost_forget(agent, id, client_socket_of(request) != NULL);
     json_put(object, "removed", removed);
     json_put(object, "forgotten", json_count(forgotten));
     json_put(object, "warning", json_null());

@@ -47,7 +47,7 @@ static bool is_key_of_member(const char *key, const char *address) {
 
 /* The caller frees the text. */
 static char *format_record(const struct selkie_node_member *member, const struct selkie_node_instance *instance,
-                           const char *cause) {
+                           const char *cause, bool is_client) {
     const struct instance_id id = instance_id_of(instance);
     const bool has_port = selkie_inet_port(&instance->address) != 0;
     char text[INSTANCE_ID_SIZE], time[LOG_TIME_SIZE];
@@ -60,7 +60,23 @@ static char *format_record(const struct selkie_node_member *member, const struct
     json_put(object, "member_address", describe_address(&member->address));
     json_put(object, "cause", json_string(cause));
     json_put(object, "since", json_string(log_time(time)));
+    if (is_client) {
+        json_put(object, "client", json_true());
+    }
     return json_line(object);
+}
+
+static bool is_of_client(const struct agent *agent, const struct instance_id *id) {
+    return agent->lost.is_of_client != NULL && agent->lost.is_of_client(agent, id);
+}
+
+/* A client socket must not end a loss that the operator's instance has announced. `text` may be NULL. */
+static bool is_protected(const char *text, bool by_client) {
+    json_t *record = by_client && text != NULL ? json_loads(text, 0, NULL) : NULL;
+    const bool is_operators = record != NULL && !json_flag_of(record, "client") &&
+                              strcmp(json_text_of(record, "cause"), "member-failed") != 0;
+    json_decref(record);
+    return is_operators;
 }
 
 /* ---- Records in memory ---- */
@@ -71,6 +87,10 @@ static uint64_t now_us(const struct agent *agent) {
 
 static uint64_t age_of(const struct agent *agent, const json_t *record) {
     return now_us(agent) - (uint64_t)json_integer_value(json_array_get(record, RECORD_TIME));
+}
+
+static const char *text_of(const json_t *record) {
+    return json_string_value(json_array_get(record, RECORD_TEXT));
 }
 
 static void remember(struct agent *agent, const char *key, const char *text) {
@@ -89,12 +109,12 @@ static void remember(struct agent *agent, const char *key, const char *text) {
 }
 
 /* Drops the records of a service that have at least this age. */
-static void drop_older(struct agent *agent, const char *service, uint64_t age_us) {
+static void drop_older(struct agent *agent, const char *service, uint64_t age_us, bool by_client) {
     json_t *records = json_object_get(agent->lost.records, service), *record;
     const char *key;
     void *next;
     json_object_foreach_safe(records, next, key, record) {
-        if (age_of(agent, record) >= age_us) {
+        if (age_of(agent, record) >= age_us && !is_protected(text_of(record), by_client)) {
             (void)json_object_del(records, key);
         }
     }
@@ -129,23 +149,23 @@ static bool delete_entry(struct agent *agent, const char *key) {
 }
 
 /* `address`: only the entries of this member; NULL: all with the prefix. */
-static void delete_entries(struct agent *agent, const char *prefix, const char *address) {
+static void delete_entries(struct agent *agent, const char *prefix, const char *address, bool by_client) {
     char key[SELKIE_KV_KEY_MAX + 1];
     struct selkie_kv_entry entry;
     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(agent->member.node, prefix, at, &entry);
          at = &entry) {
         snprintf(key, sizeof key, "%s", entry.key);
         entry.key = key; /* a delete frees the original */
-        if (address == NULL || is_key_of_member(key, address)) {
+        if ((address == NULL || is_key_of_member(key, address)) && !is_protected(entry.value, by_client)) {
             (void)delete_entry(agent, key);
         }
     }
 }
 
-static void delete_service(struct agent *agent, const char *name) {
+static void delete_service(struct agent *agent, const char *name, bool by_client) {
     char service[SERVICE_NAME_SIZE], prefix[KEY_SIZE];
     snprintf(prefix, sizeof prefix, KEY_PREFIX "%s/", service_name_lower(name, service));
-    delete_entries(agent, prefix, NULL);
+    delete_entries(agent, prefix, NULL, by_client);
 }
 
 /* ---- Reading ---- */
@@ -183,7 +203,7 @@ static void visit_records(const struct agent *agent, record_visitor *visit, void
             if (age_of(agent, record) >= KEPT_US || has_member_left(node, key)) {
                 (void)json_object_del(records, key);
             } else {
-                visit(context, name, json_string_value(json_array_get(record, RECORD_TEXT)));
+                visit(context, name, text_of(record));
             }
         }
     }
@@ -222,6 +242,7 @@ static void list_record(void *context, const char *service, const char *text) {
     }
     json_t *record = json_loads(text, 0, NULL);
     if (is_valid_record(record) && service_filter_matches(listing->filter, record)) {
+        (void)json_object_del(record, "client");
         json_append(listing->list, json_incref(record));
         json_put(listing->services, service, json_true());
     }
@@ -248,15 +269,26 @@ static bool find_instance(const struct selkie_node_member *member, const struct 
     return false;
 }
 
+static bool is_key_protected(const struct agent *agent, const char *key, bool by_client) {
+    char service[SERVICE_NAME_SIZE];
+    struct selkie_kv_entry entry;
+    (void)parse_key(key, service);
+    return is_protected(text_of(json_object_get(json_object_get(agent->lost.records, service), key)), by_client) ||
+           (selkie_node_kv_get(agent->member.node, key, &entry) && is_protected(entry.value, by_client));
+}
+
 void lost_announce(struct agent *agent, const struct instance_id *id, const char *cause) {
     const struct selkie_node_member self = own_member(agent->member.node);
     struct selkie_node_instance instance;
     char key[KEY_SIZE];
-    if (!find_instance(&self, id, &instance) || instance.state == SELKIE_SERVICE_DRAINING) {
+    const bool is_client = is_of_client(agent, id);
+    format_key(key, &self.address, id);
+    if (!find_instance(&self, id, &instance) || instance.state == SELKIE_SERVICE_DRAINING ||
+        is_key_protected(agent, key, is_client)) {
         return;
     }
-    char *text = format_record(&self, &instance, cause);
-    if (!write_entry(agent, format_key(key, &self.address, id), text)) {
+    char *text = format_record(&self, &instance, cause, is_client);
+    if (!write_entry(agent, key, text)) {
         remember(agent, key, text);
     }
     free(text);
@@ -278,25 +310,28 @@ static bool has_moved(const struct agent *agent, const struct selkie_node_member
 
 /* ---- Forgetting them ---- */
 
-static bool forget_key(struct agent *agent, const char *key) {
+static bool forget_key(struct agent *agent, const char *key, bool by_client) {
     char service[SERVICE_NAME_SIZE];
+    if (is_key_protected(agent, key, by_client)) {
+        return false;
+    }
     (void)parse_key(key, service);
     const bool was_in_memory = json_object_del(json_object_get(agent->lost.records, service), key) == 0;
     return delete_entry(agent, key) || was_in_memory;
 }
 
-size_t lost_forget(struct agent *agent, const struct instance_id *id) {
+size_t lost_forget(struct agent *agent, const struct instance_id *id, bool by_client) {
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
     if (selkie_inet_port(&id->address) != 0) {
         const struct selkie_node_member self = own_member(agent->member.node);
-        return forget_key(agent, format_key(key, &self.address, id));
+        return forget_key(agent, format_key(key, &self.address, id), by_client);
     }
     json_t *counts = lost_count(agent);
     const size_t count = (size_t)json_integer_value(json_object_get(counts, service_name_lower(id->service, service)));
     json_decref(counts);
     if (count > 0) {
-        drop_older(agent, service, 0);
-        delete_service(agent, service);
+        drop_older(agent, service, 0, false);
+        delete_service(agent, service, false);
         snprintf(key, sizeof key, KEY_PREFIX "%s", service);
         (void)write_entry(agent, key, "{}"); /* without a store, each agent needs the command */
     }
@@ -305,15 +340,18 @@ size_t lost_forget(struct agent *agent, const struct instance_id *id) {
 
 void lost_forget_member(struct agent *agent, const struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE];
-    delete_entries(agent, KEY_PREFIX, selkie_inet_format(address, text));
+    delete_entries(agent, KEY_PREFIX, selkie_inet_format(address, text), false);
 }
 
 /* `what` is the name of a service, or a key. */
-static void mark_obsolete(struct agent *agent, const char *what) {
+static void mark_obsolete(struct agent *agent, const char *what, bool by_client) {
     if (agent->lost.obsolete == NULL) {
         agent->lost.obsolete = json_array();
     }
-    json_append(agent->lost.obsolete, json_text(what));
+    json_t *item = json_object();
+    json_put(item, "what", json_text(what));
+    json_put(item, "by_client", json_boolean(by_client));
+    json_append(agent->lost.obsolete, item);
 }
 
 void lost_delete_obsolete(struct agent *agent) {
@@ -321,11 +359,12 @@ void lost_delete_obsolete(struct agent *agent) {
     size_t i;
     agent->lost.obsolete = NULL;
     json_array_foreach(obsolete, i, item) {
-        const char *what = json_string_value(item);
+        const char *what = json_text_of(item, "what");
+        const bool by_client = json_flag_of(item, "by_client");
         if (service_name_is_valid(what)) {
-            delete_service(agent, what);
+            delete_service(agent, what, by_client);
         } else {
-            (void)forget_key(agent, what);
+            (void)forget_key(agent, what, by_client);
         }
     }
     json_decref(obsolete);
@@ -338,22 +377,23 @@ void lost_follow_service(struct agent *agent, const struct selkie_node_member *m
     const struct selkie_node_instance *instance = &change->instance;
     const struct instance_id id = instance_id_of(instance);
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
+    const bool by_client = member->is_self && is_of_client(agent, &id);
     format_key(key, &member->address, &id);
     service_name_lower(id.service, service);
     if (change->is_gone) {
         if (member->status == SELKIE_MEMBER_FAILED && instance->state != SELKIE_SERVICE_DRAINING &&
             !has_moved(agent, member, &id)) {
-            char *text = format_record(member, instance, "member-failed");
+            char *text = format_record(member, instance, "member-failed", false);
             remember(agent, key, text);
             free(text);
         }
     } else if (instance->state == SELKIE_SERVICE_PASSING) {
-        drop_older(agent, service, 0);
+        drop_older(agent, service, 0, by_client);
         if (member->is_self) {
-            mark_obsolete(agent, service);
+            mark_obsolete(agent, service, by_client);
         }
     } else if (member->is_self) { /* the instance is back, and its own state says the rest */
-        mark_obsolete(agent, key);
+        mark_obsolete(agent, key, by_client);
     } else {
         (void)json_object_del(json_object_get(agent->lost.records, service), key);
     }
@@ -364,7 +404,7 @@ void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry)
     char service[SERVICE_NAME_SIZE];
     const char *rest = parse_key(entry->key, service);
     if (rest != NULL && *rest == '\0' && entry->value != NULL) {
-        drop_older(agent, service, entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0);
+        drop_older(agent, service, entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0, false);
     }
 }
 
@@ -374,7 +414,8 @@ void lost_notify_synced(struct agent *agent) {
     struct selkie_node_instance instance;
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
         if (instance.state == SELKIE_SERVICE_PASSING) {
-            mark_obsolete(agent, instance.service);
+            const struct instance_id id = instance_id_of(&instance);
+            mark_obsolete(agent, instance.service, is_of_client(agent, &id));
         }
     }
     lost_delete_obsolete(agent);

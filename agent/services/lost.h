@@ -6,7 +6,9 @@
  * the key-value store, or keeps it in memory if the store is off or full. All entries expire after a day:
  *
  *     selkie/lost/SERVICE/ADDRESS/ID   the JSON of docs/api.md. SERVICE is in lower case, ADDRESS is the member's
- *     selkie/lost/SERVICE              `selkie deregister SERVICE` has run: all agents drop their earlier records */
+ *     selkie/lost/SERVICE              `selkie deregister SERVICE` has run: all agents drop their earlier records
+ *
+ * The record of a client socket's instance also has `"client": true`, which the API leaves out. */
 #ifndef SELKIE_AGENT_SERVICES_LOST_H
 #define SELKIE_AGENT_SERVICES_LOST_H
 
@@ -17,8 +19,11 @@ struct agent;
 
 /* All zeros at the start. */
 struct lost_instances {
-    json_t *records;  /* those in memory */
-    json_t *obsolete; /* the services and keys whose entries are to be deleted */
+    json_t *records; /* those in memory */
+    json_t
+        *obsolete; /* the services and keys whose entries are to be deleted, each with whether a client caused that */
+    /* Whether a client socket has this instance. It is a callback, because services.c depends on this file. */
+    bool (*is_of_client)(const struct agent *agent, const struct instance_id *id);
 };
 
 /* ---- Changes ---- */
@@ -27,8 +32,8 @@ struct lost_instances {
 void lost_announce(struct agent *agent, const struct instance_id *id, const char *cause);
 
 /* Forgets one lost instance of this member, or without a port all those of the service in the cluster. Returns how many
- * there were. */
-size_t lost_forget(struct agent *agent, const struct instance_id *id);
+ * there were. A client socket always names a port. */
+size_t lost_forget(struct agent *agent, const struct instance_id *id, bool by_client);
 
 /* Forgets what a member has announced, because it is gone for good. */
 void lost_forget_member(struct agent *agent, const struct selkie_inet *address);

@@ -189,6 +189,23 @@ class Instances(Case):
         self.refuse(self.web, "deregister", "web:1", "only the operator can clear it")
         self.assertEqual(request(agent, "POST", "deregister", {"service": "web:1"})[1]["forgotten"], 1)
 
+    def test_a_client_ends_only_the_losses_of_clients(self):
+        def lost():
+            return [each["id"] for each in request(agent, "GET", "services?stale=true")[1]["lost"]]
+
+        for flags in (), ("--kv", "off"):
+            agent = self.serve(*flags)
+            self.register(agent, "web:1", ttl_s=1)
+            self.register(self.web, "web:2", ttl_s=1)
+            until(lambda: len(lost()) == 2, agent)
+            self.register(self.web, "web:1")
+            self.assertEqual(request(self.web, "POST", "deregister", {"service": "web:1"})[1]["forgotten"], 0)
+            self.assertEqual(lost(), ["web:1"], flags)
+            self.register(agent, "web:3")
+            self.assertEqual(lost(), [])
+            request(agent, "POST", "deregister", {"service": "web:3"})
+            stop(agent)
+
     def test_a_second_instance_cannot_depose_a_leader(self):
         self.serve("--service", "web:1", "--election", "a service=web", "--election", "b service=api-b")
         self.refuse(self.web, "register", "WEB:2", "an election needs exactly one", 400)
