@@ -107,10 +107,10 @@ static void use_options(const struct agent_options *options) {
         use_check(text);
     }
     for (size_t i = 0; i < options->client_sockets.count; i++) {
-        const char *rights = options->client_sockets.items[i].rights;
-        const bool has_services = rights_allow(rights, RIGHT_SERVICE, NULL);
-        FUZZ_MUST(has_services || rights_allow(rights, RIGHT_STORE_READ, NULL));
-        FUZZ_MUST(has_services || !rights_allow(rights, RIGHT_SERVICE, "web"));
+        const struct client_socket_setting *socket = &options->client_sockets.items[i];
+        const bool has_services = client_socket_allows_service(socket, NULL);
+        FUZZ_MUST(!selkie_rights_allow(socket->rights, "store:x"));
+        FUZZ_MUST(has_services || !client_socket_allows_service(socket, "web"));
     }
     use_seeds(options);
 }

@@ -64,7 +64,6 @@ WHOLE_FILES = {
     "agent/services/filter.c": "filters of /v1/services",
     "agent/settings/elections.c": "--election, and names of elections in requests",
     "agent/settings/client_sockets.c": "--client-socket",
-    "agent/base/rights.c": "lists of rights",
     "agent/settings/services.c": "--service",
     "agent/settings/tag_list.c": "tags in settings and requests",
     "agent/base/base64.c": "values of the store, and passwords",

@@ -56,7 +56,7 @@ void clients_record_change(struct agent *agent, struct requester requester, cons
 
 /* A name alone would select the instances of others. An address would aim clients and checks at another host. */
 static bool check_id(const struct client_socket *socket, const struct instance_id *id, struct error *error) {
-    if (!rights_allow(socket->setting->rights, RIGHT_SERVICE, id->service)) {
+    if (!client_socket_allows_service(socket->setting, id->service)) {
         return error_set(error, "this client socket lacks the right service:%s", id->service);
     }
     if (selkie_inet_port(&id->address) == 0) {

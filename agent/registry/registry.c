@@ -360,7 +360,7 @@ void registry_wait_until_stored(struct agent *agent, writer_done *done, void *co
 static bool check_right(const struct agent *agent, const struct definition *definition, struct error *error) {
     const char *path = definition->client_socket, *service = definition->spec.id.service;
     const struct client_socket_setting *socket = client_socket_settings_find(&agent->options.client_sockets, path);
-    return path[0] == '\0' || (socket != NULL && rights_allow(socket->rights, RIGHT_SERVICE, service)) ||
+    return path[0] == '\0' || (socket != NULL && client_socket_allows_service(socket, service)) ||
            error_set(error, "the settings have no client socket %s with the right service:%s", path, service);
 }
 

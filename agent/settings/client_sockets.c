@@ -2,11 +2,14 @@
 
 #include "cli/memory.h"
 #include "cli/suggestion.h"
+#include "selkie/credential.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define BLANKS " \t\r\n"
+#define SERVICE_RIGHT "service:"
 
 const struct client_socket_setting *client_socket_settings_find(const struct client_socket_settings *settings,
                                                                 const char *path) {
@@ -16,6 +19,30 @@ const struct client_socket_setting *client_socket_settings_find(const struct cli
         }
     }
     return NULL;
+}
+
+bool client_socket_allows_service(const struct client_socket_setting *socket, const char *service) {
+    char right[RIGHTS_SIZE];
+    if (service == NULL) {
+        return strstr(socket->rights, SERVICE_RIGHT) != NULL;
+    }
+    snprintf(right, sizeof right, SERVICE_RIGHT "%s", service);
+    return selkie_rights_allow(socket->rights, right);
+}
+
+/* A client socket knows only two of the rights that a credential can have. */
+static bool check_rights(const char *rights, struct error *error) {
+    char errmsg[SELKIE_ERRMSG_SIZE];
+    for (const char *item = rights; item != NULL;) {
+        const size_t length = strcspn(item, ",");
+        const bool is_store_read = length == strlen("store-read") && strncmp(item, "store-read", length) == 0;
+        if (!is_store_read && strncmp(item, SERVICE_RIGHT, strlen(SERVICE_RIGHT)) != 0) {
+            return error_set(error, "unknown right \"%.*s\": service:PATTERN or store-read is expected", (int)length,
+                             item);
+        }
+        item = item[length] == ',' ? item + length + 1 : NULL;
+    }
+    return selkie_rights_validate(rights, errmsg) == NULL || error_set(error, "%s", errmsg);
 }
 
 static bool set_text(char *to, size_t size, const char *what, const char *text, struct error *error) {
@@ -68,7 +95,7 @@ static bool add_socket(struct client_socket_settings *settings, const struct cli
     if (settings->count == CLIENT_SOCKETS_MAX) {
         return error_set(error, "at most %d client sockets are expected", CLIENT_SOCKETS_MAX);
     }
-    if (socket->rights[0] != '\0' && !rights_validate(socket->rights, error)) {
+    if (socket->rights[0] != '\0' && !check_rights(socket->rights, error)) {
         return false;
     }
     settings->items[settings->count++] = *socket;

@@ -2,10 +2,9 @@
 #ifndef SELKIE_AGENT_SETTINGS_CLIENT_SOCKETS_H
 #define SELKIE_AGENT_SETTINGS_CLIENT_SOCKETS_H
 
-#include "agent/base/rights.h"
 #include "agent/http/control_socket.h"
 
-enum { CLIENT_SOCKETS_MAX = 8, GROUP_NAME_SIZE = 256 };
+enum { CLIENT_SOCKETS_MAX = 8, GROUP_NAME_SIZE = 256, RIGHTS_SIZE = 401 };
 
 struct client_socket_setting {
     char path[SOCKET_PATH_SIZE]; /* absolute. It identifies the socket, also in stored registrations */
@@ -25,5 +24,8 @@ bool client_socket_settings_add(struct client_socket_settings *settings, const c
 /* Returns NULL if no socket has this path. */
 const struct client_socket_setting *client_socket_settings_find(const struct client_socket_settings *settings,
                                                                 const char *path);
+
+/* Returns true if the socket has the right `service:` for this service, or with NULL for at least one service. */
+bool client_socket_allows_service(const struct client_socket_setting *socket, const char *service);
 
 #endif

@@ -498,7 +498,7 @@ class Files(Case):
             "/a alow=store-read": "did you mean allow",
             "/a allow=all": 'unknown right "all"',
             "/a allow=store-read,": 'unknown right ""',
-            "/a allow=service:*b": "a prefix and *",
+            "/a allow=service:*b": "a prefix and one final *",
             "/a allow=store-read group=no-such-group": 'no group "no-such-group"',
             f"{folder}/c allow=store-read": "given twice",
             f"{folder}/./c allow=store-read": "for another client socket",
