@@ -34,7 +34,8 @@ static const struct command *const commands[] = {
     &register_command,     &deregister_command, &drain_command,       &undrain_command, &event_command,
     &query_command,        &kv_command,         &monitor_command,     &why_command,     &owner_command,
     &leader_command,       &run_command,        &jobs_command,        &rtt_command,     &wait_command,
-    &reachability_command, &stats_command,      &keys_command,        &keygen_command,  &demo_command,
+    &reachability_command, &stats_command,      &keys_command,        &keygen_command,  &authority_command,
+    &credential_command,   &demo_command,
 #endif
     &sim_command};
 enum { COMMAND_COUNT = sizeof commands / sizeof *commands };

@@ -2,24 +2,15 @@
 #include "agent/client/client.h"
 #include "agent/commands.h"
 #include "agent/settings/key_file.h"
+#include "cli/output_file.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
-
-/* `selkie keygen >cluster.key` creates a file that others could read. A file that already had contents keeps its
- * mode. */
-static void restrict_permissions(int file) {
-    struct stat about;
-    if (fstat(file, &about) == 0 && S_ISREG(about.st_mode) && about.st_size == 0) {
-        (void)fchmod(file, 0600);
-    }
-}
 
 static int print_key(void *options, const struct arguments *arguments, struct error *error) {
     (void)options;
     (void)arguments;
-    restrict_permissions(STDOUT_FILENO);
+    output_file_restrict(STDOUT_FILENO);
     if (!key_file_print_new(stdout)) {
         error_set(error, "cannot get random numbers from the operating system");
         return EXIT_FAILURE;

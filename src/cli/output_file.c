@@ -97,3 +97,10 @@ bool output_file_write(const char *path, const void *bytes, size_t size, struct 
     bool good = is_device ? write_device(path, bytes, size) : write_uninterrupted(path, bytes, size);
     return good || set_file_error(path, error);
 }
+
+void output_file_restrict(int descriptor) {
+    struct stat about;
+    if (fstat(descriptor, &about) == 0 && S_ISREG(about.st_mode) && about.st_size == 0) {
+        (void)fchmod(descriptor, 0600);
+    }
+}

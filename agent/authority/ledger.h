@@ -1,0 +1,52 @@
+/* The ledger of an authority, FILE.log: the `certificate` and `revocation` lines of all that it has issued. */
+#ifndef SELKIE_AGENT_AUTHORITY_LEDGER_H
+#define SELKIE_AGENT_AUTHORITY_LEDGER_H
+
+#include "agent/authority/authority.h"
+#include "cli/json.h"
+
+/* What the ledger and the agent know about one certified name. */
+struct name_history {
+    const char *name;
+    bool is_known;   /* it has a certificate or a revocation */
+    uint64_t serial; /* the highest of its certificates */
+    uint64_t before; /* the highest of its revocations */
+};
+
+struct ledger {
+    char *path, *text;
+    FILE *file; /* holds the lock */
+};
+
+struct ledger_line {
+    enum { LEDGER_COMMENT, LEDGER_CERTIFICATE, LEDGER_REVOCATION, LEDGER_DAMAGED } kind;
+    const char *text;
+    size_t length;                  /* without the newline */
+    char name[AUTHORITY_NAME_SIZE]; /* these two also of a damaged line, as far as it has them */
+    uint64_t number;                /* the serial, or `before` */
+};
+
+/* Fails if the ledger exists. Also syncs the directory. */
+bool ledger_create(const char *authority_path, struct error *error);
+
+/* Waits for the lock, and reads the ledger. Close it after an error too. */
+bool ledger_open(struct ledger *ledger, const char *authority_path, struct error *error);
+void ledger_close(struct ledger *ledger);
+
+/* Appends the first line of `text`, and syncs it. Call it once per ledger_open. */
+bool ledger_append(struct ledger *ledger, const char *text, struct error *error);
+
+/* Reads a line and advances *text, without checking signatures. Returns false at the end. */
+bool ledger_next_line(const char **text, struct ledger_line *line);
+
+/* `view` is a response to GET /v1/credentials, or NULL. Warns of damaged lines. */
+struct name_history name_history_find(const char *name, const struct ledger *ledger, const json_t *view,
+                                      const char *fingerprint);
+
+/* Returns the next serial or `before`: the wall-clock time, raised above all of the history. */
+uint64_t name_history_next(const struct name_history *history);
+
+/* Microseconds since 1970. */
+uint64_t ledger_clock_us(void);
+
+#endif
