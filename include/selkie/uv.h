@@ -41,8 +41,8 @@ struct selkie_uv_options {
     size_t struct_size;
 
     /* The address to listen on. "[::]" and "0.0.0.0" stand for all addresses of the machine; "[::]" includes IPv4.
-     * NULL: all addresses if the node has keys or the network is trusted, otherwise 127.0.0.1. The default port is
-     * SELKIE_UV_PORT. Port 0 selects a free port; seeds without a port then use SELKIE_UV_PORT. */
+     * NULL: all addresses if the node has a key or a certificate or the network is trusted, otherwise 127.0.0.1. The
+     * default port is SELKIE_UV_PORT. Port 0 selects a free port; seeds without a port then use SELKIE_UV_PORT. */
     const char *bind;
 
     /* The address at which other members reach the node. The default port is the bound port. NULL: the bind address. If
@@ -87,6 +87,15 @@ struct selkie_uv_options {
      * file with another cluster name or key is not loaded, and kept as PATH.aside: see selkie_node_kv_set_aside. If
      * such a name is taken, it gets a number. */
     const char *kv_path;
+
+    /* A file from `selkie credential new`, instead of the credential in `node`. It is read once. With either, a member
+     * of a group that has no name is called LABEL.GROUP, with the first label of the host name. NULL: none. */
+    const char *credential_file;
+
+    /* The file that keeps revocations across restarts, instead of those in `node`. selkie_uv_start reads it if it
+     * exists. New revocations are appended, and the loop waits until they are on disk. A failed write is logged once and
+     * retried every 10 s. host.revoked is called too, but its result is not used. NULL: none. */
+    const char *revocations_path;
 };
 
 /* Prepares a handle. After success selkie_uv_close is required, even if selkie_uv_start fails. UV_ENOMEM, UV_EMFILE. */
@@ -103,11 +112,13 @@ SELKIE_API const char *selkie_uv_errmsg(const selkie_uv *handle);
 /* Tells apart failures of selkie_uv_start that return the same libuv error, such as UV_EACCES. Later versions may add
  * values: treat an unknown value like SELKIE_UV_CAUSE_OTHER. */
 enum selkie_uv_cause {
-    SELKIE_UV_CAUSE_OTHER,    /* none of the following, or no failure */
-    SELKIE_UV_CAUSE_INSECURE, /* the node would accept plaintext from a network that is not declared trusted */
-    SELKIE_UV_CAUSE_BIND,     /* the operating system refused to open or bind the socket */
-    SELKIE_UV_CAUSE_KEY_FILE, /* the key file cannot be read, or is not valid */
-    SELKIE_UV_CAUSE_KV_FILE   /* the file of the key-value store cannot be used */
+    SELKIE_UV_CAUSE_OTHER,      /* none of the following, or no failure */
+    SELKIE_UV_CAUSE_INSECURE,   /* the node would accept plaintext from a network that is not declared trusted */
+    SELKIE_UV_CAUSE_BIND,       /* the operating system refused to open or bind the socket */
+    SELKIE_UV_CAUSE_KEY_FILE,   /* the key file cannot be read, or is not valid */
+    SELKIE_UV_CAUSE_KV_FILE,    /* the file of the key-value store cannot be used */
+    SELKIE_UV_CAUSE_CREDENTIAL, /* the credential is not valid, or its file or revocations_path cannot be read */
+    SELKIE_UV_CAUSE_NOT_ALLOWED /* the options exceed the name or the rights of the credential */
 };
 
 /* Returns the cause of the failure of the last selkie_uv_start. */
@@ -126,6 +137,9 @@ SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
 /* Returns 1 while the snapshot is being written, and otherwise the result of the last write: 0 or a libuv error.
  * UV_EEXIST: the file at snapshot_path is not a snapshot. */
 SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
+
+/* Returns 0, or the libuv error because of which the file at revocations_path lacks a revocation. */
+SELKIE_API int selkie_uv_revocations_status(const selkie_uv *handle);
 
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
  * file stays locked until the child has ended, too. */

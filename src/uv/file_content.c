@@ -9,7 +9,7 @@
 
 /* Reads up to `size` bytes. The file may shrink during the read. */
 static int read_fully(int file, size_t size, struct file_content *content) {
-    content->bytes = malloc(size + 1); /* avoids malloc(0) */
+    content->bytes = malloc(size + 1);
     if (content->bytes == NULL) {
         return UV_ENOMEM;
     }

@@ -9,7 +9,8 @@ struct file_content {
     size_t size;
 };
 
-/* A missing file has no bytes. Returns 0 or a libuv error. The caller frees the bytes. */
+/* A missing file has no bytes. Returns 0 or a libuv error. The caller frees the bytes, which have space
+ * for a final zero. */
 int file_content_read(const char *path, size_t size_max, struct file_content *content);
 
 #endif

@@ -23,6 +23,7 @@ void inner_finish_close(struct selkie_uv_inner *inner) {
     selkie_uv_close_cb closed = inner->closed;
     free(inner->poll);
     free(inner->key_file);
+    free(inner->revocations.path);
     free(inner->snapshot.path);
     free(inner->snapshot.next.bytes);
     kv_disk_close(&inner->kv.disk);

@@ -9,6 +9,7 @@
 #include "uv/kv_storage.h"
 #include "uv/lan.h"
 #include "uv/lookup.h"
+#include "uv/revocation_file.h"
 #include "uv/snapshot_file.h"
 
 #define NEVER UINT64_MAX
@@ -30,8 +31,10 @@ struct selkie_uv_inner {
     void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.resolve, or NULL */
     struct snapshot_file snapshot;
     struct kv_storage kv;
-    char *key_file;                                                        /* NULL: none */
-    void (*log)(void *ctx, enum selkie_log_level level, const char *line); /* may be NULL */
+    struct revocation_file revocations;
+    bool (*revoked)(void *ctx, const struct selkie_revocation *revocation); /* the application's, or NULL */
+    char *key_file;                                                         /* NULL: none */
+    void (*log)(void *ctx, enum selkie_log_level level, const char *line);  /* may be NULL */
     bool closing;
     unsigned open_handles; /* libuv handles that are not closed yet */
     selkie_uv_close_cb closed;

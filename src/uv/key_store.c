@@ -3,12 +3,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include "selkie/file.h"
-
-enum { TEXT_MAX = 16384 }; /* much more than 8 keys with comments */
 
 static void wipe(void *memory, size_t size) {
     volatile unsigned char *bytes =
@@ -18,19 +17,19 @@ static void wipe(void *memory, size_t size) {
     }
 }
 
-void key_store_wipe(struct selkie_keys *keys) {
-    wipe(keys, sizeof *keys);
+void key_store_wipe(struct secrets *secrets) {
+    wipe(secrets, sizeof *secrets);
 }
 
 /* Returns the size of the text, or a libuv error. */
-static ssize_t read_text(const char *path, char text[TEXT_MAX]) {
+static ssize_t read_text(const char *path, char text[SECRET_TEXT_MAX]) {
     int file = open(path, O_RDONLY | O_CLOEXEC);
     if (file < 0) {
         return -errno;
     }
     ssize_t size = 0, count = 1;
-    while (size < TEXT_MAX && count > 0) {
-        count = read(file, text + size, (size_t)(TEXT_MAX - size));
+    while (size < SECRET_TEXT_MAX && count > 0) {
+        count = read(file, text + size, (size_t)(SECRET_TEXT_MAX - size));
         size += count > 0 ? count : 0;
     }
     int error = errno;
@@ -38,11 +37,11 @@ static ssize_t read_text(const char *path, char text[TEXT_MAX]) {
     if (count < 0) {
         return -error;
     }
-    return size < TEXT_MAX ? size : UV_EFBIG;
+    return size < SECRET_TEXT_MAX ? size : UV_EFBIG;
 }
 
 int key_store_read(const char *path, struct selkie_keys *keys, char *error_text, size_t size) {
-    char text[TEXT_MAX];
+    char text[SECRET_TEXT_MAX];
     ssize_t text_size = read_text(path, text);
     if (text_size < 0) {
         snprintf(error_text, size, "key_file: %s: %s", path, uv_strerror((int)text_size));
@@ -63,8 +62,26 @@ int key_store_read(const char *path, struct selkie_keys *keys, char *error_text,
     return error == 0 ? 0 : UV_EINVAL;
 }
 
+int key_store_read_credential(const char *path, char text[SECRET_TEXT_MAX], char *error_text, size_t size) {
+    struct selkie_credential_info info = {0};
+    const ssize_t text_size = read_text(path, text);
+    if (text_size < 0) {
+        snprintf(error_text, size, "credential_file: %s: %s", path, uv_strerror((int)text_size));
+        return (int)text_size;
+    }
+    text[text_size] = '\0';
+    const char *error = strlen(text) < (size_t)text_size ? "it has a zero byte: expected text"
+                                                         : selkie_credential_read(&info, text, NULL);
+    if (error != NULL && info.line > 0) {
+        snprintf(error_text, size, "credential_file: %s:%u: %s", path, info.line, error);
+    } else if (error != NULL) {
+        snprintf(error_text, size, "credential_file: %s: %s", path, error);
+    }
+    return error == NULL ? 0 : UV_EINVAL;
+}
+
 const char *key_store_change(const char *path, const struct selkie_node_key_change *change) {
-    char text[TEXT_MAX], changed[TEXT_MAX + SELKIE_KEYS_TEXT_MORE];
+    char text[SECRET_TEXT_MAX], changed[SECRET_TEXT_MAX + SELKIE_KEYS_TEXT_MORE];
     ssize_t size = read_text(path, text);
     int error = size < 0 ? (int)size : 0;
     if (error == 0) {

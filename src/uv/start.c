@@ -46,10 +46,12 @@ static int read_address(struct selkie_uv_inner *inner, struct selkie_inet *addre
     return 0;
 }
 
-static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct selkie_node_options *options) {
+static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct selkie_node_options *options,
+                       bool has_certificate) {
     struct selkie_inet at = {.port = {SELKIE_UV_PORT >> 8, SELKIE_UV_PORT & 0xff}};
     char text[SELKIE_INET_TEXT_SIZE];
-    bool safe = options->trusted_network || (options->key_count > 0 && options->plaintext == SELKIE_PLAINTEXT_REFUSE);
+    bool has_secret = options->key_count > 0 || has_certificate;
+    bool safe = options->trusted_network || (has_secret && options->plaintext == SELKIE_PLAINTEXT_REFUSE);
     if (!safe) {
         (void)address_read(&at, "127.0.0.1");
     }
@@ -139,6 +141,13 @@ static int uv_error_of(int node_error) {
     }
 }
 
+static enum selkie_uv_cause cause_of(int node_error) {
+    if (node_error == SELKIE_NODE_E_NOT_ALLOWED) {
+        return SELKIE_UV_CAUSE_NOT_ALLOWED;
+    }
+    return node_error == SELKIE_NODE_E_INSECURE ? SELKIE_UV_CAUSE_INSECURE : SELKIE_UV_CAUSE_OTHER;
+}
+
 static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *options, const char *snapshot_path) {
     struct file_content snapshot = {NULL, 0};
     int error = snapshot_path != NULL ? snapshot_file_load(inner, &snapshot) : 0;
@@ -154,9 +163,7 @@ static int make_node(struct selkie_uv_inner *inner, struct selkie_node_options *
     if (error == 0) {
         return 0;
     }
-    if (error == SELKIE_NODE_E_INSECURE) {
-        inner->start_cause = SELKIE_UV_CAUSE_INSECURE;
-    }
+    inner->start_cause = cause_of(error);
     const char *errmsg = selkie_node_options_validate(options);
     return set_error(inner, uv_error_of(error), "%s", errmsg != NULL ? errmsg : selkie_node_strerror(error));
 }
@@ -181,6 +188,77 @@ static int read_key_file(struct selkie_uv_inner *inner, const char *path, struct
     node->key_count = keys->count;
     return 0;
 }
+
+/* ---- The credential ---- */
+
+enum { HOST_NAME_SIZE = 256 };
+
+/* What the node's options point to during the start. */
+struct loaded {
+    struct secrets secrets;
+    char *revocations;
+    struct selkie_credential_info credential; /* zeros: there is none */
+    char name[HOST_NAME_SIZE + 65];
+};
+
+/* For the certificate *.GROUP, writes LABEL.GROUP with the first label of the host name. */
+static const char *name_in_group(struct loaded *loaded) {
+    char host[HOST_NAME_SIZE] = "";
+    (void)gethostname(host, sizeof host - 1); /* the node refuses a name without a label */
+    host[strcspn(host, ".")] = '\0';
+    for (char *at = host; *at != '\0'; at++) {
+        *at = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
+    }
+    snprintf(loaded->name, sizeof loaded->name, "%s%s", host, loaded->credential.name + 1);
+    return loaded->name;
+}
+
+static int read_credential(struct selkie_uv_inner *inner, const char *path, struct loaded *loaded,
+                           struct selkie_node_options *node) {
+    if (path != NULL) {
+        int error = key_store_read_credential(path, loaded->secrets.credential, inner->errmsg, sizeof inner->errmsg);
+        if (error != 0) {
+            return error;
+        }
+        node->credential = loaded->secrets.credential;
+    }
+    const char *errmsg =
+        node->credential != NULL ? selkie_credential_read(&loaded->credential, node->credential, NULL) : NULL;
+    if (errmsg != NULL) {
+        return set_error(inner, UV_EINVAL, "credential: %s", errmsg);
+    }
+    if (loaded->credential.name[0] == '*' && (node->name == NULL || node->name[0] == '\0')) {
+        node->name = name_in_group(loaded);
+    }
+    return 0;
+}
+
+static int read_revocations(struct selkie_uv_inner *inner, const char *path, struct loaded *loaded,
+                            struct selkie_node_options *node) {
+    int error = revocation_file_load(path, &loaded->revocations);
+    node->revocations = loaded->revocations;
+    return error == 0 ? 0 : set_error(inner, error, "revocations %s: %s", path, uv_strerror(error));
+}
+
+static int load_credential(struct selkie_uv_inner *inner, const struct selkie_uv_options *options,
+                           struct loaded *loaded, struct selkie_node_options *node) {
+    if (options->credential_file != NULL && node->credential != NULL) {
+        return set_error(inner, UV_EINVAL, "credential_file: `node` has a credential, too: give one of them");
+    }
+    if (options->revocations_path != NULL && node->revocations != NULL) {
+        return set_error(inner, UV_EINVAL, "revocations_path: `node` has revocations, too: give one of them");
+    }
+    int error = read_credential(inner, options->credential_file, loaded, node);
+    if (error == 0 && options->revocations_path != NULL) {
+        error = read_revocations(inner, options->revocations_path, loaded, node);
+    }
+    if (error != 0 && error != UV_ENOMEM) {
+        inner->start_cause = SELKIE_UV_CAUSE_CREDENTIAL;
+    }
+    return error == 0 ? copy_path(inner, &inner->revocations.path, options->revocations_path) : error;
+}
+
+/* ---- Starting ---- */
 
 static int watch_socket(struct selkie_uv_inner *inner) {
     uv_poll_t *poll = malloc(sizeof *poll);
@@ -219,7 +297,7 @@ static int open_kv_file(struct selkie_uv_inner *inner, const char *path, const s
     return kv_loading_open(inner, path);
 }
 
-static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *options, struct selkie_keys *keys) {
+static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *options, struct loaded *loaded) {
     struct selkie_node_options node = {.struct_size = sizeof node};
     struct selkie_host host = {.struct_size = sizeof host};
     int error = copy_struct(inner, &node, sizeof node, options->node, "node");
@@ -233,14 +311,17 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
         error = copy_path(inner, &inner->key_file, options->key_file);
     }
     if (error == 0 && options->key_file != NULL) {
-        error = read_key_file(inner, options->key_file, keys, &node);
+        error = read_key_file(inner, options->key_file, &loaded->secrets.keys, &node);
+    }
+    if (error == 0) {
+        error = load_credential(inner, options, loaded, &node);
     }
     if (error != 0) {
         return error;
     }
     host_fill(inner, &host);
     node.host = &host;
-    error = open_socket(inner, options->bind, &node);
+    error = open_socket(inner, options->bind, &node, loaded->credential.name[0] != '\0');
     if (error == 0) {
         error = choose_address(inner, options, &node.address);
     }
@@ -282,16 +363,17 @@ static void undo_start(struct selkie_uv_inner *inner) {
 int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *given) {
     struct selkie_uv_inner *inner = handle->inner;
     struct selkie_uv_options options = {.struct_size = sizeof options};
-    struct selkie_keys keys = {.count = 0};
+    struct loaded loaded = {.revocations = NULL};
     inner->start_cause = SELKIE_UV_CAUSE_OTHER;
     if (handle->node != NULL || inner->closing) {
         return set_error(inner, UV_EALREADY, "the node is started already, or closed");
     }
     int error = copy_struct(inner, &options, sizeof options, given, "options");
     if (error == 0) {
-        error = start(inner, &options, &keys);
+        error = start(inner, &options, &loaded);
     }
-    key_store_wipe(&keys);
+    key_store_wipe(&loaded.secrets);
+    free(loaded.revocations);
     if (error == 0) { /* joining comes last, because it runs callbacks, which may even close the handle */
         inner->open_handles++;
         host_listen(inner);
