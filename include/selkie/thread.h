@@ -43,8 +43,8 @@ struct selkie_thread_options {
     size_t struct_size;
     const char *bind, *advertise, *snapshot_path; /* as in selkie/uv.h */
     const char *seeds;                            /* as for selkie_node_join */
-    const char *key_file; /* from `selkie keygen`; `selkie keys` updates it. NULL: plaintext, so the node listens only
-                             on loopback, unless `node` declares the network trusted */
+    const char *key_file; /* from `selkie keygen`; `selkie keys` updates it. Without a key or a credential, the node
+                             listens only on loopback, unless `node` declares the network trusted */
     const char *name;     /* a human-readable name for this member. NULL: the name in `node` */
     const char *tags; /* like tag_list, but packed as in struct selkie_node_member. It must end with two zero bytes */
     const struct selkie_node_options *node;           /* everything else, or NULL. `host` and `address` are not used */
@@ -60,12 +60,14 @@ struct selkie_thread_options {
 
     uint64_t kv_size;    /* the limit of the key-value store, such as SELKIE_KV_SIZE_DEFAULT. 0: kv_size in `node` */
     const char *kv_path; /* the store's file, as in selkie/uv.h */
+
+    const char *credential_file, *revocations_path; /* as in selkie/uv.h. `node` takes both as text instead */
 };
 
 /* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, sets *thread
  * to NULL, and writes an error message that names the option to `message`, which may be NULL. ADDRESS_IN_USE,
- * BAD_KEY_FILE, BAD_KV_FILE, INSECURE, INVALID, SYSTEM, NO_MEMORY, or an error of selkie_node_set_tag or
- * selkie_node_join. */
+ * BAD_CREDENTIAL, BAD_KEY_FILE, BAD_KV_FILE, INSECURE, INVALID, NOT_ALLOWED, SYSTEM, NO_MEMORY, or an error of
+ * selkie_node_set_tag or selkie_node_join. */
 SELKIE_API int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *options,
                                  char message[SELKIE_ERRMSG_SIZE]) SELKIE_CHECK;
 
@@ -91,9 +93,9 @@ SELKIE_API int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us);
 /* The kinds of notification, with the fields that are set. The numbers never change, so bindings can copy them.
  *
  * If the queue exceeds 16 MiB, notifications are dropped, and MISSED takes their place: then read the members, the
- * state and the elections again. MESSAGE, REQUEST, RESPONSE, KV_SYNCED, KV_WAITED and INTERRUPTED are never dropped.
- * The sender of a QUERY that is freed without selkie_thread_answer is told that this member has no answer. The errors
- * of LOST are those of host.lost. */
+ * state and the elections again. MESSAGE, REQUEST, RESPONSE, KV_SYNCED, KV_WAITED, INTERRUPTED and REVOKED are never
+ * dropped. The sender of a QUERY that is freed without selkie_thread_answer is told that this member has no answer. The
+ * errors of LOST are those of host.lost. */
 enum selkie_thread_notification_kind {
     SELKIE_THREAD_NOTIFY_LOG = 0,               /* a log line */
     SELKIE_THREAD_NOTIFY_MEMBER = 1,            /* another member changed: change, member */
@@ -114,7 +116,8 @@ enum selkie_thread_notification_kind {
     SELKIE_THREAD_NOTIFY_KV_CHANGED = 16,       /* a watch has changes: see selkie_thread_kv_watch */
     SELKIE_THREAD_NOTIFY_KV_SYNCED = 17,        /* the key-value store has caught up. It comes once */
     SELKIE_THREAD_NOTIFY_KV_WAITED = 18,        /* a selkie_thread_kv_start_wait has ended: kv_wait */
-    SELKIE_THREAD_NOTIFY_INTERRUPTED = 19       /* see selkie_thread_interrupt */
+    SELKIE_THREAD_NOTIFY_INTERRUPTED = 19,      /* see selkie_thread_interrupt */
+    SELKIE_THREAD_NOTIFY_REVOKED = 20           /* a new revocation, perhaps of this member: revocation */
 };
 
 /* A notification. Newer libraries may add kinds: ignore unknown kinds, or log their text. */
@@ -140,6 +143,7 @@ struct selkie_thread_notification {
     uint64_t cancelled; /* the `id` of the request's message */
     const struct selkie_node_election *election;
     const struct selkie_kv_wait_result *kv_wait;
+    const struct selkie_revocation *revocation;
 };
 
 /* Returns the next notification, which you free with selkie_thread_notification_free, or NULL if the queue is empty. */
@@ -291,6 +295,22 @@ SELKIE_API void selkie_instance_free(struct selkie_node_instance *instance);
 /* Calls `function` with the node, for everything else in selkie/node.h, and returns its result. The node's thread is
  * stopped meanwhile, so the function must not block. */
 SELKIE_API int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_node *node, void *ctx), void *ctx);
+
+/* ---- Credentials ------------------------------------------------------------------------------------------------- */
+
+/* These are the functions of selkie/credential.h and selkie/node.h with the same names. They change neither
+ * credential_file nor key_file. A member confirms a revocation to `selkie revoke` only if it has a revocations_path. */
+SELKIE_API int selkie_thread_set_credential(selkie_thread *thread, const char *credential) SELKIE_CHECK;
+SELKIE_API int selkie_thread_revoke(selkie_thread *thread, const char *text) SELKIE_CHECK;
+SELKIE_API int selkie_thread_remove_key(selkie_thread *thread, const unsigned char *key) SELKIE_CHECK;
+#define selkie_thread_find_credential(thread, address, info)                                                           \
+    selkie_thread_find_credential_((thread), (address), (info), sizeof *(info))
+SELKIE_API bool selkie_thread_find_credential_(selkie_thread *thread, const struct selkie_inet *address,
+                                               struct selkie_credential_info *info, size_t struct_size);
+
+/* Returns the right that was missing in the calling thread's last call that returned NOT_ALLOWED, such as "service:db".
+ * Like errno, each thread has its own. After selkie_thread_new, use its error message instead. */
+SELKIE_API const char *selkie_thread_missing_right(void);
 
 /* ---- The key-value store ----------------------------------------------------------------------------------------- */
 

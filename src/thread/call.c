@@ -1,7 +1,23 @@
 #include "thread/call.h"
 
+#include <stdio.h>
+
 #include "thread/fork.h"
 #include "thread/inner.h"
+
+static _Thread_local char missing_right[320]; /* another thread's call replaces that of the node */
+
+const char *selkie_thread_missing_right(void) {
+    return missing_right;
+}
+
+const char *thread_strerror(const selkie_node *node, int error, char text[SELKIE_ERRMSG_SIZE]) {
+    if (error != SELKIE_NODE_E_NOT_ALLOWED) {
+        return selkie_node_strerror(error);
+    }
+    snprintf(text, SELKIE_ERRMSG_SIZE, "the credential lacks the right %s", selkie_node_missing_right(node));
+    return text;
+}
 
 bool thread_call_is_possible(const selkie_thread *thread) {
     return thread->process == fork_process_id();
@@ -17,6 +33,9 @@ selkie_node *thread_call_begin(selkie_thread *thread) {
 }
 
 int thread_call_end(selkie_thread *thread, int result) {
+    if (result == SELKIE_NODE_E_NOT_ALLOWED) {
+        snprintf(missing_right, sizeof missing_right, "%s", selkie_node_missing_right(thread->member.node));
+    }
     ticket_lock_release(&thread->lock);
     (void)uv_async_send(&thread->wake); /* the call may have set an earlier timer, or queued notifications */
     return result;

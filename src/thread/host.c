@@ -11,6 +11,9 @@
 
 enum { TEXT_SIZE = 1500 }; /* enough for the longest names */
 
+_Static_assert(offsetof(struct notification, bytes) % _Alignof(struct selkie_revocation) == 0,
+               "a revocation is stored in the bytes, because it would enlarge the union of every notification");
+
 static selkie_thread *thread_of(void *ctx) {
     return (selkie_thread *)((selkie_uv *)ctx)->data;
 }
@@ -62,21 +65,30 @@ static char *copy_bytes(char **cursor, const void *bytes, size_t size) {
     return copy;
 }
 
-/* Copies a name and a payload into the notification, and redirects the pointers to the copies. */
-static void copy_content(struct notification *item, const char **name, const void **payload, size_t size) {
+/* Copies the names and a payload into the notification, and redirects the pointers to the copies. */
+static void copy_content(struct notification *item, const char **name, const void **payload, size_t size,
+                         const char **certified_name) {
     char *cursor = item->bytes;
+    if (*certified_name != NULL) {
+        *certified_name = copy_bytes(&cursor, *certified_name, strlen(*certified_name) + 1);
+    }
     *name = copy_bytes(&cursor, *name, strlen(*name) + 1);
     *payload = copy_bytes(&cursor, *payload, size); /* calloc has supplied the final zero */
 }
 
+static size_t content_size(const char *name, size_t payload_size, const char *certified_name) {
+    return strlen(name) + 1 + payload_size + 1 + (certified_name != NULL ? strlen(certified_name) + 1 : 0);
+}
+
 static void on_event(void *ctx, const struct selkie_node_event *event) {
     char sender[SELKIE_INET_TEXT_SIZE];
-    struct notification *item = format_notification(
-        SELKIE_THREAD_NOTIFY_EVENT, SELKIE_LOG_INFO, strlen(event->name) + 1 + event->payload_size + 1,
-        "event %s from %s", event->name, selkie_inet_format(&event->sender, sender));
+    struct notification *item =
+        format_notification(SELKIE_THREAD_NOTIFY_EVENT, SELKIE_LOG_INFO,
+                            content_size(event->name, event->payload_size, event->certified_name), "event %s from %s",
+                            event->name, selkie_inet_format(&event->sender, sender));
     if (item != NULL) {
         item->event = *event;
-        copy_content(item, &item->event.name, &item->event.payload, event->payload_size);
+        copy_content(item, &item->event.name, &item->event.payload, event->payload_size, &item->event.certified_name);
         item->visible.event = &item->event;
     }
     notifications_add(&thread_of(ctx)->queue, item);
@@ -85,13 +97,14 @@ static void on_event(void *ctx, const struct selkie_node_event *event) {
 static void on_query(void *ctx, const struct selkie_node_incoming_query *query) {
     selkie_thread *thread = thread_of(ctx);
     char sender[SELKIE_INET_TEXT_SIZE];
-    struct notification *item = format_notification(
-        SELKIE_THREAD_NOTIFY_QUERY, SELKIE_LOG_INFO, strlen(query->name) + 1 + query->payload_size + 1,
-        "query %s from %s", query->name, selkie_inet_format(&query->sender, sender));
+    struct notification *item =
+        format_notification(SELKIE_THREAD_NOTIFY_QUERY, SELKIE_LOG_INFO,
+                            content_size(query->name, query->payload_size, query->certified_name), "query %s from %s",
+                            query->name, selkie_inet_format(&query->sender, sender));
     if (item != NULL) {
         item->thread = thread;
         item->query = *query;
-        copy_content(item, &item->query.name, &item->query.payload, query->payload_size);
+        copy_content(item, &item->query.name, &item->query.payload, query->payload_size, &item->query.certified_name);
         item->visible.query = &item->query;
     } else {
         (void)selkie_node_answer(thread->member.node, query->query, NULL, 0);
@@ -171,13 +184,14 @@ static void on_message(void *ctx, const struct selkie_node_message *message) {
 
 static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, const struct selkie_node_message *message) {
     char address[SELKIE_INET_TEXT_SIZE];
-    struct notification *item =
-        format_notification(SELKIE_THREAD_NOTIFY_LOST, SELKIE_LOG_WARNING,
-                            strlen(message->name) + 1 + message->payload_size + 1, "message %s to %s was lost: %s",
-                            message->name, selkie_inet_format(receiver, address), selkie_node_strerror(why));
+    struct notification *item = format_notification(
+        SELKIE_THREAD_NOTIFY_LOST, SELKIE_LOG_WARNING,
+        content_size(message->name, message->payload_size, message->certified_name), "message %s to %s was lost: %s",
+        message->name, selkie_inet_format(receiver, address), selkie_node_strerror(why));
     if (item != NULL) {
         item->message = *message;
-        copy_content(item, &item->message.name, &item->message.payload, message->payload_size);
+        copy_content(item, &item->message.name, &item->message.payload, message->payload_size,
+                     &item->message.certified_name);
         item->receiver = *receiver;
         item->visible.message = &item->message;
         item->visible.receiver = &item->receiver;
@@ -293,6 +307,18 @@ static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
     notifications_add(&thread_of(ctx)->queue, notification_new(SELKIE_THREAD_NOTIFY_LOG, level, line, 0));
 }
 
+/* The program may store it later, so only revocations_path confirms it. */
+static bool on_revoked(void *ctx, const struct selkie_revocation *revocation) {
+    struct notification *item = format_notification(SELKIE_THREAD_NOTIFY_REVOKED, SELKIE_LOG_INFO, sizeof *revocation,
+                                                    "credentials of %s are revoked", revocation->name);
+    if (item != NULL) {
+        item->visible.revocation = memcpy(item->bytes, revocation, sizeof *revocation);
+        item->size = 0; /* the program may keep the lines, and only an authority can cause more of them */
+    }
+    notifications_add(&thread_of(ctx)->queue, item);
+    return false;
+}
+
 static const char *refuse_key_change(void *ctx, const struct selkie_node_key_change *change) {
     (void)ctx;
     (void)change;
@@ -319,6 +345,7 @@ const struct selkie_host host_of_thread = {
     .kv_changed = kv_on_changed,
     .kv_synced = kv_on_synced,
     .kv_waited = kv_on_waited,
+    .revoked = on_revoked,
     .confirms_messages = true,
     .message_scratch_size = sizeof(struct notification) + MESSAGE_TEXT_SIZE,
 };

@@ -24,19 +24,32 @@ int kv_call_begin(selkie_thread *thread, selkie_node **node) {
 
 /* ---- Copies ---- */
 
-static size_t content_size(const struct selkie_kv_entry *entry) {
-    return strlen(entry->key) + 1 + (entry->value != NULL ? entry->value_size + 1 : 0);
+static size_t text_size(const char *text) {
+    return text != NULL ? strlen(text) + 1 : 0;
 }
 
-/* Puts the key and the value at `content`, and returns their end. */
-static char *copy_entry_to(struct selkie_kv_entry *copy, const struct selkie_kv_entry *entry, char *content) {
-    size_t key_size = strlen(entry->key) + 1;
-    *copy = *entry;
-    copy->key = memcpy(content, entry->key, key_size);
-    if (entry->value != NULL) {
-        copy->value = memcpy(content + key_size, entry->value, entry->value_size + 1);
+static size_t content_size(const struct selkie_kv_entry *entry) {
+    size_t value_size = entry->value != NULL ? entry->value_size + 1 : 0;
+    return text_size(entry->key) + value_size + text_size(entry->author) + text_size(entry->endorser);
+}
+
+/* Copies bytes to *cursor, and advances the cursor. NULL stays NULL. */
+static void *copy_field(char **cursor, const void *bytes, size_t size) {
+    if (bytes == NULL) {
+        return NULL;
     }
-    return content + content_size(entry);
+    *cursor += size;
+    return memcpy(*cursor - size, bytes, size);
+}
+
+/* Puts the strings and the value at `content`, and returns their end. */
+static char *copy_entry_to(struct selkie_kv_entry *copy, const struct selkie_kv_entry *entry, char *content) {
+    *copy = *entry;
+    copy->key = copy_field(&content, entry->key, text_size(entry->key));
+    copy->value = copy_field(&content, entry->value, entry->value_size + 1);
+    copy->author = copy_field(&content, entry->author, text_size(entry->author));
+    copy->endorser = copy_field(&content, entry->endorser, text_size(entry->endorser));
+    return content;
 }
 
 struct selkie_kv_entry *kv_entry_copy(const struct selkie_kv_entry *entry) {
@@ -140,8 +153,12 @@ int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_kv_entry *en
     int error = kv_call_begin(thread, &node);
     if (error == 0) {
         error = selkie_node_kv_set(node, entry);
-        reason = error != 0 ? selkie_node_kv_validate(node, entry, text) : NULL;
-        (void)thread_call_end(thread, 0);
+        if (error == SELKIE_NODE_E_NOT_ALLOWED) {
+            reason = thread_strerror(node, error, text);
+        } else if (error != 0) {
+            reason = selkie_node_kv_validate(node, entry, text);
+        }
+        (void)thread_call_end(thread, error);
     }
     if (error != 0 && message != NULL) {
         snprintf(message, SELKIE_KV_COMPLAINT_SIZE, "%s", reason != NULL ? reason : selkie_node_strerror(error));

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/versioned.h"
+#include "thread/call.h"
 #include "thread/fork.h"
 #include "thread/host.h"
 #include "thread/inner.h"
@@ -32,6 +33,12 @@ static int node_error_of(int uv_error, enum selkie_uv_cause cause) {
     }
     if (cause == SELKIE_UV_CAUSE_KEY_FILE) {
         return SELKIE_NODE_E_BAD_KEY_FILE;
+    }
+    if (cause == SELKIE_UV_CAUSE_CREDENTIAL) {
+        return SELKIE_NODE_E_BAD_CREDENTIAL;
+    }
+    if (cause == SELKIE_UV_CAUSE_NOT_ALLOWED) {
+        return SELKIE_NODE_E_NOT_ALLOWED;
     }
     if (cause == SELKIE_UV_CAUSE_KV_FILE && uv_error != UV_ENOMEM) {
         return SELKIE_NODE_E_BAD_KV_FILE;
@@ -139,7 +146,9 @@ static int start_member(selkie_thread *thread, const struct selkie_thread_option
                                    .node = &node,
                                    .wait_for_address = true,
                                    .key_file = options->key_file,
-                                   .kv_path = options->kv_path};
+                                   .kv_path = options->kv_path,
+                                   .credential_file = options->credential_file,
+                                   .revocations_path = options->revocations_path};
     int error = fork_block();
     if (error != 0) {
         return fail_in_system(message, "prepare for fork", -error);
@@ -170,9 +179,10 @@ static int set_tag(selkie_node *node, const char *tag) {
 }
 
 static int set_tag_option(selkie_node *node, const char *option, const char *tag, char *message) {
+    char text[SELKIE_ERRMSG_SIZE];
     int error = set_tag(node, tag);
     const char *why = error == SELKIE_NODE_E_INVALID ? "expected key=value, in UTF-8 without control characters"
-                                                     : selkie_node_strerror(error);
+                                                     : thread_strerror(node, error, text);
     return error == 0 ? 0 : fail_with(message, error, "%s: \"%s\": %s", option, tag, why);
 }
 

@@ -116,6 +116,38 @@ int selkie_thread_answer(selkie_thread *thread, uint64_t query, const void *answ
     return node != NULL ? thread_call_end(thread, selkie_node_answer(node, query, answer, size)) : SELKIE_NODE_E_FORKED;
 }
 
+/* ---- Credentials ---- */
+
+int selkie_thread_set_credential(selkie_thread *thread, const char *credential) {
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    member_cache_invalidate(&thread->member_cache);
+    return thread_call_end(thread, selkie_node_set_credential(node, credential));
+}
+
+int selkie_thread_revoke(selkie_thread *thread, const char *text) {
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_revoke(node, text)) : SELKIE_NODE_E_FORKED;
+}
+
+int selkie_thread_remove_key(selkie_thread *thread, const unsigned char *key) {
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_remove_key(node, key)) : SELKIE_NODE_E_FORKED;
+}
+
+bool selkie_thread_find_credential_(selkie_thread *thread, const struct selkie_inet *address,
+                                    struct selkie_credential_info *info, size_t struct_size) {
+    const selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return false;
+    }
+    bool is_found = selkie_node_find_credential_(node, address, info, struct_size);
+    ticket_lock_release(&thread->lock);
+    return is_found;
+}
+
 /* ---- Messages and owners ---- */
 
 int selkie_thread_send(selkie_thread *thread, const struct selkie_inet *to, const struct selkie_node_message *message) {
