@@ -7,6 +7,7 @@
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/members/services.h"
+#include "node/members/signed_data.h"
 
 void selkie_node_get_stats_(const selkie_node *node, struct selkie_node_stats *stats, size_t struct_size) {
     versioned_give(stats, struct_size, &node->stats, sizeof node->stats);
@@ -187,12 +188,51 @@ static void print_kv(struct text *text, const selkie_node *node) {
     }
 }
 
+static void print_gauge(struct text *text, const char *name, const char *help, uint64_t value) {
+    print_header(text, name, "", help, "gauge");
+    print(text, "selkie_%s %" PRIu64 "\n", name, value);
+}
+
+/* A member without a certificate trusts a key, or nothing at all. */
+static uint32_t count_members_trusting_key(const selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    struct signed_data data;
+    uint32_t count = trust_accepts_unsigned(node);
+    while (selkie_node_next(node, &cursor, &member)) {
+        if (!member.is_self && member.status <= SELKIE_MEMBER_SUSPECT) {
+            count += signed_data_find(node, &member.address, &data) ? data.trusts_key : trust_accepts_unsigned(node);
+        }
+    }
+    return count;
+}
+
+static void print_credentials(struct text *text, const selkie_node *node) {
+    uint64_t revocations = 0;
+    if (node->trust == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < node->trust->authority_count; i++) {
+        revocations += node->trust->authorities[i].revocations.count;
+    }
+    print_gauge(text, "revocations", "revocations that this member holds", revocations);
+    print_gauge(text, "members_trusting_key", "live members that accept a shared key, including this one",
+                count_members_trusting_key(node));
+    if (trust_own(node) != NULL) {
+        print_gauge(text, "credential_revoked", "1 while the credential of this member is revoked",
+                    trust_is_revoked(node));
+        print_gauge(text, "credential_trusts_key", "1 while this member accepts a shared key beside its credential",
+                    trust_accepts_unsigned(node));
+    }
+}
+
 size_t selkie_node_metrics(const selkie_node *node, char *bytes, size_t size) {
     struct text text = {.bytes = bytes, .capacity = size};
     struct selkie_stats engine;
     selkie_get_stats(node->engine, &engine);
     print_members(&text, node);
     print_kv(&text, node);
+    print_credentials(&text, node);
     print_propagation(&text, &node->propagation.histogram);
     print_counters(&text, node_counters, sizeof node_counters / sizeof *node_counters, &node->stats);
     print_counters(&text, engine_counters, sizeof engine_counters / sizeof *engine_counters, &engine);
