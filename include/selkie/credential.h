@@ -99,8 +99,9 @@ struct selkie_revocation {
  * max_datagram_size is below 800. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_credential(struct selkie_node *node, const char *credential) SELKIE_CHECK;
 
-/* Applies the `revocation` lines in `text`, and spreads them. `certificate` lines are ignored, so `text` may be an
- * authority's ledger. BAD_CREDENTIAL: a line is not valid, or its authority is not trusted. TOO_MANY, NO_MEMORY. */
+/* Applies the `revocation` lines in `text`, and spreads them. Each new line takes about 0.1 ms. `text` may be a ledger:
+ * `certificate` lines are ignored, and so are revocations of untrusted authorities beside those of a trusted one.
+ * BAD_CREDENTIAL: a line is not valid, or only untrusted authorities have signed. TOO_MANY, NO_MEMORY. */
 SELKIE_API int selkie_node_revoke(struct selkie_node *node, const char *text) SELKIE_CHECK;
 
 /* After NOT_ALLOWED, returns the right that the call lacked, such as "service:db". It is valid until the next call. */

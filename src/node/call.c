@@ -38,9 +38,9 @@ static bool deliver_next(selkie_node *node) {
     }
     messages_reroute(node);
     requests_reroute(node);
-    return snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) || life_cycle_deliver(node) ||
-           owner_changes_deliver(node) || deliver_event(node) || queries_deliver(node) || messages_deliver(node) ||
-           requests_deliver(node) || kv_deliver(node) || leave_deliver(node);
+    return revocations_deliver(node) || snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) ||
+           life_cycle_deliver(node) || owner_changes_deliver(node) || deliver_event(node) || queries_deliver(node) ||
+           messages_deliver(node) || requests_deliver(node) || kv_deliver(node) || leave_deliver(node);
 }
 
 int call_end(selkie_node *node, int result) {

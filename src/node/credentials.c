@@ -7,43 +7,6 @@
 #include "node/members/signed_data.h"
 #include "node/transport/envelope.h"
 
-/* ---- Revocations ---- */
-
-/* Returns 1 if the revocation is new, 0 if it is not, or an error. */
-static int add_revocation(selkie_node *node, const struct revocation_line *line) {
-    struct authority *authority = trust_find_authority(node, authority_id(line->authority));
-    return authority != NULL ? trust_add_revocation(node, authority, &line->revocation) : SELKIE_NODE_E_BAD_CREDENTIAL;
-}
-
-/* A damaged line must not keep the node from starting, or from applying the other lines. */
-static int load_revocations(selkie_node *node, const char *text) {
-    struct revocation_line line;
-    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
-        if (result == LINE_READ && trust_find_authority(node, authority_id(line.authority)) == NULL) {
-            continue;
-        }
-        const int added = result == LINE_READ ? add_revocation(node, &line) : SELKIE_NODE_E_BAD_CREDENTIAL;
-        if (added == SELKIE_NODE_E_NO_MEMORY) {
-            return added;
-        }
-        if (added < 0) {
-            problem_report(node, PROBLEM_REVOCATION, NULL, "a stored line is damaged");
-        }
-    }
-    return 0;
-}
-
-int credentials_revoke(selkie_node *node, const char *text) {
-    struct revocation_line line;
-    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
-        const int added = result == LINE_READ ? add_revocation(node, &line) : SELKIE_NODE_E_BAD_CREDENTIAL;
-        if (added < 0) {
-            return added;
-        }
-    }
-    return 0;
-}
-
 /* ---- The credential ---- */
 
 int credentials_init(selkie_node *node, const char *text, const char *revocations) {
@@ -55,7 +18,7 @@ int credentials_init(selkie_node *node, const char *text, const char *revocation
     (void)credential_parse(&credential, text, &line);
     const int error = trust_set_credential(node, &credential);
     sodium_memzero(&credential, sizeof credential);
-    return error == 0 && revocations != NULL ? load_revocations(node, revocations) : error;
+    return error == 0 && revocations != NULL ? revocations_load(node, revocations) : error;
 }
 
 /* Returns the error for a change to this certificate, which may be empty. */
@@ -100,6 +63,7 @@ int credentials_set(selkie_node *node, const char *text) {
 
 void credentials_review(selkie_node *node) {
     node->needs_review = false;
+    revocations_review(node);
 }
 
 /* ---- Inspection ---- */

@@ -9,9 +9,8 @@ enum { CREDENTIALS_DATAGRAM_MIN = 800 }; /* for a handshake with the largest cer
 /* Takes the options. Both may be NULL, and the credential is valid. Returns 0 or NO_MEMORY. */
 int credentials_init(selkie_node *node, const char *credential, const char *revocations);
 
-/* See selkie_node_set_credential and selkie_node_revoke. */
+/* See selkie_node_set_credential. */
 int credentials_set(selkie_node *node, const char *text);
-int credentials_revoke(selkie_node *node, const char *text);
 
 /* Handles node->needs_review: lets each module drop what is revoked or no longer trusted, and sign its own again. */
 void credentials_review(selkie_node *node);

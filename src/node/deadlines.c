@@ -83,6 +83,8 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return duplicate_names_forget;
     case DEADLINE_ENGINE_TIMERS:
         return restart_engine_timers;
+    case DEADLINE_REVOCATIONS:
+        return revocations_run;
     case DEADLINE_EVENT_GOSSIP:
         return event_gossip_run;
     case DEADLINE_EVENT_REPAIR:

@@ -182,7 +182,7 @@ int selkie_node_set_credential(selkie_node *node, const char *credential) {
 }
 
 int selkie_node_revoke(selkie_node *node, const char *text) {
-    return call_end(node, credentials_revoke(call_begin(node), text));
+    return call_end(node, revocations_import(call_begin(node), text));
 }
 
 /* ---- Input from the host ---- */

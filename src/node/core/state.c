@@ -22,6 +22,22 @@ void node_random(const selkie_node *node, void *bytes, size_t size) {
     }
 }
 
+bool node_pick_active(const selkie_node *node, struct selkie_inet *chosen) {
+    struct selkie_member member;
+    uint32_t random, count = selkie_member_count(node->engine);
+    node_random(node, &random, sizeof random);
+    struct selkie_cursor cursor = {.next_slot = count > 0 ? random % count : 0};
+    for (unsigned round = 0; round < 2; round++, cursor.next_slot = 0) {
+        while (selkie_next(node->engine, &cursor, &member)) {
+            if (member.state != SELKIE_DOWN) {
+                memcpy(chosen, member.identity, sizeof *chosen);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void snapshot_change(selkie_node *node, bool now) {
     uint64_t *deadline = &node->deadlines[DEADLINE_STORE], soon = node->now + STORE_DELAY;
     if (node->host.write_snapshot == NULL || (!now && *deadline != NEVER)) {

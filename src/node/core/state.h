@@ -30,6 +30,7 @@
 #include "node/messages/peers.h"
 #include "node/queries/queries.h"
 #include "node/requests/pending.h"
+#include "node/revocations/revocations.h"
 #include "node/snapshot/snapshot.h"
 #include "node/transport/replay_window.h"
 #include "node/transport/sent.h"
@@ -48,6 +49,7 @@ enum deadline {
     DEADLINE_NAME,          /* check whether another member still has our name */
     DEADLINE_FORGET,        /* forget members that were replaced */
     DEADLINE_ENGINE_TIMERS, /* restart the engine's timers after it has lost one */
+    DEADLINE_REVOCATIONS,   /* spread revocations, or retry storing them */
     DEADLINE_EVENT_GOSSIP,  /* gossip events */
     DEADLINE_EVENT_REPAIR,  /* repair events: compare, or ask a member for events or the clock */
     DEADLINE_MARKER,        /* measure propagation latency */
@@ -98,6 +100,7 @@ struct selkie_node {
     bool needs_review;                  /* the credential, the revocations or the use of a shared key have changed */
     struct certified_peer *peer;        /* the sender of the payload that is being handled; NULL: it has no session */
     char missing_right[MISSING_RIGHT_SIZE];
+    struct revocations revocations;
     struct selkie_node_stats stats;
     struct problems problems;
     struct slots slots;
@@ -194,6 +197,9 @@ static inline bool node_find_active(const selkie_node *node, const struct selkie
                                     struct selkie_member *member) {
     return selkie_find(node->engine, address, member) && member->state != SELKIE_DOWN;
 }
+
+/* Chooses a random active member. Returns false if there is none. */
+bool node_pick_active(const selkie_node *node, struct selkie_inet *chosen);
 
 /* Converts a time of the host's clock to wall-clock time, in milliseconds since 1970. That assumes that the node's
  * initial generation was the wall-clock time: it has no other source. */

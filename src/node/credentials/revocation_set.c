@@ -30,42 +30,72 @@ bool revocation_set_lacks(const struct revocation_set *set, const struct revocat
     return held == NULL || held->revocation.before < revocation->before;
 }
 
-static struct held_revocation *add_name(selkie_node *node, struct revocation_set *set, const char *name) {
+static int reserve_items(selkie_node *node, struct revocation_set *set, uint32_t count) {
+    if (count > REVOCATIONS_MAX) {
+        return SELKIE_NODE_E_TOO_MANY;
+    }
     struct held_revocation **items = node_grow_array(node, set->items, &set->capacity, sizeof(struct held_revocation *),
-                                                     set->count, INITIAL_CAPACITY);
+                                                     count - 1, INITIAL_CAPACITY);
     if (items == NULL) {
-        return NULL;
+        return SELKIE_NODE_E_NO_MEMORY;
     }
     set->items = items;
-    struct held_revocation *held = node_allocate(node, sizeof *held);
-    if (held == NULL) {
-        return NULL;
-    }
-    *held = (struct held_revocation){.bucket = (uint32_t)(hash_name(name) % REVOCATION_BUCKETS)};
+    return 0;
+}
+
+/* Adds an item for this name to the set, which has space for it. */
+static void add_item(selkie_node *node, struct revocation_set *set, struct held_revocation *held, const char *name) {
+    held->bucket = (uint32_t)(hash_name(name) % REVOCATION_BUCKETS);
+    held->hash = 0;
     hash_table_add(&set->by_name, &held->by_name, hash_name(name), &node->allocator);
     set->items[set->count++] = held;
-    return held;
+}
+
+static void fill_item(selkie_node *node, struct revocation_set *set, struct held_revocation *held,
+                      const struct revocation *revocation) {
+    const uint32_t hash = (uint32_t)codec_hash(0, revocation->bytes, revocation->size - SIGNATURE_SIZE);
+    set->sums[held->bucket] += hash - held->hash;
+    set->digest += hash - held->hash;
+    held->hash = hash;
+    held->number = ++node->revocations.added;
+    memmove(held->bytes, revocation->bytes, revocation->size);
+    (void)revocation_read(&(struct selkie_reader){held->bytes, revocation->size, false}, &held->revocation);
 }
 
 int revocation_set_add(selkie_node *node, struct revocation_set *set, const struct revocation *revocation) {
     SELKIE_ASSERT(revocation_set_lacks(set, revocation));
     struct held_revocation *held = find_by_name(set, revocation->name);
-    if (held == NULL && set->count == REVOCATIONS_MAX) {
-        return SELKIE_NODE_E_TOO_MANY;
-    }
     if (held == NULL) {
-        held = add_name(node, set, revocation->name);
+        const int error = reserve_items(node, set, set->count + 1);
+        held = error == 0 ? node_allocate(node, sizeof *held) : NULL;
+        if (held == NULL) {
+            return error != 0 ? error : SELKIE_NODE_E_NO_MEMORY;
+        }
+        add_item(node, set, held, revocation->name);
     }
-    if (held == NULL) {
-        return SELKIE_NODE_E_NO_MEMORY;
-    }
-    const uint32_t hash = (uint32_t)codec_hash(0, revocation->bytes, revocation->size - SIGNATURE_SIZE);
-    set->sums[held->bucket] += hash - held->hash;
-    set->digest += hash - held->hash;
-    held->hash = hash;
-    memcpy(held->bytes, revocation->bytes, revocation->size);
-    (void)revocation_read(&(struct selkie_reader){held->bytes, revocation->size, false}, &held->revocation);
+    fill_item(node, set, held, revocation);
     return 0;
+}
+
+int revocation_set_reserve(selkie_node *node, struct revocation_set *set, const struct revocation_set *other) {
+    uint32_t count = set->count;
+    for (uint32_t i = 0; i < other->count; i++) {
+        count += revocation_set_find(set, other->items[i]->revocation.name) == NULL;
+    }
+    return count > set->count ? reserve_items(node, set, count) : 0;
+}
+
+void revocation_set_merge(selkie_node *node, struct revocation_set *set, struct revocation_set *other) {
+    for (uint32_t i = 0; i < other->count; i++) {
+        const struct revocation revocation = other->items[i]->revocation;
+        struct held_revocation *held = find_by_name(set, revocation.name);
+        if (held == NULL) {
+            held = other->items[i];
+            other->items[i] = NULL;
+            add_item(node, set, held, revocation.name);
+        }
+        fill_item(node, set, held, &revocation);
+    }
 }
 
 void revocation_set_free(selkie_node *node, struct revocation_set *set) {

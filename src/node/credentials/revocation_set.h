@@ -11,6 +11,7 @@ enum { REVOCATIONS_MAX = 32768, REVOCATION_BUCKETS = 64 };
 struct held_revocation {
     struct revocation revocation; /* points to `bytes` */
     struct hash_link by_name;
+    uint64_t number; /* see revocations/revocations.h */
     uint32_t bucket; /* by its name */
     uint32_t hash;   /* of its name and `before` */
     unsigned char bytes[REVOCATION_MAX];
@@ -33,6 +34,12 @@ bool revocation_set_lacks(const struct revocation_set *set, const struct revocat
 
 /* Adds a revocation that the set lacks. The caller has verified it. Returns 0, TOO_MANY or NO_MEMORY. */
 int revocation_set_add(selkie_node *node, struct revocation_set *set, const struct revocation *revocation);
+
+/* Makes space for a merge, which then cannot fail. Returns 0, TOO_MANY or NO_MEMORY. */
+int revocation_set_reserve(selkie_node *node, struct revocation_set *set, const struct revocation_set *other);
+
+/* Moves all revocations of `other`, which the set must lack. Afterwards `other` can only be freed. */
+void revocation_set_merge(selkie_node *node, struct revocation_set *set, struct revocation_set *other);
 
 void revocation_set_free(selkie_node *node, struct revocation_set *set);
 

@@ -24,7 +24,8 @@ struct authority {
 struct certified_peer {
     struct certificate certificate;
     struct selkie_inet address;
-    uint64_t compare_after; /* when its revocations may be compared again */
+    uint64_t compare_after;                        /* when its revocations may be compared again */
+    uint64_t answer_after[SELKIE_AUTHORITIES_MAX]; /* when it may be sent those of each authority again */
 };
 
 enum { VERIFIED_MAX = 128, VERIFIED_HASH_SIZE = 32, MISSING_RIGHT_SIZE = 320 };

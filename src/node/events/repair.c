@@ -18,25 +18,6 @@ enum {
     REPLY_BYTES_MAX = 32768 /* bytes of events in reply to one Want */
 };
 
-/* ---- Choosing a peer ---- */
-
-/* Chooses a random active member. Returns false if there is none. */
-static bool pick_random_member(const selkie_node *node, struct selkie_inet *chosen) {
-    struct selkie_member member;
-    uint32_t random, count = selkie_member_count(node->engine);
-    node_random(node, &random, sizeof random);
-    struct selkie_cursor cursor = {.next_slot = count > 0 ? random % count : 0};
-    for (unsigned round = 0; round < 2; round++, cursor.next_slot = 0) {
-        while (selkie_next(node->engine, &cursor, &member)) {
-            if (member.state != SELKIE_DOWN) {
-                memcpy(chosen, member.identity, sizeof *chosen);
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 /* ---- 16-bit hashes. Each payload has a new salt, so collisions do not repeat ---- */
 
 struct hashes {
@@ -269,7 +250,7 @@ static void sync_clock_on_join(selkie_node *node) {
         events_learn_clock(node, events->answered_base);
         return;
     }
-    for (unsigned i = 0; i < ASK_MEMBERS && pick_random_member(node, &other); i++) {
+    for (unsigned i = 0; i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
         send_ask(node, &other);
     }
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_ASK_INTERVAL);
@@ -285,7 +266,7 @@ static void check_clock(selkie_node *node) {
     }
     if (check->started_at == 0 || node->now - node->events.asked_at >= EVENTS_ASK_INTERVAL) {
         send_ask(node, &check->member);
-        for (unsigned i = 0; check->started_at != 0 && i < ASK_MEMBERS && pick_random_member(node, &other); i++) {
+        for (unsigned i = 0; check->started_at != 0 && i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
             send_ask(node, &other);
         }
         check->started_at = check->started_at != 0 ? check->started_at : node->now;
@@ -300,7 +281,7 @@ static void pull_missing(selkie_node *node) {
     if (node->now >= events->pulls_until) { /* P32.21 */
         return;
     }
-    if (node->now - events->asked_at >= EVENTS_PULL_INTERVAL && pick_random_member(node, &other)) {
+    if (node->now - events->asked_at >= EVENTS_PULL_INTERVAL && node_pick_active(node, &other)) {
         send_ask(node, &other);
     }
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
@@ -314,7 +295,7 @@ static void repair_periodically(selkie_node *node) {
     if (!replays && !has_recent) {
         return;
     }
-    if (node->now - events->repaired_at >= EVENTS_REPAIR_INTERVAL && pick_random_member(node, &other)) {
+    if (node->now - events->repaired_at >= EVENTS_REPAIR_INTERVAL && node_pick_active(node, &other)) {
         events->repaired_at = node->now;
         if (replays) {
             send_ask(node, &other);

@@ -32,7 +32,9 @@
     X(VOTE_REQUEST,    46, leader_receive_request,        true,  false, RESEND_ALWAYS) \
     X(VOTE_REPLY,      47, leader_receive_reply,          true,  false, RESEND_ALWAYS) \
     X(KV_DIGEST,       48, kv_repair_receive_digest,      true,  true,  RESEND_ALWAYS) \
-    X(KV_CONFIRMATION, 49, kv_confirmations_receive,      true,  false, RESEND_ALWAYS)
+    X(KV_CONFIRMATION, 49, kv_confirmations_receive,      true,  false, RESEND_ALWAYS) \
+    X(REVOCATIONS,     50, revocations_receive,           true,  false, RESEND_ALWAYS) \
+    X(REVOCATION_SUMS, 51, revocations_receive_summary,   true,  true,  RESEND_ALWAYS)
 /* clang-format on */
 
 enum payload_kind {

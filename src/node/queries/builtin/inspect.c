@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/fnv.h"
@@ -132,5 +133,57 @@ size_t service_query_answer(const selkie_node *node, char *answer, size_t capaci
                 reason != NULL ? put_line(answer + size, capacity - size, label, reason, capacity / REASON_SHARE) : 0;
         }
     }
+    return size;
+}
+
+/* ---- selkie:credentials ---- */
+
+static const char *describe_set(const selkie_node *node, const struct revocation_set *set) {
+    for (uint32_t i = 0; i < set->count; i++) {
+        if (!revocation_is_stored(node, set->items[i])) {
+            return "held";
+        }
+    }
+    return "stored";
+}
+
+static const char *describe_revocation(const selkie_node *node, const char *text) {
+    char name[CERTIFIED_NAME_MAX + 1] = "", *end;
+    const struct authority *authority = trust_find_authority(node, strtoull(text, &end, 16));
+    if (authority == NULL) {
+        return "untrusted";
+    }
+    const char *word = end + strspn(end, " ");
+    const size_t length = strcspn(word, " ");
+    if (length < sizeof name) {
+        memcpy(name, word, length);
+    }
+    const struct held_revocation *held = revocation_set_find(&authority->revocations, name);
+    if (held == NULL || held->revocation.before < strtoull(word + length, NULL, 10)) {
+        return "missing";
+    }
+    return revocation_is_stored(node, held) ? "stored" : "held";
+}
+
+size_t credential_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
+                               size_t capacity) {
+    char text[64 * (SELKIE_AUTHORITIES_MAX + 3)], fingerprint[SELKIE_FINGERPRINT_SIZE]; /* no line has 64 bytes */
+    size_t size = (size_t)snprintf(text, sizeof text, "key %s\n", trust_accepts_unsigned(node) ? "yes" : "no");
+    if (trust_own(node) != NULL) {
+        authority_fingerprint(trust_own(node)->authority, fingerprint);
+        size += (size_t)snprintf(text + size, sizeof text - size, "certificate %s\n", fingerprint);
+    }
+    for (uint32_t i = 0; node->trust != NULL && i < node->trust->authority_count; i++) {
+        const struct revocation_set *set = &node->trust->authorities[i].revocations;
+        authority_fingerprint(node->trust->authorities[i].id, fingerprint);
+        size += (size_t)snprintf(text + size, sizeof text - size, "authority %s %" PRIu32 " %08" PRIx32 " %s\n",
+                                 fingerprint, set->count, set->digest, describe_set(node, set));
+    }
+    if (incoming->payload_size > 0) {
+        size += (size_t)snprintf(text + size, sizeof text - size, "revocation %s\n",
+                                 describe_revocation(node, incoming->payload));
+    }
+    size = min_size(size, capacity);
+    memcpy(answer, text, size);
     return size;
 }

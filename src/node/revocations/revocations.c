@@ -1,0 +1,170 @@
+#include "node/revocations/revocations.h"
+
+#include "node/core/state.h"
+
+#define STORE_RETRY_INTERVAL SELKIE_S(1)
+
+static struct authority *issuer_of(const selkie_node *node, const struct revocation_line *line) {
+    return trust_find_authority(node, authority_id(line->authority));
+}
+
+/* ---- Lines from the host ---- */
+
+/* A damaged line must not keep the node from starting, or from applying the other lines. */
+int revocations_load(selkie_node *node, const char *text) {
+    struct revocation_line line;
+    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
+        int added = SELKIE_NODE_E_BAD_CREDENTIAL;
+        if (result == LINE_READ) {
+            struct authority *authority = issuer_of(node, &line);
+            added = authority != NULL ? trust_add_revocation(node, authority, &line.revocation) : 0;
+        }
+        if (added == SELKIE_NODE_E_NO_MEMORY) {
+            return added;
+        }
+        if (added < 0) {
+            problem_report(node, PROBLEM_REVOCATION, NULL, "a stored line is damaged");
+        }
+    }
+    node->revocations.stored = node->revocations.passed = node->revocations.added;
+    return 0;
+}
+
+/* Verifies the new lines, and collects them by the index of their authority. A ledger may also have lines of former
+ * authorities. A text that has only such lines was meant for another cluster. */
+static int stage_lines(selkie_node *node, const char *text, struct revocation_set staged[SELKIE_AUTHORITIES_MAX]) {
+    struct revocation_line line;
+    bool has_trusted = false, has_untrusted = false;
+    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
+        if (result != LINE_READ) {
+            return SELKIE_NODE_E_BAD_CREDENTIAL;
+        }
+        const struct authority *authority = issuer_of(node, &line);
+        if (authority == NULL) {
+            has_untrusted = true;
+            continue;
+        }
+        has_trusted = true;
+        struct revocation_set *set = &staged[authority - node->trust->authorities];
+        if (revocation_set_lacks(&authority->revocations, &line.revocation) &&
+            revocation_set_lacks(set, &line.revocation)) {
+            const bool is_authentic = revocation_is_signed_by(&line.revocation, authority->keys->key);
+            const int error =
+                is_authentic ? revocation_set_add(node, set, &line.revocation) : SELKIE_NODE_E_BAD_CREDENTIAL;
+            if (error != 0) {
+                return error;
+            }
+        }
+    }
+    return has_untrusted && !has_trusted ? SELKIE_NODE_E_BAD_CREDENTIAL : 0;
+}
+
+static int merge_staged(selkie_node *node, struct revocation_set staged[SELKIE_AUTHORITIES_MAX]) {
+    struct trust *trust = node->trust;
+    for (uint32_t i = 0; i < trust->authority_count; i++) {
+        const int error = revocation_set_reserve(node, &trust->authorities[i].revocations, &staged[i]);
+        if (error != 0) {
+            return error;
+        }
+    }
+    for (uint32_t i = 0; i < trust->authority_count; i++) {
+        revocation_set_merge(node, &trust->authorities[i].revocations, &staged[i]);
+    }
+    trust->revision++;
+    node->needs_review = true;
+    return 0;
+}
+
+/* Known lines are announced too, so that an operator can repeat a revocation that a member has missed. */
+static void announce_lines(selkie_node *node, const char *text) {
+    struct revocation_line line;
+    while (revocation_parse_next(&text, &line) == LINE_READ) {
+        const struct authority *authority = issuer_of(node, &line);
+        if (authority != NULL) {
+            revocations_announce(node, authority, revocation_set_find(&authority->revocations, line.revocation.name));
+        }
+    }
+}
+
+int revocations_import(selkie_node *node, const char *text) {
+    struct revocation_set staged[SELKIE_AUTHORITIES_MAX] = {0};
+    const uint64_t added = node->revocations.added;
+    int error = stage_lines(node, text, staged);
+    if (error == 0 && node->trust != NULL) {
+        error = merge_staged(node, staged);
+    }
+    for (unsigned i = 0; i < SELKIE_AUTHORITIES_MAX; i++) {
+        revocation_set_free(node, &staged[i]);
+    }
+    if (error != 0) {
+        node->revocations.added = added;
+        return error;
+    }
+    announce_lines(node, text);
+    revocations_gossip(node); /* while our sessions are open: the text may revoke this node */
+    return 0;
+}
+
+/* ---- Lines for the host ---- */
+
+bool revocation_is_stored(const selkie_node *node, const struct held_revocation *held) {
+    return held->number <= node->revocations.stored;
+}
+
+/* Finds the next revocation that is not stored, and advances the position past it. */
+static bool next_unstored(const selkie_node *node, uint32_t *authority_index, uint32_t *index,
+                          struct selkie_revocation *described) {
+    for (; node->trust != NULL && *authority_index < node->trust->authority_count; ++*authority_index, *index = 0) {
+        const struct authority *authority = &node->trust->authorities[*authority_index];
+        while (*index < authority->revocations.count) {
+            const struct held_revocation *held = authority->revocations.items[(*index)++];
+            if (!revocation_is_stored(node, held)) {
+                *described = authority_describe_revocation(authority, &held->revocation);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* P42.5: the host may sync only after the last line, so a failure makes us report all of them again. */
+bool revocations_deliver(selkie_node *node) {
+    struct revocations *revocations = &node->revocations;
+    if (node->host.revoked == NULL || revocations->stored == revocations->added) {
+        return false;
+    }
+    if (node->now < revocations->store_after) {
+        node_lower_deadline(node, DEADLINE_REVOCATIONS, revocations->store_after);
+        return false;
+    }
+    const uint64_t added = revocations->added;
+    uint32_t authority_index = 0, index = 0;
+    struct selkie_revocation next;
+    bool are_stored = true, has_more = next_unstored(node, &authority_index, &index, &next);
+    while (has_more && !node->freed) {
+        struct selkie_revocation current = next;
+        current.has_more = has_more = next_unstored(node, &authority_index, &index, &next);
+        are_stored = node->host.revoked(node->host.ctx, &current) && are_stored;
+    }
+    if (are_stored && !node->needs_review) { /* otherwise the callback may have reordered the authorities */
+        revocations->stored = added;
+    } else {
+        revocations->store_after = node->now + STORE_RETRY_INTERVAL;
+    }
+    return true;
+}
+
+/* ---- The timer ---- */
+
+void revocations_review(selkie_node *node) {
+    if (node->trust != NULL) {
+        node_lower_deadline(node, DEADLINE_REVOCATIONS, node->now);
+    }
+}
+
+void revocations_run(selkie_node *node) {
+    if (node->trust != NULL) {
+        revocations_gossip(node);
+        revocations_send_digests(node);
+    }
+}

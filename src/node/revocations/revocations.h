@@ -1,0 +1,85 @@
+/* What happens to a new revocation: the host stores it, and the node spreads it. credentials/trust.h holds and applies
+ * revocations. Section 42 of docs/protocol.md has the payloads and the rules.
+ *
+ *     gossip (spread.c)      a member passes what is new to five others; selkie_node_revoke also to every address
+ *     repair (compare.c)     A                          B
+ *                            |-------- digest --------->|   in every datagram of a session, or in a payload of its own
+ *                            |<------- 64 sums ---------|   if B's digest differs
+ *                            |-- revocations, 64 sums ->|   those of the buckets that differ
+ *                            |<------ revocations ------|
+ *
+ * Each revocation gets the next number when it is added, so two numbers tell which ones are new. */
+#ifndef SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
+#define SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
+
+#include "node/credentials/trust.h"
+#include "node/transport/envelope.h"
+
+/* A payload of revocations. All zeros is an empty one. */
+struct revocation_batch {
+    unsigned char payload[PAYLOAD_MAX];
+    size_t size;
+};
+
+struct revocations {
+    uint64_t added;       /* the number of the latest revocation */
+    uint64_t stored;      /* the host has stored all up to this number */
+    uint64_t passed;      /* gossip is done with all up to this number */
+    uint64_t store_after; /* after the host has failed to store them */
+    uint64_t round_after; /* of gossip */
+
+    struct revocation_batch announcement; /* from selkie_node_revoke, while it is sent to every address */
+    struct selkie_cursor announced;
+
+    uint64_t digests_after;                                       /* when to send digests in payloads again */
+    uint64_t bulk_after;                                          /* when a reply may have many datagrams again */
+    uint64_t compare_after, answer_after[SELKIE_AUTHORITIES_MAX]; /* as in a peer, for all senders without a session */
+};
+
+/* ---- revocations.c ---- */
+
+/* Adds the lines of an earlier run, which are neither reported nor gossiped. Returns 0 or NO_MEMORY. */
+int revocations_load(selkie_node *node, const char *text);
+
+/* See selkie_node_revoke. */
+int revocations_import(selkie_node *node, const char *text);
+
+/* Reports all revocations that the host has not stored. Returns false if there is nothing to report now. */
+bool revocations_deliver(selkie_node *node);
+
+bool revocation_is_stored(const selkie_node *node, const struct held_revocation *held);
+
+/* The credential or the revocations have changed. */
+void revocations_review(selkie_node *node);
+
+/* Timer. */
+void revocations_run(selkie_node *node);
+
+/* ---- spread.c ---- */
+
+/* Returns false if the batch is full. */
+bool revocation_batch_add(const selkie_node *node, struct revocation_batch *batch, const struct authority *authority,
+                          const struct held_revocation *held);
+
+/* Starts sending this revocation to every known address. */
+void revocations_announce(selkie_node *node, const struct authority *authority, const struct held_revocation *held);
+
+/* Runs a round of gossip if one is due. */
+void revocations_gossip(selkie_node *node);
+
+/* A handler of payloads: see transport/payloads.h. */
+void revocations_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
+
+/* ---- compare.c ---- */
+
+/* Takes the digest from a datagram of node->peer, after its payload has been handled. */
+void revocations_note_digest(selkie_node *node, uint32_t digest);
+
+/* Sends the digests that our datagrams do not carry, if they are due. */
+void revocations_send_digests(selkie_node *node);
+
+/* A handler of payloads. */
+void revocations_receive_summary(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                                 size_t size);
+
+#endif

@@ -1,0 +1,110 @@
+/* Gossip of new revocations. It is fast but incomplete: compare.c repairs what it misses. */
+#include "node/core/state.h"
+#include "node/revocations/revocations.h"
+
+#define ROUND_INTERVAL SELKIE_MS(50)
+
+enum {
+    FAN_OUT = 5,
+    ANNOUNCED_PER_ROUND = 10 /* each may need a handshake, and probes need handshakes too */
+};
+
+bool revocation_batch_add(const selkie_node *node, struct revocation_batch *batch, const struct authority *authority,
+                          const struct held_revocation *held) {
+    struct selkie_writer writer = {batch->payload + batch->size, node->max_payload_size - batch->size, false};
+    if (batch->size == 0) {
+        selkie_put_u8(&writer, PAYLOAD_REVOCATIONS);
+    }
+    selkie_put_u64(&writer, authority->id);
+    selkie_put(&writer, held->revocation.bytes, held->revocation.size);
+    if (!writer.failed) {
+        batch->size = (size_t)(writer.next - batch->payload);
+    }
+    return !writer.failed;
+}
+
+/* ---- Sending ---- */
+
+/* Of many revocations, the last ones are announced. */
+void revocations_announce(selkie_node *node, const struct authority *authority, const struct held_revocation *held) {
+    struct revocations *revocations = &node->revocations;
+    if (!revocation_batch_add(node, &revocations->announcement, authority, held)) {
+        revocations->announcement.size = 0;
+        (void)revocation_batch_add(node, &revocations->announcement, authority, held);
+    }
+    revocations->announced = (struct selkie_cursor){0};
+}
+
+/* P42.2: the revoked member may have declared the others failed or left. */
+static void announce_to_next_members(selkie_node *node) {
+    struct revocations *revocations = &node->revocations;
+    struct selkie_member member;
+    for (unsigned i = 0; i < ANNOUNCED_PER_ROUND && revocations->announcement.size > 0; i++) {
+        if (selkie_next(node->engine, &revocations->announced, &member)) {
+            const struct selkie_inet to = node_identity_of(&member);
+            envelope_send(node, &to, revocations->announcement.payload, revocations->announcement.size);
+        } else {
+            revocations->announcement.size = 0;
+        }
+    }
+}
+
+/* P42.1: sends one datagram at most, because a newcomer must not flood the members that it got its revocations from. */
+static void pass_on_new(selkie_node *node) {
+    struct revocation_batch batch = {.size = 0};
+    struct selkie_inet to;
+    bool fits = true;
+    for (uint32_t i = 0; i < node->trust->authority_count; i++) {
+        const struct authority *authority = &node->trust->authorities[i];
+        for (uint32_t left = authority->revocations.count; left > 0 && fits; left--) {
+            const struct held_revocation *held = authority->revocations.items[left - 1];
+            fits = held->number <= node->revocations.passed || revocation_batch_add(node, &batch, authority, held);
+        }
+    }
+    for (unsigned i = 0; i < FAN_OUT && batch.size > 0 && node_pick_active(node, &to); i++) {
+        envelope_send(node, &to, batch.payload, batch.size);
+    }
+}
+
+static bool has_gossip(const struct revocations *revocations) {
+    return revocations->passed != revocations->added || revocations->announcement.size > 0;
+}
+
+void revocations_gossip(selkie_node *node) {
+    struct revocations *revocations = &node->revocations;
+    if (node->trust == NULL) {
+        return;
+    }
+    if (has_gossip(revocations) && node->now >= revocations->round_after) {
+        revocations->round_after = node->now + ROUND_INTERVAL;
+        if (revocations->passed != revocations->added) {
+            pass_on_new(node);
+            revocations->passed = revocations->added;
+        }
+        announce_to_next_members(node);
+    }
+    if (has_gossip(revocations)) {
+        node_lower_deadline(node, DEADLINE_REVOCATIONS, revocations->round_after);
+    }
+}
+
+/* ---- Receiving ---- */
+
+/* The sender does not matter, because the authority has signed each revocation. */
+void revocations_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
+    struct selkie_reader reader = {payload + 1, size - 1, false};
+    struct revocation revocation;
+    uint64_t id;
+    while (selkie_get_u64(&reader, &id) && revocation_read(&reader, &revocation)) {
+        struct authority *authority = trust_find_authority(node, id);
+        const int added = authority != NULL ? trust_add_revocation(node, authority, &revocation) : 0;
+        if (added == SELKIE_NODE_E_BAD_CREDENTIAL) { /* so a forged payload costs one verification */
+            problem_report(node, PROBLEM_REVOCATION, from, "its signature is not valid");
+            return;
+        }
+        if (added < 0) {
+            problem_report(node, PROBLEM_REVOCATION, from,
+                           added == SELKIE_NODE_E_TOO_MANY ? "its authority has too many" : "out of memory");
+        }
+    }
+}
