@@ -10,8 +10,10 @@
 #include "agent/http/server.h"
 #include "agent/kv/store.h"
 #include "agent/own_files.h"
+#include "agent/revocations.h"
 #include "agent/services/lost.h"
 #include "agent/services/services.h"
+#include "agent/settings/credential_file.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
 #include "agent/settings/token.h"
@@ -47,11 +49,13 @@ struct agent {
     int argc; /* the command line, which a reload parses again */
     char **argv;
     struct agent_options options;
-    struct cluster_keys keys; /* the keys that the node has */
-    char seeds[SEEDS_SIZE];   /* the configured seeds, and those added at run time */
-    struct tag_list tags;     /* as given; during maintenance, the published weight differs */
-    uint64_t start_ms;        /* in loop time */
-    uint64_t started_at;      /* in seconds since the Unix epoch */
+    struct cluster_keys keys;          /* the keys that the node has */
+    struct credential_file credential; /* the credential that the node has */
+    struct revocations revocations;
+    char seeds[SEEDS_SIZE]; /* the configured seeds, and those added at run time */
+    struct tag_list tags;   /* as given; during maintenance, the published weight differs */
+    uint64_t start_ms;      /* in loop time */
+    uint64_t started_at;    /* in seconds since the Unix epoch */
     uv_loop_t loop;
     selkie_uv member;
     const struct selkie_host *host;                          /* the node's callbacks; agent_host, except in tests */

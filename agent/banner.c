@@ -39,6 +39,9 @@ static void print_command(const struct agent_options *options, char *address, bo
     if (options->key[0] != '\0') {
         print_flag("key", options->key);
     }
+    if (options->credential[0] != '\0') {
+        printf(" --credential FILE"); /* each member has its own */
+    }
     if (strcmp(options->cluster, "selkie") != 0) {
         print_flag("cluster", options->cluster);
     }
@@ -67,7 +70,7 @@ void banner_print(const struct agent *agent) {
     printf("%s runs at %s%s. To join it%s:\n\n", name, address, is_local ? ", for this machine only" : "",
            is_local ? "" : " from another machine");
     print_command(options, address, is_local);
-    if (is_local && options->key[0] == '\0') {
+    if (is_local && options->key[0] == '\0' && options->credential[0] == '\0') {
         printf("A cluster of several machines needs a key: see `selkie help keygen`.\n\n");
     }
     free(name);

@@ -42,6 +42,9 @@ static void on_event(void *ctx, const struct selkie_node_event *event) {
 static void on_asked(void *ctx, const struct selkie_node_incoming_query *question) {
     struct agent *agent = agent_of(ctx);
     struct agent_event event = agent_event_from_query(agent->member.node, question);
+    if (event.certified_name != NULL) {
+        notify_log_custom(agent, &event);
+    }
     if (notify_event(agent, &event) == 0) {
         (void)selkie_node_answer(agent->member.node, question->query, NULL, 0);
     }
@@ -143,4 +146,5 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .kv_changed = on_kv_changed,
                                        .kv_synced = on_kv_synced,
                                        .kv_waited = on_kv_waited,
+                                       .revoked = revocations_store,
                                        .wants_moves = true};

@@ -2,6 +2,7 @@
 
 #include "agent/base/path.h"
 #include "agent/registry/file.h"
+#include "agent/revocations.h"
 #include "selkie/schedule.h"
 
 #include <errno.h>
@@ -50,7 +51,8 @@ static bool is_used_for(const char *path, const char *file) {
 }
 
 static bool is_used_for_snapshot(const char *path, const char *snapshot) {
-    return is_used_for(path, snapshot) || is_file_with_suffix(path, snapshot, REGISTRY_FILE_SUFFIX);
+    return is_used_for(path, snapshot) || is_file_with_suffix(path, snapshot, REGISTRY_FILE_SUFFIX) ||
+           is_file_with_suffix(path, snapshot, REVOCATIONS_SUFFIX);
 }
 
 const char *own_files_snapshot_conflict(const struct agent_options *options) {

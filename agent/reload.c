@@ -1,35 +1,107 @@
 #include "agent/reload.h"
 
+#include "agent/dependents.h"
 #include "agent/dns/dns.h"
+#include "agent/own_member.h"
 #include "agent/registry/registry.h"
+#include "agent/rights.h"
+#include "agent/settings/credential.h"
 #include "agent/settings/member.h"
 #include "agent/settings/programs.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
-/* ---- Keys ---- */
+/* ---- Keys and the credential ---- */
+
+struct secrets {
+    struct cluster_keys keys;
+    struct credential_file credential;
+};
 
 /* The first key of a cluster must not cut this member off from the others. */
 static bool check_first_key(const struct agent *agent, const struct cluster_keys *keys, enum selkie_plaintext plaintext,
                             struct error *error) {
-    bool is_first = agent->keys.count == 0 && keys->count > 0;
+    bool is_first = agent->keys.count == 0 && keys->count > 0 && !credential_has_certificate(&agent->credential.info);
     bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
     return !is_first || is_alone || plaintext == SELKIE_PLAINTEXT_SEND ||
            error_set(error,
                      "--key: the other members have no key: add --unencrypted send, as docs/key-rotation.md says");
 }
 
-static bool read_keys(const struct agent *agent, const struct agent_options *options, struct cluster_keys *keys,
-                      struct error *error) {
-    if (!member_read_keys(options, keys, error)) {
-        return false;
+static bool check_stays_encrypted(const struct agent *agent, const struct secrets *secrets, struct error *error) {
+    if (secrets->keys.count > 0 || credential_has_certificate(&secrets->credential.info)) {
+        return true;
     }
-    if (keys->count == 0 && agent->keys.count > 0) {
+    if (agent->keys.count > 0) {
         return error_set(error, "--key: a reload cannot remove the key: restart the agent to run without a key");
     }
-    return check_first_key(agent, keys, options->plaintext, error);
+    return !credential_has_certificate(&agent->credential.info) ||
+           error_set(error, "--credential: a reload cannot remove the credential of a member without a key: add --key");
+}
+
+static bool read_secrets(const struct agent *agent, const struct agent_options *options, struct secrets *secrets,
+                         struct error *error) {
+    return member_read_keys(options, &secrets->keys, error) &&
+           credential_setting_read(options, &secrets->credential, error) &&
+           check_stays_encrypted(agent, secrets, error) &&
+           check_first_key(agent, &secrets->keys, options->plaintext, error);
+}
+
+/* Returns 0 or an error of the node. An unchanged credential is left alone, because it may be revoked. */
+static int set_credential(struct agent *agent, const struct credential_file *credential) {
+    if (strcmp(agent->credential.text, credential->text) == 0) {
+        return 0;
+    }
+    const int failed =
+        selkie_node_set_credential(agent->member.node, credential->text[0] != '\0' ? credential->text : NULL);
+    if (failed == 0) {
+        (void)mlock(&agent->credential, sizeof agent->credential);
+        agent->credential = *credential;
+    }
+    return failed;
+}
+
+/* Withdraws the services, tags and elections that are not in the new settings. */
+static bool withdraw_removed(struct agent *agent, const struct agent_options *options, struct error *error) {
+    struct tag_list kept = agent->options.tags;
+    for (const char *tag = NULL; (tag = tag_list_next(&agent->options.tags, tag)) != NULL;) {
+        const char *value = tag_list_find(&options->tags, tag, strcspn(tag, "="));
+        if (value == NULL || strcmp(value, strchr(tag, '=') + 1) != 0) {
+            tag_list_remove(&kept, tag);
+        }
+    }
+    if (!services_withdraw_removed(agent, options, error) ||
+        !member_set_tags(agent, &agent->options.tags, &kept, error)) {
+        return false;
+    }
+    elections_leave_removed(agent, options);
+    return true;
+}
+
+/* The member data must be within the rights at each step: after the old settings, and before the new ones. */
+static bool change_credential(struct agent *agent, const struct agent_options *options,
+                              const struct credential_file *credential, struct error *error) {
+    int failed = set_credential(agent, credential);
+    if (failed == SELKIE_NODE_E_NOT_ALLOWED || failed == SELKIE_NODE_E_TOO_LARGE) {
+        if (!withdraw_removed(agent, options, error)) {
+            return false;
+        }
+        failed = set_credential(agent, credential);
+    }
+    if (failed == SELKIE_NODE_E_NOT_ALLOWED) {
+        return error_set(error,
+                         "--credential: it lacks the right %s, which this member uses: first remove that "
+                         "registration, tag or election",
+                         selkie_node_missing_right(agent->member.node));
+    }
+    if (failed == SELKIE_NODE_E_TOO_LARGE) {
+        return error_set(error, "--credential: the name, tags and services of this member do not fit beside the "
+                                "certificate: the limit is 1,000 bytes in total");
+    }
+    return failed == 0 || error_set(error, "--credential: %s", agent_strerror(agent, failed));
 }
 
 /* ---- The node ---- */
@@ -51,32 +123,54 @@ static bool set_seeds(struct agent *agent, const char *seeds, struct error *erro
 struct previous {
     struct tag_list tags;
     char seeds[SEEDS_SIZE];
+    struct secrets secrets;
 };
 
+/* A revoked credential cannot be restored, so its replacement stays. */
 static void roll_back(struct agent *agent, const struct previous *previous) {
     struct tag_list tags;
     struct error ignored;
+    (void)change_credential(agent, &agent->options, &previous->secrets.credential, &ignored);
     member_get_tags(agent, &tags);
     (void)services_change(agent, &agent->options, &ignored);
     (void)member_set_tags(agent, &tags, &previous->tags, &ignored);
+    if (previous->secrets.keys.count == 0) {
+        (void)member_set_keys(agent, &previous->secrets.keys, &ignored);
+    }
     (void)set_seeds(agent, previous->seeds, &ignored);
     (void)set_plaintext(agent, agent->options.plaintext, &ignored);
     (void)elections_use_settings(agent, &agent->options, &ignored);
 }
 
-/* Applies all changes or none. Changes that other members see at once come last. */
-static bool change_node(struct agent *agent, const struct agent_options *options, const struct cluster_keys *keys,
+/* The node may have taken a new name, which then needs no restart. */
+static void follow_credential(struct agent *agent, const struct agent_options *options) {
+    snprintf(agent->options.name, sizeof agent->options.name, "%s", own_member(agent->member.node).name);
+    revocations_choose_path(agent, options);
+    revocations_load(agent);
+    revocations_log_self(agent);
+    notify_own_data(agent);
+}
+
+/* Applies all changes or none. Changes that other members see at once come last. The node always has a key
+ * or a certificate, so a key is added before the certificate goes, and removed after it has come. */
+static bool change_node(struct agent *agent, const struct agent_options *options, const struct secrets *secrets,
                         struct error *error) {
-    struct previous previous;
+    struct previous previous = {.secrets = {agent->keys, agent->credential}};
+    const bool needs_key_first = agent->keys.count == 0 && credential_has_certificate(&agent->credential.info);
     member_get_tags(agent, &previous.tags);
     memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
-    bool good =
-        set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
-        services_change(agent, options, error) && member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
-        elections_use_settings(agent, options, error) && (keys->count == 0 || member_set_keys(agent, keys, error));
+    bool good = (!needs_key_first || member_set_keys(agent, &secrets->keys, error)) &&
+                set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
+                change_credential(agent, options, &secrets->credential, error) &&
+                services_change(agent, options, error) &&
+                member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
+                elections_use_settings(agent, options, error) && member_set_keys(agent, &secrets->keys, error);
     if (!good) {
         roll_back(agent, &previous);
+    } else if (strcmp(previous.secrets.credential.text, agent->credential.text) != 0) {
+        follow_credential(agent, options);
     }
+    secret_wipe(&previous.secrets, sizeof previous.secrets);
     return good;
 }
 
@@ -108,13 +202,28 @@ static json_t *list_waiting(const struct agent *agent, const struct agent_option
     return names;
 }
 
-static json_t *apply_settings(struct agent *agent, struct agent_options *options, struct origins *origins,
-                              struct error *error) {
-    struct cluster_keys keys;
+static bool check_change(const struct agent *agent, struct agent_options *options, const struct secrets *secrets,
+                         bool force, enum reload_failure *failure, struct error *error) {
+    if (!credential_setting_apply(options, &secrets->credential.info, error)) {
+        *failure = RELOAD_NOT_ALLOWED;
+        return false;
+    }
+    if (!force && !dependents_check(agent, &secrets->credential.info, secrets->keys.count > 0, error)) {
+        *failure = RELOAD_NEEDS_FORCE;
+        return false;
+    }
+    return true;
+}
+
+static json_t *apply_settings(struct agent *agent, struct agent_options *options, struct origins *origins, bool force,
+                              enum reload_failure *failure, struct error *error) {
+    struct secrets secrets;
     struct http_tokens http_tokens;
     json_t *waiting = NULL;
-    if (read_keys(agent, options, &keys, error) && http_tokens_read(options, &keys, &http_tokens, error) &&
-        dns_open(agent, options, error) && change_node(agent, options, &keys, error)) {
+    if (read_secrets(agent, options, &secrets, error) &&
+        check_change(agent, options, &secrets, force, failure, error) &&
+        http_tokens_read(options, &secrets.keys, &http_tokens, error) && dns_open(agent, options, error) &&
+        change_node(agent, options, &secrets, error)) {
         waiting = list_waiting(agent, options);
         agent_options_keep(options, &agent->options);
         agent->options = *options;
@@ -126,7 +235,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     dns_close_others(agent);
     services_use_settings(agent); /* also after an error, to complete the rollback */
     registry_remove_evicted(agent);
-    cluster_keys_wipe(&keys);
+    secret_wipe(&secrets, sizeof secrets);
     return waiting;
 }
 
@@ -146,12 +255,13 @@ static json_t *describe_result(json_t *waiting, const struct origins *origins) {
     return result;
 }
 
-json_t *reload_settings(struct agent *agent, struct error *error) {
+json_t *reload_settings(struct agent *agent, bool force, enum reload_failure *failure, struct error *error) {
     struct agent_options *options = memory_zeroed(1, sizeof *options);
     struct origins origins = {.count = 0};
+    *failure = RELOAD_INVALID;
     bool is_valid = agent_options_read(options, agent->argc, agent->argv, &origins, error) &&
                     programs_check(options, &agent->options, &origins, error);
-    json_t *waiting = is_valid ? apply_settings(agent, options, &origins, error) : NULL;
+    json_t *waiting = is_valid ? apply_settings(agent, options, &origins, force, failure, error) : NULL;
     json_t *result = waiting != NULL ? describe_result(waiting, &origins) : NULL;
     free(options);
     if (result != NULL) {
@@ -167,5 +277,6 @@ json_t *reload_settings(struct agent *agent, struct error *error) {
 
 void reload_all(struct agent *agent) {
     struct error error;
-    json_decref(reload_settings(agent, &error));
+    enum reload_failure failure;
+    json_decref(reload_settings(agent, false, &failure, &error));
 }

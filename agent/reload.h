@@ -5,10 +5,12 @@
 #include "agent/agent_state.h"
 #include "cli/json.h"
 
+enum reload_failure { RELOAD_INVALID, RELOAD_NOT_ALLOWED, RELOAD_NEEDS_FORCE };
+
 /* Reads all settings again, and applies those marked ON_RELOAD (settings/options.c). Returns the response of
  * POST /v1/reload, which the caller frees. If any setting is invalid, nothing changes and it returns NULL. The outcome is
- * also logged. */
-json_t *reload_settings(struct agent *agent, struct error *error);
+ * also logged. `force`: even if members or records depend on a key or an authority that is removed. */
+json_t *reload_settings(struct agent *agent, bool force, enum reload_failure *failure, struct error *error);
 
 /* The same for a caller that does not need the result. */
 void reload_all(struct agent *agent);

@@ -6,6 +6,7 @@
 #include "agent/own_files.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
+#include "agent/settings/credential.h"
 #include "agent/settings/member.h"
 #include "agent/settings/options.h"
 
@@ -27,7 +28,8 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     if (is_exposed && agent->keys.count == 0) {
         return error_set(error,
                          "--%s %s is reachable from the network, and there is no key: use --key FILE (`selkie keygen` "
-                         "generates one), or --trusted-network if everyone on the network may control the cluster",
+                         "generates one), --credential FILE, or --trusted-network if everyone on the network may "
+                         "control the cluster",
                          options->advertise[0] != '\0' ? "advertise" : "bind", address);
     }
     if (is_exposed) {
@@ -63,6 +65,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .cluster = options->cluster,
                                        .keys = agent->keys.bytes,
                                        .key_count = agent->keys.count,
+                                       .credential = given(agent->credential.text),
                                        .plaintext = options->plaintext,
                                        .trusted_network = options->trusted_network,
                                        .config = &config,
@@ -76,6 +79,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .advertise = given(options->advertise),
                                        .snapshot_path = given(options->snapshot),
                                        .kv_path = given(options->kv.file),
+                                       .revocations_path = given(agent->revocations.path),
                                        .node = &node,
                                        .wait_for_address = true};
     if (agent->snapshot_conflict != NULL) {
@@ -108,12 +112,25 @@ static bool offer_services(struct agent *agent, struct error *error) {
     return services_change(agent, &agent->options, error);
 }
 
+static bool read_credential(struct agent *agent, struct error *error) {
+    if (agent->options.credential[0] != '\0') {
+        (void)mlock(&agent->credential, sizeof agent->credential);
+    }
+    if (!credential_setting_read(&agent->options, &agent->credential, error) ||
+        !credential_setting_apply(&agent->options, &agent->credential.info, error)) {
+        return false;
+    }
+    revocations_choose_path(agent, &agent->options);
+    return true;
+}
+
 bool start_member(struct agent *agent, const struct selkie_host *host, const char *bind, struct error *error) {
     static const struct tag_list none;
     agent->host = host;
     (void)mlock(&agent->keys, sizeof agent->keys); /* the node logs if that is not possible */
-    return member_read_keys(&agent->options, &agent->keys, error) && start_node(agent, bind, error) &&
-           offer_services(agent, error) && member_set_tags(agent, &none, &agent->options.tags, error) &&
+    return member_read_keys(&agent->options, &agent->keys, error) && read_credential(agent, error) &&
+           start_node(agent, bind, error) && offer_services(agent, error) &&
+           member_set_tags(agent, &none, &agent->options.tags, error) &&
            elections_use_settings(agent, &agent->options, error);
 }
 
@@ -144,6 +161,7 @@ bool start_agent(struct agent *agent, const struct selkie_host *host, struct err
     if (!start_member(agent, host, agent->options.bind, error)) {
         return false;
     }
+    revocations_log_self(agent);
     registry_restore(agent);
     if (maintenance_is_on(agent)) {
         maintenance_log_state(agent);

@@ -7,6 +7,7 @@
 #include "agent/own_member.h"
 #include "agent/registry/registry.h"
 #include "agent/reload.h"
+#include "agent/rights.h"
 #include "agent/services/lost.h"
 #include "agent/settings/member.h"
 #include "agent/settings/seed_list.h"
@@ -148,6 +149,12 @@ static bool change_tags(struct change_request *change) {
             return false;
         }
     }
+    for (const char *tag = NULL; (tag = tag_list_next(&after, tag)) != NULL;) {
+        if (!rights_require_tag(agent_rights(change->agent), tag, &change->error)) {
+            change->status = 403;
+            return false;
+        }
+    }
     if (!services_check_tags(change->agent, &before, &after, &change->error) ||
         !member_set_tags(change->agent, &before, &after, &change->error)) {
         return false;
@@ -162,11 +169,36 @@ void patch_tags(struct agent *agent, struct http_request *request) {
     respond_to_change(agent, request, NULL, change_tags);
 }
 
+/* ---- Reloading ---- */
+
+/* The body is optional. Returns false after an error response. */
+static bool read_force(struct http_request *request, bool *force) {
+    static const char *const fields[] = {"force", NULL};
+    *force = false;
+    if (request->body[strspn(request->body, "{} \t\r\n")] == '\0') {
+        return true;
+    }
+    json_t *body = read_object(request, fields);
+    const bool is_valid = json_is_boolean(json_object_get(body, "force"));
+    if (body != NULL && !is_valid) {
+        respond_error(request, 400, "\"force\" is expected: true or false");
+    }
+    *force = json_flag_of(body, "force");
+    json_decref(body);
+    return is_valid;
+}
+
 void post_reload(struct agent *agent, struct http_request *request) {
+    static const unsigned statuses[] = {[RELOAD_INVALID] = 400, [RELOAD_NOT_ALLOWED] = 403, [RELOAD_NEEDS_FORCE] = 409};
+    enum reload_failure failure;
     struct error error;
-    json_t *result = reload_settings(agent, &error);
+    bool force;
+    if (!read_force(request, &force)) {
+        return;
+    }
+    json_t *result = reload_settings(agent, force, &failure, &error);
     if (result == NULL) {
-        respond_error(request, 400, error.text);
+        respond_error(request, statuses[failure], error.text);
         return;
     }
     respond(request, 200, result);
@@ -226,7 +258,7 @@ static bool send_event(struct change_request *change) {
         return error_set(&change->error, "an event name is at most 255 bytes of text without control characters");
     }
     change->status = status_of(failed);
-    return failed == 0 || error_set(&change->error, "%s", selkie_node_strerror(failed));
+    return failed == 0 || error_set(&change->error, "%s", agent_strerror(change->agent, failed));
 }
 
 void post_event(struct agent *agent, struct http_request *request) {

@@ -1,5 +1,6 @@
 /* Read-only routes about the agent itself and its counters. */
 #include "agent/api/requests.h"
+#include "agent/base/path.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
 #include "agent/kv/diagnosis.h"
@@ -165,6 +166,39 @@ static json_t *describe_snapshot(const struct agent *agent) {
     return object;
 }
 
+static json_t *describe_path(const char *path) {
+    char *absolute = path_resolve(path);
+    json_t *text = json_text(absolute);
+    free(absolute);
+    return text;
+}
+
+static json_t *describe_credential(const struct agent *agent) {
+    struct selkie_credential_info info;
+    struct selkie_node_stats stats;
+    if (!selkie_node_find_credential(agent->member.node, NULL, &info)) {
+        return json_null();
+    }
+    const bool has_certificate = credential_has_certificate(&info);
+    json_t *object = json_object(), *trusted = json_array();
+    for (uint32_t i = 0; i < info.trusted_count; i++) {
+        json_append(trusted, json_text(info.trusted[i]));
+    }
+    selkie_node_get_stats(agent->member.node, &stats);
+    json_put(object, "file", describe_path(agent->options.credential));
+    json_put(object, "revocations_file", describe_path(agent->revocations.path));
+    json_put(object, "name", json_text_or_null(has_certificate ? info.name : NULL));
+    json_put(object, "rights", json_text_or_null(has_certificate ? info.rights : NULL));
+    json_put(object, "serial", has_certificate ? json_count(info.serial) : json_null());
+    json_put(object, "authority", json_text_or_null(has_certificate ? info.authority : NULL));
+    json_put(object, "trusted", trusted);
+    json_put(object, "revoked", json_boolean(info.is_revoked));
+    json_put(object, "trusts_key", json_boolean(info.trusts_key));
+    json_put(object, "revocations_stored", json_boolean(revocations_are_stored(agent)));
+    json_put(object, "peers_refused", json_count(stats.peers_refused));
+    return object;
+}
+
 void get_agent(struct agent *agent, struct http_request *request) {
     const selkie_node *node = agent->member.node;
     const selkie *engine = selkie_node_engine(node);
@@ -178,7 +212,9 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "bound", describe_address(&bound));
     json_put(object, "tags", describe_tags(self.tags));
     json_put(object, "cluster", json_text(agent->options.cluster));
-    json_put(object, "encrypted", json_boolean(agent->keys.count > 0));
+    json_put(object, "encrypted",
+             json_boolean(agent->keys.count > 0 || credential_has_certificate(&agent->credential.info)));
+    json_put(object, "credential", describe_credential(agent));
     json_put(object, "members", count_members(node));
     json_put(object, "isolated", json_boolean(is_isolated(agent)));
     json_put(object, "snapshot", describe_snapshot(agent));

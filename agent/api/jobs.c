@@ -5,6 +5,7 @@
 #include "agent/jobs/runs.h"
 #include "agent/kv/diagnosis.h"
 #include "agent/kv/waits.h"
+#include "agent/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -129,6 +130,16 @@ static json_t *read_report(const struct agent *agent, struct http_request *reque
     return body;
 }
 
+/* Returns false after an error response. */
+static bool require_job(const struct agent *agent, struct http_request *request, const char *name) {
+    struct error error;
+    const bool is_allowed = agent_require(agent, "job:", name, &error);
+    if (!is_allowed) {
+        respond_error(request, 403, error.text);
+    }
+    return is_allowed;
+}
+
 /* A store that refuses a write is no fault of the request, and retrying would only hold up the job. */
 static void respond_with_warning(struct http_request *request, bool is_stored, const struct error *error) {
     json_t *object = json_object();
@@ -148,7 +159,7 @@ void post_jobs_announce(struct agent *agent, struct http_request *request) {
     const json_t *address = json_object_get(body, "owner");
     if (address != NULL && !(json_is_string(address) && selkie_inet_parse(&owner, json_string_value(address)))) {
         respond_error(request, 400, "\"owner\": the address of a member is expected");
-    } else {
+    } else if (require_job(agent, request, job.name)) {
         job.is_unrecorded = address != NULL && selkie_node_kv_is_off_at(agent->member.node, &owner);
         respond_with_warning(request, catalog_define(agent, &job, &error), &error);
     }
@@ -159,10 +170,10 @@ void post_jobs_start(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"name", "interval_s", "id", "started_ms", "no_overlap", "resumed", NULL};
     struct job_report report;
     json_t *body = read_report(agent, request, fields, &report);
-    if (body != NULL) {
+    if (body != NULL && (report.is_resumed || require_job(agent, request, report.job.name))) {
         job_runs_start(agent, &report, request);
-        json_decref(body);
     }
+    json_decref(body);
 }
 
 void post_jobs_finish(struct agent *agent, struct http_request *request) {
@@ -184,7 +195,8 @@ static void forget(struct agent *agent, struct http_request *request) {
     struct job job;
     struct error error;
     json_t *body = read_job(agent, request, forget_fields, &definition);
-    if (body == NULL) {
+    if (body == NULL || !require_job(agent, request, definition.name)) {
+        json_decref(body);
         return;
     }
     if (!catalog_find(agent, definition.name, &job)) {

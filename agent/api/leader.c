@@ -3,6 +3,7 @@
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
+#include "agent/rights.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 
@@ -148,7 +149,7 @@ static unsigned raise_term(struct change *change) {
     selkie_node *node = change->agent->member.node;
     int failed = selkie_node_raise_election_term(node, name, term);
     if (failed != 0) {
-        error_set(&change->error, "%s", selkie_node_strerror(failed));
+        error_set(&change->error, "%s", agent_strerror(change->agent, failed));
         return status_of(failed);
     }
     log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked to raise the term%s%s above %" PRIu64,
@@ -192,7 +193,7 @@ static unsigned refuse_transfer(struct change *change, int failed, const struct 
     } else if (failed == SELKIE_NODE_E_NO_LEADER || failed == SELKIE_NODE_E_UNKNOWN_ELECTION) {
         error_set(error, "there is no leader that could hand over");
     } else {
-        error_set(error, "%s", selkie_node_strerror(failed));
+        error_set(error, "%s", agent_strerror(change->agent, failed));
         return status_of(failed);
     }
     return 409;

@@ -26,6 +26,13 @@ static json_t *describe_now(const struct agent *agent, const struct selkie_node_
     json_t *object = describe_member(member);
     accusers_describe(find_accusers(agent, member), object);
     json_put(object, "since", describe_time(agent->member.node, member->since_us));
+    struct selkie_credential_info credential;
+    if (selkie_node_find_credential(agent->member.node, &member->address, &credential) &&
+        credential_has_certificate(&credential)) {
+        json_put(object, "certified_name", json_text(credential.name));
+        json_put(object, "revoked", json_boolean(credential.is_revoked));
+        json_put(object, "trusts_key", json_boolean(credential.trusts_key));
+    }
     return object;
 }
 

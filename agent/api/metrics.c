@@ -7,6 +7,7 @@
 #include "agent/http/slices.h"
 #include "agent/jobs/catalog.h"
 #include "agent/own_member.h"
+#include "agent/rights.h"
 #include "agent/services/lost.h"
 #include "base/fnv.h"
 #include "cli/json.h"
@@ -491,7 +492,9 @@ void get_metrics(struct agent *agent, struct http_request *request) {
 void get_health(struct agent *agent, struct http_request *request) {
     struct selkie_node_member self = own_member(agent->member.node);
     const char *text = "ok\n";
-    if (agent->is_leaving || self.status == SELKIE_MEMBER_LEFT) {
+    if (agent_is_revoked(agent)) {
+        text = REVOKED_TEXT "\n";
+    } else if (agent->is_leaving || self.status == SELKIE_MEMBER_LEFT) {
         text = "the agent is leaving the cluster\n";
     } else if (self.status == SELKIE_MEMBER_FAILED) {
         text = "the other members consider this member failed\n";

@@ -4,6 +4,7 @@
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
 #include "agent/jobs/quorum.h"
+#include "agent/rights.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
@@ -123,6 +124,8 @@ void get_owners(struct agent *agent, struct http_request *request) {
     const struct asked *asked = &lookup->asked;
     if (!read_query(&lookup->asked, lookup->query, &error)) {
         respond_error(request, 400, error.text);
+    } else if (asked->is_job && agent_is_revoked(agent)) { /* it sees no other member, and would own every job */
+        respond_error(request, 403, REVOKED_TEXT);
     } else if (asked->quorum == 0) {
         respond(request, 200, find_owners(agent->member.node, asked));
     } else if (request->is_restricted) {

@@ -4,6 +4,7 @@
 #include "agent/api/clients.h"
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
+#include "agent/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -154,7 +155,7 @@ static bool send_query(struct query_request *request, const json_t *body, unsign
         return error_set(error, "a query name is at most 255 bytes of text without control characters");
     }
     *status = status_of(failed);
-    return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));
+    return failed == 0 || error_set(error, "%s", agent_strerror(request->agent, failed));
 }
 
 /* Other queries run handlers, or change the keys. */

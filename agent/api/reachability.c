@@ -2,6 +2,7 @@
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
 #include "agent/http/target.h"
+#include "agent/rights.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
@@ -254,7 +255,7 @@ static void get_reachability_matrix(struct agent *agent, struct http_request *re
         int failed = selkie_node_send_query(agent->member.node, &query, &check->query);
         if (failed != 0) {
             free_matrix(agent);
-            respond_error(request, status_of(failed), selkie_node_strerror(failed));
+            respond_error(request, status_of(failed), agent_strerror(agent, failed));
             return;
         }
     }

@@ -2,6 +2,7 @@
 #include "agent/api/clients.h"
 #include "agent/api/requests.h"
 #include "agent/registry/registry.h"
+#include "agent/rights.h"
 #include "agent/services/lost.h"
 #include "cli/memory.h"
 
@@ -51,6 +52,10 @@ void post_register(struct agent *agent, struct http_request *request) {
         return;
     }
     if (!clients_admit_registration(request, &definition)) {
+        return;
+    }
+    if (!agent_require(agent, "service:", definition.spec.id.service, &error)) {
+        respond_error(request, 403, error.text);
         return;
     }
     instance_id_format(&definition.spec.id, id);

@@ -34,6 +34,9 @@ void respond_error(struct http_request *request, unsigned status, const char *me
 }
 
 unsigned status_of(int node_error) {
+    if (node_error == SELKIE_NODE_E_NOT_ALLOWED || node_error == SELKIE_NODE_E_REVOKED) {
+        return 403;
+    }
     bool is_temporary = node_error == SELKIE_NODE_E_BUSY || node_error == SELKIE_NODE_E_LEAVING ||
                         node_error == SELKIE_NODE_E_NO_MEMORY;
     return is_temporary ? 503 : 400;

@@ -22,7 +22,7 @@ struct list_source {
 /* Like respond with status 200, after adding the list to the object as its last field. */
 void respond_list(struct http_request *request, json_t *object, const char *field, struct list_source source);
 
-/* Returns the HTTP status for an error of the node: 503 if the request can be retried, otherwise 400. */
+/* Returns the HTTP status for an error of the node: 403 for lack of a right, 503 if a retry may succeed, or 400. */
 unsigned status_of(int node_error);
 
 /* Parses the body as a JSON object with only the given fields. The list ends with NULL; a NULL list allows any field.

@@ -3,6 +3,7 @@
  * traffic than one. */
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
+#include "agent/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -115,7 +116,7 @@ static void serve_survey(struct agent *agent, const struct survey_kind *kind, st
     }
     int failed = survey == NULL ? start_survey(agent, kind, &survey) : 0;
     if (failed != 0) {
-        respond_error(request, status_of(failed), selkie_node_strerror(failed));
+        respond_error(request, status_of(failed), agent_strerror(agent, failed));
     } else if (survey->is_complete) {
         member_table_respond(survey->members, request, kind->describe);
     } else if (survey->request_count < REQUESTS_MAX) {

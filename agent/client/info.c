@@ -135,6 +135,30 @@ static void add_store(struct table *table, const json_t *store) {
     add_sync_problems(table, store);
 }
 
+static void add_credential(struct table *table, const json_t *credential) {
+    char text[600], count[HUMAN_TEXT_SIZE];
+    if (!json_is_object(credential)) {
+        return;
+    }
+    const bool has_certificate = json_is_string(json_object_get(credential, "name"));
+    snprintf(text, sizeof text, "%s, allows %s", json_text_of(credential, "name"), json_text_of(credential, "rights"));
+    add(table, "credential", has_certificate ? text : "none yet: this member only trusts an authority");
+    if (json_flag_of(credential, "revoked")) {
+        add(table, "", "revoked: install a new one with `selkie credential install`");
+    }
+    if (has_certificate && json_flag_of(credential, "trusts_key")) {
+        add(table, "", "this member still trusts the shared key");
+    }
+    if (!json_flag_of(credential, "revocations_stored")) {
+        add(table, "", "revocations cannot be written to disk: see the log");
+    }
+    if (json_count_of(credential, "peers_refused") > 0) {
+        snprintf(text, sizeof text, "refused handshakes: %s; the log names the peers",
+                 human_count(count, json_count_of(credential, "peers_refused")));
+        add(table, "", text);
+    }
+}
+
 static void print_table(const json_t *agent) {
     struct table table;
     char counts[200], time[HUMAN_TEXT_SIZE];
@@ -145,6 +169,7 @@ static void print_table(const json_t *agent) {
     add(&table, "listens on", json_text_of(agent, "bound"));
     add(&table, "cluster", json_text_of(agent, "cluster"));
     add(&table, "encrypted", json_flag_of(agent, "encrypted") ? "yes" : "no");
+    add_credential(&table, json_object_get(agent, "credential"));
     add(&table, "members", counts);
     add(&table, "view", json_text_of(agent, "view"));
     add(&table, "impaired", json_integer_value(json_object_get(agent, "impairment")) > 0 ? "yes" : "no");

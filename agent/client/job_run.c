@@ -70,16 +70,20 @@ static json_t *describe_run(const struct job_wrapper *wrapper) {
     return body;
 }
 
-void job_announce(const struct client_options *options, const struct job_options *job, const char *owner) {
+void job_announce(const struct client_options *options, const struct job_options *job, const char *owner,
+                  struct error *error) {
     struct client_options quick = *options;
-    struct error ignored;
+    struct error problem;
     int code;
     json_t *body = describe_job(job);
     if (*owner != '\0') {
         json_put(body, "owner", json_text(owner));
     }
     quick.wait_s = RESPONSE_SECONDS;
-    json_decref(client_request(&quick, "POST", "/v1/jobs/announce", body, &code, &ignored));
+    json_decref(client_request(&quick, "POST", "/v1/jobs/announce", body, &code, &problem));
+    if (*options->was_forbidden) {
+        *error = problem;
+    }
 }
 
 /* ---- Starting ---- */
@@ -138,6 +142,7 @@ static enum admission ask_to_start(struct job_wrapper *wrapper, struct error *er
         return read_admission(wrapper, error);
     }
     if (*options.was_forbidden) {
+        *error = problem;
         return SKIPPED;
     }
     warn_of_overlap(wrapper, problem.text);

@@ -26,7 +26,8 @@ int job_run(const struct client_options *options, const struct job_options *job,
             struct error *error);
 
 /* Makes a job known that does not run here, so that it is missed if it runs nowhere. `owner` is the address of
- * the member that should run it, or "". Errors are ignored. */
-void job_announce(const struct client_options *options, const struct job_options *job, const char *owner);
+ * the member that should run it, or "". Only a refusal with status 403 sets the error. */
+void job_announce(const struct client_options *options, const struct job_options *job, const char *owner,
+                  struct error *error);
 
 #endif

@@ -97,3 +97,11 @@ json_t *member_query_send(const struct client_options *options, const struct mem
     }
     return answers;
 }
+
+const char *member_credential(const json_t *member, char text[CREDENTIAL_TEXT_SIZE]) {
+    const char *name = json_text_of(member, "certified_name");
+    snprintf(text, CREDENTIAL_TEXT_SIZE, "%s%s%s", *name != '\0' ? name : "none",
+             json_flag_of(member, "revoked") ? ", revoked" : "",
+             json_flag_of(member, "trusts_key") ? ", trusts the key" : "");
+    return text;
+}

@@ -42,4 +42,9 @@ struct member_query {
 json_t *member_query_send(const struct client_options *options, const struct member_query *query, int *code,
                           struct error *error);
 
+enum { CREDENTIAL_TEXT_SIZE = 100 };
+
+/* Returns "*.web", "db-1, revoked", "db-1, trusts the key" or "none". */
+const char *member_credential(const json_t *member, char text[CREDENTIAL_TEXT_SIZE]);
+
 #endif

@@ -133,16 +133,17 @@ static const char *format_maintenance(const json_t *member) {
 
 /* The columns that appear only if a member has something to show there. */
 struct optional_columns {
-    bool version, services, maintenance;
+    bool version, services, maintenance, credential;
 };
 
 static struct optional_columns choose_columns(const json_t *members) {
-    struct optional_columns columns = {false, false, false};
+    struct optional_columns columns = {false, false, false, false};
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member) {
         columns.version |= json_object_get(member, "version") != NULL;
         columns.services |= json_array_size(json_object_get(member, "services")) > 0;
+        columns.credential |= json_object_get(member, "certified_name") != NULL;
         columns.maintenance |= *format_maintenance(member) != '\0';
     }
     return columns;
@@ -185,6 +186,10 @@ static void add_member(struct table *table, const json_t *member, struct optiona
     if (optional.maintenance) {
         table_add(table, format_maintenance(member));
     }
+    if (optional.credential) {
+        char credential[CREDENTIAL_TEXT_SIZE];
+        table_add(table, member_credential(member, credential));
+    }
     free(services);
     free(tags);
 }
@@ -193,7 +198,8 @@ static void print_table(const json_t *members) {
     static const char *const titles[FIXED_COLUMNS] = {"NAME", "ADDRESS", "STATUS", "SINCE", "RTT", "TAGS"};
     struct table table;
     struct optional_columns optional = choose_columns(members);
-    unsigned columns = (unsigned)(FIXED_COLUMNS + optional.version + optional.services + optional.maintenance);
+    unsigned columns =
+        (unsigned)(FIXED_COLUMNS + optional.version + optional.services + optional.maintenance + optional.credential);
     size_t count = json_array_size(members);
     json_t **sorted = member_list_sort(members, compare);
     table_begin(&table, columns, columns);
@@ -208,6 +214,9 @@ static void print_table(const json_t *members) {
     }
     if (optional.maintenance) {
         table_add(&table, "MAINTENANCE");
+    }
+    if (optional.credential) {
+        table_add(&table, "CREDENTIAL");
     }
     for (size_t i = 0; i < count; i++) {
         add_member(&table, sorted[i], optional);

@@ -45,6 +45,7 @@ static void print_line(const json_t *line) {
         }
         printable_print(" ", json_text_of(member, "name"));
         printable_print(" ", json_text_of(member, "address"));
+        printable_print(", signed by ", json_text_of(line, "certified_name"));
     }
     printf("\n");
 }

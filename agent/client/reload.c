@@ -2,6 +2,18 @@
 #include "agent/client/client.h"
 #include "agent/commands.h"
 
+#include <stdlib.h>
+
+struct reload_options {
+    struct client_options common;
+    bool force;
+};
+
+static const struct setting reload_flags[] = {
+    {"force", NULL, "remove a key, an authority or the credential even if members or records still depend on it",
+     SETTING_FIELD(struct reload_options, force, SETTING_SWITCH, 0, 1)},
+    SETTING_END};
+
 static void print_result(const json_t *result) {
     size_t i;
     const json_t *text;
@@ -13,9 +25,26 @@ static void print_result(const json_t *result) {
     }
 }
 
-static int reload(void *options, const struct arguments *arguments, struct error *error) {
+/* An agent of version 0.3 takes no body. */
+static int reload(void *values, const struct arguments *arguments, struct error *error) {
+    const struct reload_options *options = values;
+    json_t *body = options->force ? json_object() : NULL;
+    int code;
     (void)arguments;
-    return client_show(options, "POST", "/v1/reload", print_result, error);
+    if (options->force) {
+        json_put(body, "force", json_true());
+    }
+    json_t *result = client_request(&options->common, "POST", "/v1/reload", body, &code, error);
+    if (result == NULL) {
+        return code;
+    }
+    if (options->common.json) {
+        json_print(stdout, json_incref(result));
+    } else {
+        print_result(result);
+    }
+    json_decref(result);
+    return EXIT_SUCCESS;
 }
 
 const struct command reload_command = {
@@ -25,5 +54,6 @@ const struct command reload_command = {
     .description =
         "Makes the local agent reload its settings, and waits for the result. If any setting is invalid, the agent\n"
         "keeps all of its current settings.\n",
-    .options = &(struct client_options){.json = false},
+    .flags = {.title = "Migration", .settings = reload_flags},
+    .options = &(struct reload_options){.force = false},
     .run = reload};

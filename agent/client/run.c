@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <uv.h>
 
 enum { POLL_MS = 50, ELECTION_SIZE = 1024 };
@@ -139,7 +140,7 @@ static int run_job(const struct run_options *options, const struct arguments *ar
     bool is_here = runs_here(options, answer, &code, error);
     if (!is_here) {
         const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
-        job_announce(&options->common, &options->job, json_text_of(owner, "address"));
+        job_announce(&options->common, &options->job, json_text_of(owner, "address"), error);
     }
     json_decref(answer);
     if (is_here) {
@@ -174,7 +175,10 @@ static int run(void *values, const struct arguments *arguments, struct error *er
     job.common.was_forbidden = &was_forbidden;
     const int code = run_job(&job, arguments, error);
     if (was_forbidden) {
-        error_set(error, "%s does not run: jobs need the control socket, and this is a client socket", job.job.name);
+        if (strstr(error->text, "control socket") != NULL) { /* otherwise it names the right that the member lacks */
+            error_set(error, "jobs need the control socket, and this is a client socket");
+        }
+        error_prefix(error, "%s does not run: ", job.job.name);
         return EXIT_FAILURE;
     }
     return code;

@@ -31,11 +31,14 @@ static void print_accusers(const json_t *accused, const json_t *names) {
 
 static void print_answer(const json_t *answer) {
     const json_t *names = json_object_get(answer, "names"), *item;
-    char since[SINCE_TEXT_SIZE];
+    char since[SINCE_TEXT_SIZE], credential[CREDENTIAL_TEXT_SIZE];
     size_t i;
     json_array_foreach(json_object_get(answer, "members"), i, item) {
         print_member("", json_text_of(item, "name"), json_text_of(item, "address"));
         printf(" %s since %s", json_text_of(item, "status"), member_since(item, since));
+        if (json_object_get(item, "certified_name") != NULL) {
+            printable_print(", credential ", member_credential(item, credential));
+        }
         print_accusers(item, names);
     }
     json_array_foreach(json_object_get(answer, "events"), i, item) {

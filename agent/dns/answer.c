@@ -349,6 +349,9 @@ static enum dns_result answer_leader(struct task *task) {
 }
 
 static enum dns_result answer_question(struct task *task, struct dns_reply *reply) {
+    if (task->responder->is_revoked && task->name.kind != NAME_FOREIGN) {
+        return DNS_WAS_NOT_READY;
+    }
     switch (task->name.kind) {
     case NAME_DOMAIN:
         answer_domain(task);

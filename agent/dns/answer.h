@@ -37,6 +37,7 @@ struct dns_responder {
     const struct dns_settings *settings;
     struct directory directory;
     leader_finder *find_leader;
+    bool is_revoked;                  /* the directory is no longer updated */
     bool is_joining;                  /* the directory may still lack members */
     struct selkie_inet local_address; /* where programs on this machine reach this member */
     struct networks networks;

@@ -7,6 +7,7 @@
 #include "agent/http/acceptor.h"
 #include "agent/http/tcp_socket.h"
 #include "agent/own_member.h"
+#include "agent/rights.h"
 #include "agent/settings/address_text.h"
 #include "agent/settings/options.h"
 #include "cli/error.h"
@@ -161,7 +162,7 @@ static void warn_of_cap(struct dns *dns, const struct dns_client *client) {
 
 /* Joining usually takes milliseconds. That is worth waiting for, because nginx fails a request at the first SERVFAIL. */
 static bool is_answer_imminent(const struct dns *dns) {
-    return dns->reply.result == DNS_WAS_NOT_READY && dns->responder.is_joining &&
+    return dns->reply.result == DNS_WAS_NOT_READY && dns->responder.is_joining && !dns->responder.is_revoked &&
            selkie_node_get_state(dns->agent->member.node) != SELKIE_NODE_STATE_ALONE;
 }
 
@@ -171,6 +172,7 @@ static const struct dns_reply *on_question(void *context, const struct dns_clien
     follow_failed(dns);
     follow_self(dns);
     dns->responder.is_joining = is_still_joining(dns);
+    dns->responder.is_revoked = agent_is_revoked(dns->agent);
     dns->responder.hosts.now_ms = uv_now(&dns->agent->loop);
     dns_answer(&dns->responder, client, bytes, size, &dns->reply);
     if (client->can_wait && is_answer_imminent(dns)) {

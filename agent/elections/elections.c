@@ -4,6 +4,7 @@
 #include "agent/base/systemd.h"
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
+#include "agent/rights.h"
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
@@ -421,7 +422,7 @@ static int join_election(struct agent *agent, const struct election_setting *set
     return failed;
 }
 
-static void leave_removed_elections(struct agent *agent, const struct agent_options *options) {
+void elections_leave_removed(struct agent *agent, const struct agent_options *options) {
     LIST_EACH (election, &agent->elections.list, struct election, link) {
         bool stays = election->name[0] == '\0' ? options->lead
                                                : election_settings_find(&options->elections, election->name) != NULL;
@@ -436,13 +437,13 @@ static bool use_setting(struct agent *agent, const struct agent_options *options
                         const struct election_setting *setting, struct error *error) {
     int failed = join_election(agent, setting);
     if (failed == SELKIE_NODE_E_TOO_MANY) {
-        leave_removed_elections(agent, options);
+        elections_leave_removed(agent, options);
         failed = join_election(agent, setting);
     }
     const char *why =
         failed == SELKIE_NODE_E_TOO_MANY
             ? "this member still leads an election that was removed: reload again when that term has ended"
-            : selkie_node_strerror(failed);
+            : agent_strerror(agent, failed);
     return failed == 0 ||
            error_set(error, "%s%s: %s", setting->name[0] != '\0' ? "--election " : "--lead", setting->name, why);
 }
@@ -456,7 +457,7 @@ bool elections_use_settings(struct agent *agent, const struct agent_options *opt
         good = use_setting(agent, options, &options->elections.items[i], error);
     }
     if (good) {
-        leave_removed_elections(agent, options);
+        elections_leave_removed(agent, options);
     }
     elections_review(agent);
     tick_in(agent, 0);

@@ -79,6 +79,9 @@ struct elections {
 /* Applies --lead, --quorum and --election. After an error, call it again with the previous options. */
 bool elections_use_settings(struct agent *agent, const struct agent_options *options, struct error *error);
 
+/* The last step of elections_use_settings: leaves the elections that are not in these settings. */
+void elections_leave_removed(struct agent *agent, const struct agent_options *options);
+
 /* The node's callback. */
 void elections_notify(struct agent *agent, const struct selkie_node_election *state);
 

@@ -77,6 +77,9 @@ json_t *describe_maintenance(const struct selkie_node_member *member) {
 json_t *describe_member(const struct selkie_node_member *member) {
     json_t *object = json_object();
     json_put(object, "name", json_text(member->name));
+    if (member->certified_name != NULL) {
+        json_put(object, "certified_name", json_text(member->certified_name));
+    }
     json_put(object, "address", describe_address(&member->address));
     json_put(object, "status", json_string(selkie_member_status_name(member->status)));
     json_put(object, "tags", describe_tags(member->tags));

@@ -83,6 +83,7 @@ struct agent_event agent_event_from_custom(const selkie_node *node, const struct
                                 .serf_kind = "user",
                                 .member = find_member(node, &event->sender),
                                 .name = event->name,
+                                .certified_name = event->certified_name,
                                 .payload = event->payload,
                                 .payload_size = event->payload_size,
                                 .time = event->time};
@@ -93,6 +94,7 @@ struct agent_event agent_event_from_query(const selkie_node *node, const struct 
                                 .serf_kind = "query",
                                 .member = find_member(node, &question->sender),
                                 .name = question->name,
+                                .certified_name = question->certified_name,
                                 .payload = question->payload,
                                 .payload_size = question->payload_size,
                                 .time = question->time,
@@ -102,13 +104,18 @@ struct agent_event agent_event_from_query(const selkie_node *node, const struct 
 
 /* ---- Copies ---- */
 
+static size_t optional_size(const char *text) {
+    return text != NULL ? strlen(text) + 1 : 0;
+}
+
 size_t agent_event_copy_size(const struct agent_event *event) {
     const struct selkie_node_member *member = &event->member;
     size_t event_size = event->name != NULL ? strlen(event->name) + 1 + event->payload_size + 1 : 0;
     const struct selkie_node_instance *instance = &event->instance;
     size_t service_size = instance->service != NULL ? strlen(instance->service) + 1 + strlen(instance->tags) + 1 : 0;
     return strlen(member->name) + 1 + tag_text_size(member->tags) + selkie_node_services_size(member) + service_size +
-           event_size + (event->accusers != NULL ? sizeof *event->accusers : 0);
+           event_size + optional_size(member->certified_name) + optional_size(event->certified_name) +
+           (event->accusers != NULL ? sizeof *event->accusers : 0);
 }
 
 static const void *put(char **buffer, const void *bytes, size_t size) {
@@ -117,11 +124,17 @@ static const void *put(char **buffer, const void *bytes, size_t size) {
     return copy;
 }
 
+static const char *put_optional(char **buffer, const char *text) {
+    return text != NULL ? put(buffer, text, strlen(text) + 1) : NULL;
+}
+
 struct agent_event agent_event_copy(const struct agent_event *event, char *buffer) {
     struct agent_event copy = *event;
     copy.member.name = put(&buffer, event->member.name, strlen(event->member.name) + 1);
     copy.member.tags = put(&buffer, event->member.tags, tag_text_size(event->member.tags));
     copy.member.former_tags = NULL;
+    copy.member.certified_name = put_optional(&buffer, event->member.certified_name);
+    copy.certified_name = put_optional(&buffer, event->certified_name);
     if (event->member.services != NULL) {
         copy.member.services = put(&buffer, event->member.services, selkie_node_services_size(&event->member));
     }
@@ -159,6 +172,9 @@ json_t *agent_event_describe(const struct agent_event *event) {
     if (event->name != NULL) {
         json_put(object, "name", json_text(event->name));
         json_put(object, "payload", json_bytes(event->payload, event->payload_size));
+    }
+    if (event->certified_name != NULL) {
+        json_put(object, "certified_name", json_text(event->certified_name));
     }
     if (event->instance.service != NULL) {
         json_put(object, "service", describe_event_instance(event));

@@ -43,6 +43,7 @@ struct agent_event {
     const struct accusers *accusers;      /* of a failed member; NULL: none */
     struct selkie_node_instance instance; /* of that member; its service is NULL unless this is a service event */
     const char *name;                     /* of a custom event or query; otherwise NULL */
+    const char *certified_name;           /* of its sender; NULL: it is not signed */
     const void *payload;                  /* any bytes, followed by a NUL */
     size_t payload_size;
     uint64_t time;  /* the Lamport time of a custom event or query */

@@ -77,14 +77,21 @@ struct held_event {
     struct list_link link;
     uint64_t due_ms;
     struct selkie_node_event event;
+    char certified_name[NAME_SIZE];
     char bytes[]; /* the name and the payload, each followed by a NUL */
 };
 
-static void deliver(struct agent *agent, const struct selkie_node_event *custom) {
+void notify_log_custom(const struct agent *agent, const struct agent_event *event) {
     char address[SELKIE_INET_TEXT_SIZE];
+    const bool is_signed = event->certified_name != NULL;
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s %s from %s%s%s", event->kind, event->name,
+                    selkie_inet_format(&event->member.address, address), is_signed ? ", signed by " : "",
+                    is_signed ? event->certified_name : "");
+}
+
+static void deliver(struct agent *agent, const struct selkie_node_event *custom) {
     struct agent_event event = agent_event_from_custom(agent->member.node, custom);
-    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "event %s from %s", custom->name,
-                    selkie_inet_format(&custom->sender, address));
+    notify_log_custom(agent, &event);
     (void)notify_event(agent, &event);
 }
 
@@ -124,6 +131,10 @@ static void hold_event(struct agent *agent, const struct selkie_node_event *even
     held->event = *event;
     held->event.name = memcpy(held->bytes, event->name, name_size);
     held->event.payload = memcpy(held->bytes + name_size, event->payload, event->payload_size);
+    if (event->certified_name != NULL) {
+        snprintf(held->certified_name, sizeof held->certified_name, "%s", event->certified_name);
+        held->event.certified_name = held->certified_name;
+    }
     list_append(&events->held, &held->link);
     if (events->timer == NULL) {
         events->timer = memory_zeroed(1, sizeof *events->timer);

@@ -11,6 +11,9 @@ struct agent;
 /* Returns the number of handlers that match the event. */
 unsigned notify_event(struct agent *agent, const struct agent_event *event);
 
+/* Logs a custom event or a query, with its sender. */
+void notify_log_custom(const struct agent *agent, const struct agent_event *event);
+
 /* Logs and delivers the events that follow from this membership change (events/roster.h). */
 void notify_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member);
 

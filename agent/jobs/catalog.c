@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/kv/store.h"
+#include "agent/rights.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 
@@ -39,7 +40,7 @@ static bool set_entry(struct agent *agent, const char *key, char *value, bool is
     int failed = kv_is_on(agent) ? selkie_node_kv_set(agent->member.node, &entry) : 0;
     const char *errmsg = failed != 0 ? selkie_node_kv_validate(agent->member.node, &entry, text) : NULL;
     free(value);
-    return failed == 0 || error_set(error, "%s", errmsg != NULL ? errmsg : selkie_node_strerror(failed));
+    return failed == 0 || error_set(error, "%s", errmsg != NULL ? errmsg : agent_strerror(agent, failed));
 }
 
 /* ---- Reading a job ---- */
@@ -288,7 +289,7 @@ bool catalog_forget(struct agent *agent, const char *name, struct error *error) 
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
         int failed = selkie_node_kv_delete_reserved(agent->member.node, job_key(key, name, suffixes[i]), false);
         if (failed != 0) {
-            return error_set(error, "%s", selkie_node_strerror(failed));
+            return error_set(error, "%s", agent_strerror(agent, failed));
         }
     }
     return true;

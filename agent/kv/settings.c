@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-static bool has_kv_handler(const struct agent_options *options) {
+bool kv_settings_have_handler(const struct agent_options *options) {
     char prefix[KV_KEY_SIZE];
     const char *text = options->handlers.texts;
     while (*text != '\0' && !handler_kv_prefix(text, prefix)) {
@@ -25,7 +25,7 @@ static bool check_unused(struct agent_options *options, struct origins *origins,
         origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
     }
     kv->file[0] = '\0';
-    return !has_kv_handler(options) ||
+    return !kv_settings_have_handler(options) ||
            error_set(error, "--kv off: a handler for kv would never run: remove it, or turn the store on");
 }
 

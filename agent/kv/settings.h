@@ -14,6 +14,9 @@ struct kv_settings {
 
 struct agent_options;
 
+/* Returns true if a handler of --on is for the store. */
+bool kv_settings_have_handler(const struct agent_options *options);
+
 /* Call this when all settings are read. Checks them against the others, and chooses the default file. */
 bool kv_settings_complete(struct agent_options *options, struct origins *origins, struct error *error);
 

@@ -7,6 +7,7 @@
 #include "agent/events/describe.h"
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
+#include "agent/rights.h"
 #include "agent/services/conflict.h"
 #include "agent/services/filter.h"
 #include "agent/settings/address_text.h"
@@ -102,7 +103,7 @@ static bool check_result(const struct agent *agent, const struct instance_id *id
             instance_id_format(id, text), count_instances(agent, NULL));
     }
     return failed == 0 ||
-           error_set(error, "the service %s: %s", instance_id_format(id, text), own_member_strerror(failed));
+           error_set(error, "the service %s: %s", instance_id_format(id, text), agent_strerror(agent, failed));
 }
 
 static int set_in_node(const struct agent *agent, const struct instance_spec *spec, enum selkie_health health) {
@@ -445,7 +446,7 @@ void services_use_tags(struct agent *agent) {
 
 /* ---- The settings ---- */
 
-static bool withdraw_removed(struct agent *agent, const struct agent_options *options, struct error *error) {
+bool services_withdraw_removed(struct agent *agent, const struct agent_options *options, struct error *error) {
     LIST_EACH (instance, &agent->services.instances, struct own_instance, link) {
         if (instance->origin == ORIGIN_SETTINGS && instance->is_offered &&
             !service_settings_have(options, &instance->spec.id) && !own_instance_withdraw(instance, error)) {
@@ -500,7 +501,7 @@ static bool offer_setting(struct agent *agent, const struct agent_options *optio
 
 bool services_change(struct agent *agent, const struct agent_options *options, struct error *error) {
     struct instance_spec spec;
-    bool good = withdraw_removed(agent, options, error);
+    bool good = services_withdraw_removed(agent, options, error);
     for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
         good = evict_clients(agent, options, &spec.id, NULL, error) && offer_setting(agent, options, &spec, error);
     }
@@ -637,7 +638,7 @@ static bool recheck_if_drained(struct agent *agent, const struct instance_id *id
 static bool drain_in_node(struct agent *agent, const char *service, const struct selkie_inet *address, bool is_draining,
                           struct error *error) {
     int failed = selkie_node_drain_instance(agent->member.node, service, address, is_draining);
-    return failed == 0 || error_set(error, "the service %s: %s", service, own_member_strerror(failed));
+    return failed == 0 || error_set(error, "the service %s: %s", service, agent_strerror(agent, failed));
 }
 
 /* Each change of the member data takes time that grows with the cluster, so a name drains its instances in one. */

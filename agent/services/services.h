@@ -20,6 +20,9 @@ struct services {
  * leave a partial change: undo it by calling again with the previous settings. */
 bool services_change(struct agent *agent, const struct agent_options *options, struct error *error);
 
+/* The first step of services_change: withdraws the instances that are not in these settings. */
+bool services_withdraw_removed(struct agent *agent, const struct agent_options *options, struct error *error);
+
 /* Completes services_change or its rollback, and runs the checks of the agent's current settings. */
 void services_use_settings(struct agent *agent);
 

@@ -13,7 +13,7 @@
 
 enum { DIGITS = 2 * SELKIE_KEY_SIZE };
 
-static void wipe(void *memory, size_t size) {
+void secret_wipe(void *memory, size_t size) {
     volatile unsigned char *bytes = memory; /* so that the compiler does not leave it out */
     while (size-- > 0) {
         bytes[size] = 0;
@@ -37,7 +37,7 @@ bool key_file_parse(const char *text, const char *path, struct cluster_keys *key
     }
     memcpy(keys->bytes, found.bytes, sizeof keys->bytes);
     keys->count = found.count;
-    wipe(&found, sizeof found);
+    secret_wipe(&found, sizeof found);
     return true;
 }
 
@@ -60,7 +60,7 @@ static char *read_text(const char *path, struct error *error) {
 }
 
 static void free_text(char *text, size_t size) {
-    wipe(text, size);
+    secret_wipe(text, size);
     free(text);
 }
 
@@ -106,13 +106,13 @@ bool key_file_print_new(FILE *out) {
     }
     key_format(digits, key);
     fprintf(out, "%s\n", digits);
-    wipe(key, sizeof key);
-    wipe(digits, sizeof digits);
+    secret_wipe(key, sizeof key);
+    secret_wipe(digits, sizeof digits);
     return true;
 }
 
 void cluster_keys_wipe(struct cluster_keys *keys) {
-    wipe(keys, sizeof *keys);
+    secret_wipe(keys, sizeof *keys);
 }
 
 bool key_file_is_public(const char *path) {

@@ -30,6 +30,9 @@ bool key_file_change(const char *path, const struct selkie_node_key_change *chan
 /* Write a line with a new key. Returns false if the system has no random numbers. */
 bool key_file_print_new(FILE *out);
 
+/* Overwrite memory that held a secret. */
+void secret_wipe(void *memory, size_t size);
+
 /* Overwrite keys that are not needed any more. */
 void cluster_keys_wipe(struct cluster_keys *keys);
 

@@ -2,6 +2,7 @@
 
 #include "agent/events/notify.h"
 #include "agent/own_member.h"
+#include "agent/rights.h"
 #include "agent/settings/address_text.h"
 #include "cli/memory.h"
 
@@ -33,7 +34,7 @@ static bool set_tag(struct agent *agent, const char *tag, const char *value, str
     char *key = memory_copy_part(tag, strcspn(tag, "="));
     int failed = selkie_node_set_tag(agent->member.node, key, value);
     if (failed != 0) {
-        error_set(error, "the tag %s: %s", key, selkie_node_strerror(failed));
+        error_set(error, "the tag %s: %s", key, agent_strerror(agent, failed));
     }
     struct error warning;
     if (failed == 0 && value != NULL && !tag_list_check_weight(tag, &warning)) {
@@ -194,7 +195,11 @@ static int change_keys(selkie_node *node, const struct cluster_keys *before, con
         const unsigned char *key = before->bytes + i * SELKIE_KEY_SIZE;
         failed = has_key(after, key) ? 0 : selkie_node_remove_key(node, key);
     }
-    failed = failed == 0 ? change_first_key(node, before, after) : failed;
+    if (failed == 0 && after->count > 0) {
+        failed = change_first_key(node, before, after);
+    } else if (failed == 0 && before->count > 0) {
+        failed = selkie_node_remove_key(node, before->bytes);
+    }
     for (size_t i = 1; i < after->count && failed == 0; i++) {
         failed = selkie_node_add_key(node, after->bytes + i * SELKIE_KEY_SIZE);
     }

@@ -23,7 +23,7 @@ bool member_set_seeds(struct agent *agent, const char *seeds, struct error *erro
 /* Reads the key file, if one is configured. */
 bool member_read_keys(const struct agent_options *options, struct cluster_keys *keys, struct error *error);
 
-/* Replaces the node's keys. There must be at least one key. */
+/* Replaces the node's keys. Only a member with a certificate can give up its last key. */
 bool member_set_keys(struct agent *agent, const struct cluster_keys *keys, struct error *error);
 
 /* Implements host.store_keys: writes the key file, and updates the agent's copy of the keys. */

@@ -229,6 +229,10 @@ static const struct setting cluster_settings[] = {
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_seeds, ON_RELOAD)},
     {"key", "FILE", "encrypt gossip with the key in this file, which all members need; `selkie keygen` generates one",
      TEXT(key, ON_RELOAD)},
+    {"credential", "FILE",
+     "use this member's own keys, certified name and rights instead of a shared key; `selkie credential new` issues "
+     "them",
+     TEXT(credential, ON_RELOAD)},
     {"unencrypted", "MODE",
      "refuse, accept or send plaintext packets; used to enable encryption in a running cluster (refuse)",
      CHOICE(plaintext, plaintext_names, ON_RELOAD)},
@@ -250,11 +254,12 @@ static const struct setting cluster_settings[] = {
     SETTING_END};
 
 static const struct setting member_settings[] = {
-    {"name", "NAME", "the name of this member (the host name)", TEXT(name, ON_RESTART)},
+    {"name", "NAME", "the name of this member (the name in the credential, or the host name)", TEXT(name, ON_RESTART)},
     {"tag", "KEY=VALUE", "a tag that the other members see, such as role=web; can be repeated",
      SETTING_READ(SETTING_PAIR_FUNCTION, read_tag, ON_RELOAD)},
     {"bind", "ADDRESS",
-     "listen for gossip on this address and port (all addresses with a key, otherwise 127.0.0.1; port 7946)",
+     "listen for gossip on this address and port (all addresses with a key or a credential, otherwise 127.0.0.1; port "
+     "7946)",
      ADDRESS(bind, ON_RESTART)},
     {"advertise", "ADDRESS",
      "the address that other members use to reach this member (the --bind address, or the local address that routes to "
@@ -329,7 +334,8 @@ static const struct setting older_settings[] = {
     SETTING_END};
 
 static const struct setting store_settings[] = {
-    {"kv", "MODE", "on or off: whether this agent takes part in the replicated key-value store (on)",
+    {"kv", "MODE",
+     "on or off: whether this agent takes part in the replicated key-value store (on, if the credential allows it)",
      SWITCH(kv.is_on, ON_RESTART)},
     {"kv-file", "FILE", "keep the store in this file, so that it survives a restart of all agents",
      TEXT(kv.file, ON_RESTART)},
@@ -453,8 +459,16 @@ static void settings_warn(const struct agent_options *options, struct origins *o
 /* An empty SELKIE_KEY is usually a mistake, and would leave this member's packets in plaintext. */
 static bool check_key(const struct agent_options *options, struct error *error) {
     const char *key = getenv("SELKIE_KEY");
-    return options->help || options->key[0] != '\0' || key == NULL || key[plain_blanks(key)] != '\0' ||
+    return options->help || options->key[0] != '\0' || options->credential[0] != '\0' || key == NULL ||
+           key[plain_blanks(key)] != '\0' ||
            error_set(error, "SELKIE_KEY is empty: a file with a key is expected. Unset it to run without a key");
+}
+
+/* The same for an agent that would have neither. */
+static bool check_credential(const struct agent_options *options, struct error *error) {
+    const char *credential = getenv("SELKIE_CREDENTIAL");
+    return options->help || options->key[0] != '\0' || options->credential[0] != '\0' || credential == NULL ||
+           error_set(error, "SELKIE_CREDENTIAL is empty: a file is expected. Unset it to run without a credential");
 }
 
 static bool check_checks(const struct agent_options *options, struct error *error) {
@@ -475,7 +489,9 @@ static bool check_propagation(const struct agent_options *options, struct error 
 }
 
 static bool check_all(struct agent_options *options, struct origins *origins, struct error *error) {
-    bool good = check_key(options, error) && profile_check(options, error) &&
+    options->has_name = origins_have(origins, "name");
+    options->has_kv = origins_have(origins, "kv");
+    bool good = check_key(options, error) && check_credential(options, error) && profile_check(options, error) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
                 check_quorum(options, error) && election_settings_check(options, error) &&
                 check_propagation(options, error) && kv_settings_complete(options, origins, error);

@@ -34,7 +34,7 @@ struct agent_options {
     char seeds[SEEDS_SIZE]; /* separated by commas */
     struct seed_commands seed_commands;
     char cluster[NAME_SIZE];
-    char key[PATH_SIZE], snapshot[PATH_SIZE], config[PATH_SIZE];
+    char key[PATH_SIZE], credential[PATH_SIZE], snapshot[PATH_SIZE], config[PATH_SIZE];
     char socket[SOCKET_PATH_SIZE];
     struct client_socket_settings client_sockets;
     char http[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
@@ -59,7 +59,8 @@ struct agent_options {
     bool trusted_network;
     struct log log;
     bool help;
-    unsigned source; /* the source being read: the file, the environment or the flags */
+    bool has_name, has_kv; /* --name and --kv were given. Their defaults follow the credential */
+    unsigned source;       /* the source being read: the file, the environment or the flags */
     /* The source of each list: */
     unsigned seeds_source, handlers_source, checks_source, dns_source, http_source, client_sockets_source;
 };

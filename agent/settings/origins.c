@@ -137,6 +137,15 @@ void origins_add(struct origins *origins, const struct setting *setting, const c
     add_to_group(origins, origins->count++);
 }
 
+bool origins_have(const struct origins *origins, const char *setting) {
+    for (size_t i = 0; i < origins->count; i++) {
+        if (strcmp(origins->items[i].setting->name, setting) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- Notices ---- */
 
 void origins_add_notice(struct origins *origins, enum selkie_log_level level, const struct error *message) {

@@ -36,6 +36,9 @@ struct origins {
 /* Records a value that was accepted, and adds a notice for each earlier value that it overrides. */
 void origins_add(struct origins *origins, const struct setting *setting, const char *value, struct place place);
 
+/* Returns true if any source gave this setting. */
+bool origins_have(const struct origins *origins, const char *setting);
+
 void origins_add_notice(struct origins *origins, enum selkie_log_level level, const struct error *message);
 void origins_log_notices(const struct origins *origins, const struct log *log);
 

@@ -257,6 +257,12 @@ static bool read_environment(struct agent_options *options, struct origins *orig
 
 /* ---- Flags ---- */
 
+/* People give these settings the secret itself instead of its file. */
+static bool takes_secret_file(const struct setting *setting) {
+    return strcmp(setting->name, "key") == 0 || strcmp(setting->name, "credential") == 0 ||
+           strstr(setting->name, "-token") != NULL;
+}
+
 /* Like arguments_read_flags, but an error does not repeat a command or URL that may hold a secret. */
 static bool read_flags(struct agent_options *options, const struct arguments *arguments, struct origins *origins,
                        struct error *error) {
@@ -268,7 +274,7 @@ static bool read_flags(struct agent_options *options, const struct arguments *ar
         if (!found_setting_read(&flag->found, options, value, error)) {
             bool is_command = setting->kind == SETTING_COMMAND_FUNCTION;
             bool is_secret = is_command ? value[redact_length(value)] != '\0' : strchr(value, '?') != NULL;
-            const char *shown = is_secret ? "" : value;
+            const char *shown = is_secret || takes_secret_file(setting) ? "" : value;
             error_prefix(error, "--%s%s%s: ", setting->name, *shown != '\0' ? " " : "", shown);
             return false;
         }
@@ -287,6 +293,10 @@ static bool refuse_word(const struct arguments *arguments, const struct argument
         if (flag->value == word->value_before && setting->kind == SETTING_COMMAND_FUNCTION &&
             (strcmp(setting->name, "join") != 0 || seed_command_of(flag->value) != NULL)) {
             return error_set(error, "unexpected word after --%s: put a program and its arguments in quotes",
+                             setting->name);
+        }
+        if (flag->value == word->value_before && takes_secret_file(setting)) {
+            return error_set(error, "unexpected word after --%s: one file is expected; seeds need --join",
                              setting->name);
         }
         if (flag->value == word->value_before && strcmp(setting->name, "config") == 0) {

@@ -5,9 +5,11 @@
 #include "cli/plain_text.h"
 #include "cli/text_file.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 enum { TOKEN_MIN = 16 };
 
@@ -46,6 +48,10 @@ static bool read_token(const char *setting, const char *path, const struct clust
     if (path[0] == '\0') {
         token[0] = '\0';
         return true;
+    }
+    if (access(path, F_OK) != 0) { /* it may be the token itself, and read-only clients see the log */
+        return error_set(error, "--%s: %s. A file with the token is expected, not the token itself", setting,
+                         strerror(errno));
     }
     char *text = text_file_read(path, error);
     if (text == NULL) {

@@ -1,0 +1,65 @@
+#include "agent/dependents.h"
+
+#include <string.h>
+
+#define FORCE_ADVICE "or use `selkie reload --force`"
+
+/* What the agent accepts, before or after the reload. */
+struct trust {
+    const struct selkie_credential_info *credential;
+    bool has_key;
+};
+
+static bool accepts_unsigned(struct trust trust) {
+    return trust.has_key || !credential_has_certificate(trust.credential);
+}
+
+static bool trusts_authority(struct trust trust, const char *fingerprint) {
+    for (uint32_t i = 0; i < trust.credential->trusted_count; i++) {
+        if (strcmp(trust.credential->trusted[i], fingerprint) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns what the member needs and the reload removes, or NULL. */
+static const char *find_dependency(const selkie_node *node, const struct selkie_inet *address, struct trust before,
+                                   struct trust after) {
+    struct selkie_credential_info theirs;
+    if (!selkie_node_find_credential(node, address, &theirs)) {
+        return accepts_unsigned(before) && !accepts_unsigned(after) ? "has no credential" : NULL;
+    }
+    if (!theirs.trusts_key && credential_has_certificate(before.credential) &&
+        !credential_has_certificate(after.credential)) {
+        return "does not have the key";
+    }
+    if (after.credential->trusted_count > 0 && trusts_authority(before, theirs.authority) &&
+        !trusts_authority(after, theirs.authority)) {
+        return "has a credential from an authority that would no longer be trusted";
+    }
+    return NULL;
+}
+
+static bool check_members(const selkie_node *node, struct trust before, struct trust after, struct error *error) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    struct selkie_node_member member;
+    struct error first;
+    size_t count = 0;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &member);) {
+        const bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
+        const char *why = is_live && !member.is_self ? find_dependency(node, &member.address, before, after) : NULL;
+        if (why != NULL && count++ == 0) {
+            error_set(&first, "%s %s %s", member.name, selkie_inet_format(&member.address, address), why);
+        }
+    }
+    return count == 0 ||
+           error_set(error, "this would cut off %zu live member%s: %s. Finish the previous pass, " FORCE_ADVICE, count,
+                     count == 1 ? "" : "s", first.text);
+}
+
+bool dependents_check(const struct agent *agent, const struct selkie_credential_info *credential, bool has_key,
+                      struct error *error) {
+    const struct trust before = {&agent->credential.info, agent->keys.count > 0}, after = {credential, has_key};
+    return check_members(agent->member.node, before, after, error);
+}

@@ -1,0 +1,12 @@
+/* Finds what a reload would cut off by removing the key, an authority or the credential. */
+#ifndef SELKIE_AGENT_DEPENDENTS_H
+#define SELKIE_AGENT_DEPENDENTS_H
+
+#include "agent/agent_state.h"
+
+/* Returns false, and names them, if live members or stored records would no longer be accepted once the agent has this
+ * credential, with or without a key. */
+bool dependents_check(const struct agent *agent, const struct selkie_credential_info *credential, bool has_key,
+                      struct error *error);
+
+#endif

@@ -1,0 +1,105 @@
+#include "agent/revocations.h"
+
+#include "agent/agent_state.h"
+#include "agent/base/path.h"
+#include "agent/rights.h"
+#include "cli/memory.h"
+#include "cli/text_file.h"
+#include "selkie/file.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* A secret is often mounted read-only. The operator must learn that before the first revocation. */
+static void warn_unless_writable(const char *path, const struct log *log) {
+    char *copy = path_resolve(path);
+    if (access(access(path, F_OK) == 0 ? path : dirname(copy), W_OK) != 0) {
+        log_write(log, SELKIE_LOG_WARNING,
+                  "cannot write %s: %s. A restart will lose the revocations until another member sends them: use "
+                  "--snapshot with a writable directory",
+                  path, strerror(errno));
+    }
+    free(copy);
+}
+
+void revocations_choose_path(struct agent *agent, const struct agent_options *options) {
+    struct revocations *revocations = &agent->revocations;
+    const bool has_snapshot = agent->options.snapshot[0] != '\0' && agent->snapshot_conflict == NULL;
+    const char *base = has_snapshot ? agent->options.snapshot : options->credential;
+    if (revocations->path[0] == '\0' && base[0] != '\0') {
+        snprintf(revocations->path, sizeof revocations->path, "%s" REVOCATIONS_SUFFIX, base);
+        revocations->is_written_by_agent = agent->member.node != NULL;
+    }
+    if (options->credential[0] != '\0') {
+        warn_unless_writable(revocations->path, &options->log);
+    }
+}
+
+/* The node sends each line that it is given to all members, so the known ones are left out. Line by line, because a
+ * damaged line fails the whole call. */
+void revocations_load(struct agent *agent) {
+    struct selkie_revocation revocation;
+    struct error ignored;
+    char *text = text_file_read(agent->revocations.path, &ignored), *rest;
+    if (text == NULL) {
+        return;
+    }
+    json_t *held = json_object();
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(agent->member.node, &cursor, &revocation);) {
+        revocation.line[strcspn(revocation.line, "\n")] = '\0';
+        json_put(held, revocation.line, json_true());
+    }
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        const int failed = json_flag_of(held, line) ? 0 : selkie_node_revoke(agent->member.node, line);
+        (void)failed; /* the line is damaged, or its authority is not trusted */
+    }
+    json_decref(held);
+    free(text);
+}
+
+void revocations_log_self(struct agent *agent) {
+    const bool is_revoked = agent_is_revoked(agent);
+    if (is_revoked && !agent->revocations.has_logged_self) {
+        log_write(&agent->options.log, SELKIE_LOG_ERROR,
+                  REVOKED_TEXT ". Until then, the agent leads nothing, runs no jobs and answers DNS with SERVFAIL");
+    }
+    agent->revocations.has_logged_self = is_revoked;
+}
+
+bool revocations_are_stored(const struct agent *agent) {
+    return agent->revocations.write_error == 0 && selkie_uv_revocations_status(&agent->member) == 0;
+}
+
+/* Returns 0 or a libuv error. */
+static int write_all(const struct agent *agent) {
+    struct selkie_revocation held;
+    char *text = NULL;
+    size_t size = 0, count = 0, capacity = 0;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(agent->member.node, &cursor, &held);) {
+        text = memory_for_one_more(text, count++, &capacity, sizeof held.line);
+        size = (size_t)(stpcpy(text + size, held.line) - text);
+    }
+    const int failed = selkie_file_save(agent->revocations.path, text != NULL ? text : "", size, NULL);
+    free(text);
+    return failed;
+}
+
+/* The node calls again after a failure. */
+bool revocations_store(void *ctx, const struct selkie_revocation *revocation) {
+    struct agent *agent = ((selkie_uv *)ctx)->data;
+    struct revocations *revocations = &agent->revocations;
+    revocations_log_self(agent);
+    if (!revocations->is_written_by_agent || revocation->has_more) {
+        return true;
+    }
+    const int failed = write_all(agent);
+    if (failed != 0 && failed != revocations->write_error) {
+        log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot write the revocations to %s: %s", revocations->path,
+                  uv_strerror(failed));
+    }
+    revocations->write_error = failed;
+    return failed == 0;
+}

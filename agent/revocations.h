@@ -1,0 +1,36 @@
+/* Where the agent keeps revocations: in SNAPSHOT.revocations, or without a snapshot in CREDENTIAL.revocations. The
+ * libuv host writes the file, unless the agent had neither setting when it started. */
+#ifndef SELKIE_AGENT_REVOCATIONS_H
+#define SELKIE_AGENT_REVOCATIONS_H
+
+#include "agent/settings/options.h"
+#include "selkie/credential.h"
+
+#define REVOCATIONS_SUFFIX ".revocations"
+
+/* All zeros at the start. */
+struct revocations {
+    char path[PATH_SIZE + sizeof REVOCATIONS_SUFFIX]; /* "": none yet. Once chosen, it stays until the agent exits */
+    bool is_written_by_agent;
+    int write_error;      /* of the agent's last write: 0 or a libuv error */
+    bool has_logged_self; /* that this member is revoked */
+};
+
+struct agent;
+
+/* Call this before the node starts, and after each change of its credential. Warns if the file cannot be written. */
+void revocations_choose_path(struct agent *agent, const struct agent_options *options);
+
+/* Applies the stored lines that the node lacks: it keeps none of an authority while it does not trust it. */
+void revocations_load(struct agent *agent);
+
+/* Logs once that this member is revoked, and what follows from it. */
+void revocations_log_self(struct agent *agent);
+
+/* Returns true if all revocations that the node holds are on disk. */
+bool revocations_are_stored(const struct agent *agent);
+
+/* Implements host.revoked. */
+bool revocations_store(void *ctx, const struct selkie_revocation *revocation);
+
+#endif

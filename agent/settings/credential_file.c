@@ -1,0 +1,41 @@
+#include "agent/settings/credential_file.h"
+
+#include "agent/settings/key_file.h"
+#include "cli/text_file.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool parse(const char *text, const char *path, struct credential_file *file, struct error *error) {
+    if (strlen(text) >= sizeof file->text) {
+        return error_set(error, "%s: a credential has at most %zu bytes", path, sizeof file->text - 1);
+    }
+    const char *message = selkie_credential_read(&file->info, text, NULL);
+    if (message != NULL) {
+        return file->info.line > 0 ? error_set(error, "%s:%u: %s", path, file->info.line, message)
+                                   : error_set(error, "%s: %s", path, message);
+    }
+    memcpy(file->text, text, strlen(text) + 1);
+    return true;
+}
+
+bool credential_file_read(const char *path, struct credential_file *file, struct error *error) {
+    credential_file_wipe(file);
+    if (access(path, F_OK) != 0 && (strpbrk(path, " \t\n") != NULL || key_file_may_be_key(path))) {
+        return error_set(error, "%s. A file is expected, not the credential itself", strerror(errno));
+    }
+    char *text = text_file_read(path, error);
+    if (text == NULL) {
+        return false;
+    }
+    const bool good = parse(text, path, file, error);
+    secret_wipe(text, strlen(text));
+    free(text);
+    return good;
+}
+
+void credential_file_wipe(struct credential_file *file) {
+    secret_wipe(file, sizeof *file);
+}
