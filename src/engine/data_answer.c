@@ -36,9 +36,11 @@ static void add_lacking(struct data_answer *answer, uint32_t number) {
 static void find_lacking(const selkie *engine, const struct filter *filter, struct data_answer *answer) {
     struct data_lists lists = data_lists_of(answer->request.part);
     size_t limit = selkie_data_limit(engine);
-    uint32_t seen = 0;
-    for (uint32_t list = lists.first; list < lists.end; list++) {
-        uint32_t link = engine->data->lists[list];
+    uint32_t seen = 0, list_count = lists.end - lists.first;
+    /* P18.27: data that the asker refuses must not fill every answer. */
+    uint32_t start = engine->hooks.check ? answer->request.salt % list_count : 0;
+    for (uint32_t i = 0; i < list_count; i++) {
+        uint32_t link = engine->data->lists[lists.first + ((start + i) & (list_count - 1))];
         for (; link != 0 && seen < DATA_SEEN_MAX && !answer->more; seen++) {
             const struct data_item *item = data_at(engine, link - 1);
             if (item->size <= limit && !filter_has(filter, item->mark)) {

@@ -91,6 +91,11 @@ static bool find_owner(const selkie *engine, const void *identity, uint32_t *slo
     return *slot != SELKIE_NO_SLOT && members_is_active(&engine->members, *slot);
 }
 
+static bool is_valid_data(const selkie *engine, const void *identity, uint32_t version, const void *bytes,
+                          size_t size) {
+    return !engine->hooks.check || engine->hooks.check(engine->hooks.ctx, identity, version, bytes, size);
+}
+
 static void receive_item(selkie *engine, const struct received_data *heard, bool asked, struct data_taken *taken,
                          struct data_list *newer) {
     uint32_t slot;
@@ -99,6 +104,11 @@ static void receive_item(selkie *engine, const struct received_data *heard, bool
     }
     uint32_t number = data_find(engine, slot);
     enum data_standing standing = compare_data(engine, number, heard);
+    bool is_checked = standing == DATA_NEWER || (standing == DATA_OLDER && slot == DATA_OWN);
+    if (is_checked &&
+        !is_valid_data(engine, heard->owner.identity.as.bytes, heard->version, heard->bytes, heard->size)) {
+        return; /* P18.26 */
+    }
     if (standing == DATA_OLDER && newer->count < DATA_RETURNED_MAX) {
         newer->items[newer->count++] = number;
     } else if (standing == DATA_NEWER && slot == DATA_OWN && heard->version == UINT32_MAX) {
@@ -130,4 +140,20 @@ struct data_taken data_take(selkie *engine, const void *source, struct selkie_re
         data_gossip(engine, engine->config.periodic_gossip.members);
     }
     return taken;
+}
+
+int data_check_again(selkie *engine, const void *address) {
+    uint32_t slot = members_find(&engine->members, address);
+    uint32_t number = data_find(engine, slot);
+    if (number == INDEX_NONE) {
+        return SELKIE_E_UNKNOWN_MEMBER;
+    }
+    const struct data_item *item = data_at(engine, number);
+    struct identity owner;
+    identity_copy(&engine->type, &owner, members_identity(&engine->members, slot));
+    if (!is_valid_data(engine, owner.as.bytes, item->version, item->bytes, item->size)) {
+        data_remove(engine, slot);
+    }
+    notify_data(engine, slot);
+    return SELKIE_OK;
 }

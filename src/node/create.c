@@ -310,6 +310,7 @@ void node_destroy(selkie_node *node) {
 static struct selkie_inet choose_identity(selkie_node *node, const struct options *options) {
     struct selkie_inet identity = options->given.address;
     uint64_t now = selkie_inet_generation(&identity), before = selkie_inet_generation(&node->snapshot.self);
+    node->snapshot.started_ms = now;
     if (now <= before && before < CODEC_GENERATION_MAX) {
         selkie_inet_set_generation(&identity, before + 1); /* P33.4 */
     }

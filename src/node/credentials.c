@@ -17,6 +17,7 @@ int credentials_init(selkie_node *node, const char *text, const char *revocation
     }
     (void)credential_parse(&credential, text, &line);
     const int error = trust_set_credential(node, &credential);
+    signed_data_set_hooks(node);
     sodium_memzero(&credential, sizeof credential);
     return error == 0 && revocations != NULL ? revocations_load(node, revocations) : error;
 }
@@ -36,7 +37,7 @@ static int validate_change(selkie_node *node, const struct certificate *certific
     if (trust_recheck(node, certificate) == CERTIFICATE_REVOKED) {
         return SELKIE_NODE_E_REVOKED;
     }
-    return 0;
+    return tags_validate_certificate(node, certificate);
 }
 
 static int change_credential(selkie_node *node, const struct credential *credential) {
@@ -57,12 +58,15 @@ int credentials_set(selkie_node *node, const char *text) {
     uint32_t line;
     const bool is_valid = text == NULL || credential_parse(&credential, text, &line) == NULL;
     const int error = is_valid ? change_credential(node, &credential) : SELKIE_NODE_E_BAD_CREDENTIAL;
+    signed_data_set_hooks(node);
     sodium_memzero(&credential, sizeof credential);
     return error;
 }
 
 void credentials_review(selkie_node *node) {
     node->needs_review = false;
+    signed_data_review(node);
+    candidate_cache_invalidate(node);
     revocations_review(node);
 }
 

@@ -75,6 +75,8 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return leave_notify_next;
     case DEADLINE_CHANGES:
         return changes_run;
+    case DEADLINE_SIGNED_DATA:
+        return signed_data_review;
     case DEADLINE_ABSENT:
         return absent_run;
     case DEADLINE_NAME:

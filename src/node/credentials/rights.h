@@ -13,15 +13,15 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
 #define RIGHTS(X) \
     X(ALL,        "all",        PATTERN_NONE,     "") \
     X(NONE,       "none",       PATTERN_NONE,     "") \
-    X(SERVICE,    "service:",   PATTERN_ANY_CASE, "") \
-    X(TAG,        "tag:",       PATTERN_PREFIX,   "") \
+    X(SERVICE,    "service:",   PATTERN_ANY_CASE, "members/data_rights.c") \
+    X(TAG,        "tag:",       PATTERN_PREFIX,   "members/data_rights.c") \
     X(EVENT,      "event:",     PATTERN_PREFIX,   "") \
-    X(VOTE,       "vote:",      PATTERN_ANY_CASE, "") \
+    X(VOTE,       "vote:",      PATTERN_ANY_CASE, "members/data_rights.c") \
     X(OPERATE,    "operate",    PATTERN_NONE,     "") \
-    X(OWNER,      "owner",      PATTERN_NONE,     "") \
-    X(JOB,        "job:",       PATTERN_WHOLE,    "") \
+    X(OWNER,      "owner",      PATTERN_NONE,     "messages/owners.c") \
+    X(JOB,        "job:",       PATTERN_WHOLE,    "messages/owners.c") \
     X(STORE,      "store:",     PATTERN_PREFIX,   "") \
-    X(STORE_READ, "store-read", PATTERN_NONE,     "")
+    X(STORE_READ, "store-read", PATTERN_NONE,     "members/data_rights.c")
 /* clang-format on */
 
 enum pattern_kind {

@@ -105,7 +105,12 @@ static bool mark_failed(selkie_node *node, const struct remembered *absent) {
     history_restore(node, &member, is_unreported ? node->now : to_host_time(node, absent->since_ms), absent->data,
                     absent->data_size);
     name_index_update(node, &member);
-    changes_add_absent(node, &member, is_unreported);
+    if (node->trust != NULL) {
+        signed_data_review_member(node, &member); /* P41.8 */
+    }
+    if (!signed_data_is_missing(node, &member)) {
+        changes_add_absent(node, &member, is_unreported);
+    }
     return true;
 }
 

@@ -30,7 +30,7 @@ static bool has_member(const selkie_node *node, bool with_data) {
     struct selkie_member member;
     size_t size;
     while (selkie_next(node->engine, &cursor, &member)) {
-        if (member.state != SELKIE_DOWN &&
+        if (member.state != SELKIE_DOWN && !signed_data_is_overdue(node, &member) && /* P41.5 */
             (selkie_member_data(node->engine, member.identity, &size) != NULL) == with_data) {
             return true;
         }

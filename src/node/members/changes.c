@@ -50,16 +50,32 @@ static void free_copy(selkie_node *node, const struct data_copy *copy) {
     node_release(node, copy->bytes, copy->size);
 }
 
-static bool copy_data(selkie_node *node, const struct selkie_member *member, struct data_copy *copy) {
-    const void *data = history_data(node, member, &copy->size);
-    if (copy->size == 0) {
+static void free_item(selkie_node *node, const struct change *item) {
+    free_copy(node, &item->data);
+    free_copy(node, &item->former_data);
+    free_copy(node, &item->certified_name);
+    free_copy(node, &item->reported_by);
+}
+
+static bool copy_bytes(selkie_node *node, const void *bytes, size_t size, struct data_copy *copy) {
+    if (size == 0) {
         return true;
     }
-    copy->bytes = node_allocate(node, copy->size);
+    *copy = (struct data_copy){node_allocate(node, size), size};
     if (copy->bytes != NULL) {
-        memcpy(copy->bytes, data, copy->size);
+        memcpy(copy->bytes, bytes, size);
     }
     return copy->bytes != NULL;
+}
+
+static bool copy_name(selkie_node *node, const char *name, struct data_copy *copy) {
+    return name == NULL || copy_bytes(node, name, strlen(name) + 1, copy);
+}
+
+static bool copy_data(selkie_node *node, const struct selkie_member *member, struct data_copy *copy) {
+    size_t size;
+    const void *data = history_data(node, member, &size);
+    return copy_bytes(node, data, size, copy);
 }
 
 static void note_gap(selkie_node *node) {
@@ -74,13 +90,15 @@ static void note_gap(selkie_node *node) {
 static bool append_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
                           const struct selkie_member *former) {
     struct change item = {.change = change, .member = member_describe(node, member)};
-    if (!reserve_change(node) || !copy_data(node, member, &item.data)) {
+    if (!reserve_change(node) || !copy_data(node, member, &item.data) ||
+        (former != NULL && !copy_data(node, former, &item.former_data)) ||
+        !copy_name(node, item.member.certified_name, &item.certified_name) ||
+        !copy_name(node, item.member.reported_by, &item.reported_by)) {
+        free_item(node, &item);
         return false;
     }
-    if (former != NULL && !copy_data(node, former, &item.former_data)) {
-        free_copy(node, &item.data);
-        return false;
-    }
+    item.member.certified_name = item.certified_name.bytes;
+    item.member.reported_by = item.reported_by.bytes;
     struct labels labels = tags_read(item.data.bytes, item.data.size);
     item.member.name = labels.name;
     item.member.tags = labels.tags;
@@ -100,7 +118,7 @@ static uint32_t hash_labels(const selkie_node *node, const struct selkie_member 
     for (const char *tag = described.tags; *tag != '\0'; tag += strlen(tag) + 1) {
         hash = fnv_add_string(hash, tag);
     }
-    return hash;
+    return described.certified_name != NULL ? fnv_add_string(hash, described.certified_name) : hash;
 }
 
 static uint32_t hash_services(const selkie_node *node, const struct selkie_member *member) {
@@ -222,7 +240,7 @@ void changes_check_name(selkie_node *node) {
 
 /* The status does not change, so the report is dropped if there is no memory. */
 static void queue_accused(selkie_node *node, const struct selkie_member *member) {
-    if (node->host.changed != NULL && !node->changes.has_gaps) {
+    if (node->host.changed != NULL && !node->changes.has_gaps && !signed_data_is_missing(node, member)) {
         (void)append_change(node, SELKIE_NODE_ACCUSED, member, NULL);
     }
 }
@@ -279,11 +297,27 @@ static void await_data(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
+void changes_withdraw(selkie_node *node, const struct selkie_member *member) {
+    struct reported_member *reported = find_reported(node, member->slot);
+    struct selkie_member failed = *member;
+    failed.state = SELKIE_DOWN;
+    failed.accuser = NULL;
+    if (is_active_for_host(reported)) {
+        queue_change(node, SELKIE_NODE_FAILED, &failed);
+    }
+    queue_forgotten(node, &failed);
+    reported->waits_for_data = member->state != SELKIE_DOWN;
+}
+
 /* Reports a member that is waiting for its data. Returns false if it is not waiting. */
 static bool stop_waiting(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = find_reported(node, member->slot);
     if (reported == NULL || !reported->waits_for_data) {
         return false;
+    }
+    if (signed_data_is_missing(node, member)) {
+        changes_withdraw(node, member);
+        return true;
     }
     reported->waits_for_data = false;
     report_active(node, reported, member);
@@ -295,18 +329,43 @@ static bool waits_for_data(const selkie_node *node, const struct selkie_member *
     return reported != NULL && reported->waits_for_data;
 }
 
-/* P31.46: returns when the member is reported without its data. */
-static uint64_t wait_ends_at(const selkie_node *node, const struct reported_member *reported) {
+void changes_review(selkie_node *node, const struct selkie_member *member) {
+    if (waits_for_data(node, member)) {
+        await_data(node, member);
+    } else if (signed_data_is_missing(node, member)) {
+        changes_withdraw(node, member);
+    }
+}
+
+/* P31.46: returns when the member is reported without its data, or withdrawn. */
+static uint64_t wait_ends_at(const selkie_node *node, const struct selkie_member *member,
+                             const struct reported_member *reported) {
+    if (signed_data_is_missing(node, member)) {
+        return reported->waits_since + SIGNED_DATA_WAIT_US;
+    }
     uint64_t latest_progress = max_u64(reported->waits_since, node->changes.data_arrived_at);
     return min_u64(latest_progress + AWAIT_US, reported->waits_since + AWAIT_MAX_US);
 }
 
 static void queue_down(selkie_node *node, const struct selkie_member *member) {
-    if (member->flags & SELKIE_LEFT) {
+    if (member->flags & SELKIE_LEFT || signed_data_is_revoked(node, member->slot)) {
         queue_change(node, SELKIE_NODE_LEFT, member);
     } else {
         queue_failed(node, member);
     }
+}
+
+/* A member that never had valid data is only reported if the host knows a former identity of it as active. */
+static void report_down(selkie_node *node, const struct selkie_member *member) {
+    struct reported_member *reported = find_reported(node, member->slot);
+    if (reported != NULL && (signed_data_is_missing(node, member) || signed_data_is_revoked(node, member->slot))) {
+        reported->waits_for_data = false;
+        if (!is_active_for_host(reported)) {
+            return;
+        }
+    }
+    (void)stop_waiting(node, member);
+    queue_down(node, member);
 }
 
 /* The host's handlers may still rely on the member, so its failure has to be reported once. */
@@ -332,7 +391,9 @@ static void reconcile(selkie_node *node, const struct selkie_member *member) {
     if (reported->waits_for_data) {
         return;
     }
-    if (member->state != SELKIE_DOWN) {
+    if (signed_data_is_missing(node, member)) {
+        changes_withdraw(node, member);
+    } else if (member->state != SELKIE_DOWN) {
         report_active(node, reported, member);
     } else if (is_active_for_host(reported)) {
         queue_down(node, member);
@@ -353,7 +414,7 @@ void changes_run(selkie_node *node) {
         if (reported == NULL || !reported->waits_for_data) {
             continue;
         }
-        uint64_t end = wait_ends_at(node, reported);
+        uint64_t end = wait_ends_at(node, &member, reported);
         if (end <= node->now) {
             (void)stop_waiting(node, &member);
         } else {
@@ -381,8 +442,7 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
         }
         break;
     case SELKIE_NOTIFY_MEMBER_DOWN:
-        (void)stop_waiting(node, member);
-        queue_down(node, member);
+        report_down(node, member);
         break;
     case SELKIE_NOTIFY_MEMBER_SUSPECT:
         if (!waits_for_data(node, member)) {
@@ -406,11 +466,6 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
 }
 
 /* ---- Delivery ---- */
-
-static void free_item(selkie_node *node, const struct change *item) {
-    free_copy(node, &item->data);
-    free_copy(node, &item->former_data);
-}
 
 bool changes_deliver(selkie_node *node) {
     struct changes *changes = &node->changes;

@@ -19,7 +19,7 @@ struct data_copy {
 struct change {
     enum selkie_node_change change;
     struct selkie_node_member member; /* it points to the copies */
-    struct data_copy data, former_data;
+    struct data_copy data, former_data, certified_name, reported_by;
 };
 
 /* What the host knows about a member. */
@@ -46,6 +46,12 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
 
 /* Adds a member of the previous run that has not come back. `is_unreported`: the host still knew it as alive. */
 void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported);
+
+/* The member has no valid data (P41.5). If the host knows it, reports it as failed and forgotten. */
+void changes_withdraw(selkie_node *node, const struct selkie_member *member);
+
+/* Whether the member needs signed data may have changed. */
+void changes_review(selkie_node *node, const struct selkie_member *member);
 
 /* Handles DEADLINE_CHANGES: reports members whose data has not arrived, and reconciles after dropped changes. */
 void changes_run(selkie_node *node);

@@ -6,9 +6,10 @@
 #include "node/core/state.h"
 #include "node/members/instance_list.h"
 
-static enum selkie_member_status status_of(const struct selkie_member *member) {
+static enum selkie_member_status status_of(const selkie_node *node, const struct selkie_member *member) {
     if (member->state == SELKIE_DOWN) {
-        return member->flags & SELKIE_LEFT ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
+        const bool has_left = (member->flags & SELKIE_LEFT) != 0 || signed_data_is_revoked(node, member->slot);
+        return has_left ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
     }
     return member->state == SELKIE_SUSPECT ? SELKIE_MEMBER_SUSPECT : SELKIE_MEMBER_ALIVE;
 }
@@ -34,6 +35,7 @@ static struct selkie_node_member describe_self(const selkie_node *node) {
                                       .is_self = true,
                                       .since_us = node->since_us};
     set_labels(&self, node->tags.data, node->tags.size);
+    self.certified_name = trust_own(node) != NULL ? trust_own(node)->name : NULL;
     return self;
 }
 
@@ -41,7 +43,7 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
     if (member->slot == SELKIE_NO_SLOT) {
         return describe_self(node);
     }
-    struct selkie_node_member described = {.struct_size = sizeof described, .status = status_of(member)};
+    struct selkie_node_member described = {.struct_size = sizeof described, .status = status_of(node, member)};
     memcpy(&described.address, member->identity, sizeof described.address);
     described.has_accuser = member->accuser != NULL;
     if (described.has_accuser) {
@@ -50,6 +52,10 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
     const struct member_history *history = history_find(node, member->slot);
     described.round_trip_us = rtt_of(node, member->slot);
     described.since_us = history != NULL ? history->since_us : 0;
+    if (node->trust != NULL) {
+        described.certified_name = signed_data_certified_name(node, member);
+        described.reported_by = history != NULL ? history->reported_by : NULL;
+    }
     if (!summary_get_labels(node, member, &described)) {
         size_t size;
         const void *data = history_data(node, member, &size);
@@ -60,7 +66,8 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
 
 /* A node that started without an address announces the leave of its placeholder address, where no member ever was. */
 static bool is_hidden(const selkie_node *node, const struct selkie_member *member) {
-    return duplicate_names_is_replaced(node, member->slot) || selkie_inet_is_placeholder(member->identity);
+    return duplicate_names_is_replaced(node, member->slot) || selkie_inet_is_placeholder(member->identity) ||
+           signed_data_is_missing(node, member); /* P41.5 */
 }
 
 /* Copies as many fields as the program's version of the struct has. */
@@ -147,7 +154,9 @@ size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct sel
     size_t name = strlen(member->name) + 1, tags = string_list_size(member->tags);
     size_t former_tags = member->former_tags != NULL ? string_list_size(member->former_tags) : 0;
     size_t services = member->services != NULL ? instance_list_size(member->services) : 0;
-    size_t needed = name + tags + former_tags + services;
+    size_t certified = member->certified_name != NULL ? strlen(member->certified_name) + 1 : 0;
+    size_t reporter = member->reported_by != NULL ? strlen(member->reported_by) + 1 : 0;
+    size_t needed = name + tags + former_tags + services + certified + reporter;
     char *at = (char *)buffer;
     if (needed > size) {
         return needed;
@@ -157,12 +166,15 @@ size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct sel
     copy->tags = append_bytes(&at, member->tags, tags);
     copy->former_tags = member->former_tags != NULL ? append_bytes(&at, member->former_tags, former_tags) : NULL;
     copy->services = member->services != NULL ? append_bytes(&at, member->services, services) : NULL;
+    copy->certified_name = certified > 0 ? append_bytes(&at, member->certified_name, certified) : NULL;
+    copy->reported_by = reporter > 0 ? append_bytes(&at, member->reported_by, reporter) : NULL;
     return needed;
 }
 
 /* ---- Following the engine ---- */
 
 void members_notify(selkie_node *node, const struct selkie_notification *notification) {
+    signed_data_notify(node, notification);
     summary_notify(node, notification);
     history_update_status(node, notification);
     duplicate_names_notify(node, notification);

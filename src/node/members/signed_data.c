@@ -1,21 +1,363 @@
 #include "node/members/signed_data.h"
 
-#include "node/core/state.h"
+#include <stdio.h>
+#include <string.h>
 
-enum { TRUSTS_KEY = 1 };
+#include "node/core/state.h"
+#include "node/members/data_rights.h"
+#include "selkie/data_hooks.h"
+
+#define RETRY_US SELKIE_MS(100)               /* after a lack of memory */
+#define GENERATION_MARGIN (UINT64_C(1) << 47) /* half of all generations */
+
+enum { TRUSTS_KEY = 1, VERSION_SIZE = 4, SIGNED_MAX = sizeof(struct selkie_inet) + SELKIE_DATA_MAX };
+
+/* ---- The section (P41.1) ---- */
+
+struct signature_section {
+    uint32_t version;
+    uint8_t flags;
+    struct certificate certificate;
+};
+
+void signed_data_put_section(struct selkie_writer *writer, const struct certificate *certificate, bool trusts_key) {
+    static const unsigned char no_signature[SIGNATURE_SIZE];
+    selkie_put_u8(writer, SECTION_SIGNATURE);
+    selkie_put_u16(writer, (uint16_t)(VERSION_SIZE + 1 + certificate->size + SIGNATURE_SIZE));
+    selkie_put_u32(writer, 0);
+    selkie_put_u8(writer, trusts_key ? TRUSTS_KEY : 0);
+    selkie_put(writer, certificate->bytes, certificate->size);
+    selkie_put(writer, no_signature, sizeof no_signature);
+}
+
+/* Returns the offset of the section's contents, or 0 if the data does not end with such a section. */
+static size_t find_signature_section(const unsigned char *data, size_t size) {
+    const struct selkie_reader contents = tags_read_section(data, size, SECTION_SIGNATURE);
+    const bool is_last = contents.left > VERSION_SIZE + SIGNATURE_SIZE && contents.next + contents.left == data + size;
+    return is_last ? (size_t)(contents.next - data) : 0;
+}
+
+static bool read_signature_section(const unsigned char *data, size_t size, size_t offset,
+                                   struct signature_section *section) {
+    if (offset == 0 || offset >= size) {
+        return false;
+    }
+    struct selkie_reader reader = {data + offset, size - offset, false};
+    return selkie_get_u32(&reader, &section->version) && selkie_get_u8(&reader, &section->flags) &&
+           certificate_read(&reader, &section->certificate) && reader.left == SIGNATURE_SIZE;
+}
+
+/* Writes what the signature covers, and returns its size. */
+static size_t write_signed_bytes(unsigned char bytes[SIGNED_MAX], const void *identity, const void *data, size_t size) {
+    memcpy(bytes, identity, sizeof(struct selkie_inet));
+    memcpy(bytes + sizeof(struct selkie_inet), data, size - SIGNATURE_SIZE);
+    return sizeof(struct selkie_inet) + size - SIGNATURE_SIZE;
+}
+
+static void sign_data(void *ctx, const void *identity, uint32_t version, void *bytes, size_t size) {
+    const selkie_node *node = ctx;
+    unsigned char *data = bytes, covered[SIGNED_MAX];
+    const size_t offset = find_signature_section(data, size);
+    if (offset != 0 && trust_own(node) != NULL) {
+        selkie_put_u32(&(struct selkie_writer){data + offset, VERSION_SIZE, false}, version);
+        const size_t covered_size = write_signed_bytes(covered, identity, data, size);
+        trust_sign(node, data + size - SIGNATURE_SIZE, CONTEXT_MEMBER_DATA, covered, covered_size);
+    }
+}
+
+/* ---- Verifying (P41.2) ---- */
+
+enum verdict { DATA_VALID, DATA_UNSIGNED, DATA_REVOKED, DATA_FORGED, DATA_OTHER_NAME, DATA_NOT_ALLOWED };
+
+static enum verdict verify_data(selkie_node *node, const void *identity, const unsigned char *data, size_t size,
+                                struct signature_section *section) {
+    unsigned char covered[SIGNED_MAX];
+    struct needed_right needed;
+    struct certificate *certificate = &section->certificate;
+    if (!read_signature_section(data, size, find_signature_section(data, size), section)) {
+        return DATA_UNSIGNED;
+    }
+    const enum validity validity = trust_verify(node, certificate);
+    if (validity == CERTIFICATE_UNTRUSTED) {
+        return DATA_UNSIGNED;
+    }
+    const size_t covered_size = write_signed_bytes(covered, identity, data, size);
+    if (!signature_is_valid(data + size - SIGNATURE_SIZE, CONTEXT_MEMBER_DATA, covered, covered_size,
+                            certificate->signing_key)) {
+        return DATA_FORGED;
+    }
+    if (!certified_name_covers(certificate->name, tags_read(data, size).name)) {
+        return DATA_OTHER_NAME;
+    }
+    if (!data_rights_allow(certificate->rights, data, size, &needed)) {
+        (void)trust_check_right(node, certificate, needed.right, needed.subject); /* which logs it */
+        return DATA_NOT_ALLOWED;
+    }
+    return validity == CERTIFICATE_REVOKED ? DATA_REVOKED : DATA_VALID;
+}
+
+static void report_refusal(selkie_node *node, const struct selkie_inet *identity, enum verdict verdict) {
+    static const char *const reasons[] = {[DATA_UNSIGNED] = "is not signed under a trusted authority",
+                                          [DATA_REVOKED] = "is revoked",
+                                          [DATA_FORGED] = "has a signature that is not valid",
+                                          [DATA_OTHER_NAME] = "is signed under another name"};
+    char address[SELKIE_INET_TEXT_SIZE], details[SELKIE_INET_TEXT_SIZE + 64];
+    if (verdict != DATA_NOT_ALLOWED) {
+        snprintf(details, sizeof details, "the data of %s %s", selkie_inet_format(identity, address), reasons[verdict]);
+        problem_report(node, PROBLEM_UNAUTHENTIC, NULL, details);
+    }
+}
+
+/* P41.4: for our own identity, we renew it. Another member does that once it learns of the dispute. */
+static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *identity, const char *name) {
+    struct signed_data held;
+    if (!signed_data_find(node, identity, &held) || strcmp(held.certificate.name, name) == 0) {
+        return true;
+    }
+    if (!node_same_identity(identity, node_self(node))) {
+        return trust_accepts_unsigned(node);
+    }
+    node->signing.disputed = *identity;
+    node_lower_deadline(node, DEADLINE_SIGNED_DATA, node->now);
+    return false;
+}
+
+static bool check_data(void *ctx, const void *identity, uint32_t version, const void *data, size_t size) {
+    selkie_node *node = ctx;
+    struct signature_section section;
+    struct selkie_member member;
+    if (selkie_find(node->engine, identity, &member) && slots_reserve(node, member.slot) == NULL) {
+        return false; /* the engine asks for the data again */
+    }
+    enum verdict verdict = verify_data(node, identity, data, size, &section);
+    if (verdict == DATA_VALID && section.version != version) {
+        verdict = DATA_FORGED;
+    }
+    if (verdict == DATA_VALID && !keeps_certified_name(node, identity, section.certificate.name)) {
+        verdict = DATA_OTHER_NAME;
+    }
+    if (verdict == DATA_VALID || (verdict == DATA_UNSIGNED && trust_accepts_unsigned(node))) {
+        return true;
+    }
+    report_refusal(node, identity, verdict);
+    return false;
+}
+
+/* ---- Generations (P41.7) ---- */
+
+bool signed_data_is_plausible(const selkie_node *node, const struct selkie_inet *identity) {
+    struct selkie_member member;
+    if (selkie_inet_generation(identity) <= GENERATION_MARGIN + node_date(node, node->now)) {
+        return true;
+    }
+    return node_same_identity(identity, node_self(node)) ||
+           (selkie_find(node->engine, identity, &member) && node_same_identity(member.identity, identity));
+}
+
+static bool check_update(void *ctx, const void *identity) {
+    return signed_data_is_plausible(ctx, identity);
+}
+
+void signed_data_set_hooks(selkie_node *node) {
+    const struct selkie_data_hooks hooks = {sizeof hooks, node, sign_data, check_data, check_update};
+    node_check(node, selkie_set_data_hooks(node->engine, node->trust != NULL ? &hooks : NULL));
+}
+
+/* ---- Held data ---- */
+
+static const struct data_signer *signer_of(const selkie_node *node, uint32_t slot) {
+    const struct member_slot *state = slots_find(node, slot);
+    return state != NULL && state->signer.section_at != 0 ? &state->signer : NULL;
+}
+
+bool signed_data_is_revoked(const selkie_node *node, uint32_t slot) {
+    return signer_of(node, slot) != NULL && signer_of(node, slot)->is_revoked;
+}
+
+bool signed_data_is_missing(const selkie_node *node, const struct selkie_member *member) {
+    if (node->trust == NULL) {
+        return false;
+    }
+    const struct data_signer *signer = signer_of(node, member->slot);
+    return signer != NULL ? signer->is_revoked && member->state != SELKIE_DOWN : !trust_accepts_unsigned(node);
+}
+
+bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member *member) {
+    const struct member_history *history = history_find(node, member->slot);
+    return signed_data_is_missing(node, member) &&
+           (history == NULL || node->now - history->known_since >= SIGNED_DATA_WAIT_US);
+}
+
+/* Returns NULL if the member has no signed data. For our own address, the engine would return our own data. */
+static const unsigned char *signed_data_of(const selkie_node *node, const struct selkie_member *member, size_t *size) {
+    const bool is_signed = signer_of(node, member->slot) != NULL && !signed_data_is_missing(node, member) &&
+                           !selkie_inet_same_address(member->identity, node_self(node));
+    return is_signed ? history_data(node, member, size) : NULL;
+}
+
+const char *signed_data_certified_name(const selkie_node *node, const struct selkie_member *member) {
+    size_t size;
+    const unsigned char *data = signed_data_of(node, member, &size);
+    return data != NULL ? (const char *)data + signer_of(node, member->slot)->name_at : NULL;
+}
 
 bool signed_data_find(const selkie_node *node, const struct selkie_inet *address, struct signed_data *found) {
     struct selkie_member member;
-    size_t size = 0;
-    const void *data = selkie_find(node->engine, address, &member) ? history_data(node, &member, &size) : NULL;
-    struct selkie_reader section = tags_read_section(data, size, SECTION_SIGNATURE);
-    uint32_t version;
-    uint8_t flags;
-    if (!selkie_get_u32(&section, &version) || !selkie_get_u8(&section, &flags) ||
-        !certificate_read(&section, &found->certificate)) {
+    struct signature_section section;
+    size_t size;
+    if (node->trust == NULL) {
         return false;
     }
-    found->name = tags_read(data, size).name;
-    found->trusts_key = (flags & TRUSTS_KEY) != 0;
+    if (selkie_inet_same_address(address, node_self(node))) {
+        *found = (struct signed_data){node->trust->own, node->tags.data + 1, trust_accepts_unsigned(node)};
+        return trust_own(node) != NULL;
+    }
+    const unsigned char *data =
+        selkie_find(node->engine, address, &member) ? signed_data_of(node, &member, &size) : NULL;
+    if (data == NULL || !read_signature_section(data, size, signer_of(node, member.slot)->section_at, &section)) {
+        return false;
+    }
+    *found = (struct signed_data){section.certificate, (const char *)data + 1, (section.flags & TRUSTS_KEY) != 0};
+    found->certificate.authority = signer_of(node, member.slot)->authority;
     return true;
+}
+
+/* P41.10. A certificate that a revocation has kept has its very serial. A member that started before this node did, and
+ * that we see for the first time, has not just returned. */
+static void report_return(selkie_node *node, const struct selkie_member *member, const struct certificate *certificate,
+                          uint64_t former_serial) {
+    const struct selkie_inet identity = node_identity_of(member);
+    const struct held_revocation *held =
+        revocation_set_find(&trust_find_authority(node, certificate->authority)->revocations, certificate->name);
+    const bool is_new = former_serial != 0 ? former_serial != certificate->serial
+                                           : selkie_inet_generation(&identity) > node_date(node, node->created_at);
+    if (held != NULL && certificate->serial > held->revocation.before && is_new) {
+        problem_report(node, PROBLEM_RETURNED, &identity, certificate->name);
+    }
+}
+
+/* Records the signer of the member's data, which has passed verify_data. */
+static void note_signer(selkie_node *node, const struct selkie_member *member) {
+    struct data_signer *signer = &slots_find(node, member->slot)->signer;
+    struct signature_section section;
+    size_t size;
+    const unsigned char *data = history_data(node, member, &size);
+    const size_t offset = find_signature_section(data, size);
+    const enum validity validity = read_signature_section(data, size, offset, &section)
+                                       ? trust_verify(node, &section.certificate)
+                                       : CERTIFICATE_UNTRUSTED;
+    signer->section_at = 0;
+    if (validity != CERTIFICATE_UNTRUSTED) {
+        report_return(node, member, &section.certificate, signer->serial);
+        *signer = (struct data_signer){.authority = section.certificate.authority,
+                                       .serial = section.certificate.serial,
+                                       .section_at = (uint16_t)offset,
+                                       .name_at = (uint16_t)((const unsigned char *)section.certificate.name - data),
+                                       .is_revoked = validity == CERTIFICATE_REVOKED};
+    }
+}
+
+static void drop_remembered_data(selkie_node *node, const struct selkie_member *member) {
+    slots_find(node, member->slot)->signer.section_at = 0;
+    history_drop_data(node, member->slot);
+    name_index_remove(node, member->slot);
+}
+
+void signed_data_notify(selkie_node *node, const struct selkie_notification *notification) {
+    const struct selkie_member *member = &notification->member;
+    if (slots_find(node, member->slot) == NULL) {
+        return;
+    }
+    const struct data_signer *signer = signer_of(node, member->slot);
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA && node->trust != NULL) {
+        history_drop_data(node, member->slot); /* it is not verified, and would stand in for empty data */
+        note_signer(node, member);
+    } else if (notification->kind == SELKIE_NOTIFY_RENAME && signer != NULL && !signer->is_revoked) {
+        drop_remembered_data(node, member); /* it was signed for the former identity */
+    }
+}
+
+/* ---- Changes of trust (P41.8) ---- */
+
+/* Irrefutably marks an identity as left, which makes this node renew its own. Each member does that for itself, so the
+ * update is not spread. Returns false if there is no memory. */
+static bool mark_as_left(selkie_node *node, struct selkie_inet identity) {
+    const struct selkie_member update = {.struct_size = sizeof update,
+                                         .identity = &identity,
+                                         .incarnation = UINT16_MAX,
+                                         .state = SELKIE_DOWN,
+                                         .flags = SELKIE_LEFT};
+    const int error = selkie_apply_many(node->engine, &update, 1, false);
+    node_check(node, error);
+    if (error == SELKIE_E_NO_MEMORY) {
+        node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
+    }
+    return error != SELKIE_E_NO_MEMORY;
+}
+
+/* Verifies data that has counted as unsigned so far, or whose authority is no longer trusted. */
+static void verify_held_data(selkie_node *node, const struct selkie_member *member) {
+    const struct selkie_inet identity = node_identity_of(member);
+    struct data_signer *signer = &slots_find(node, member->slot)->signer;
+    struct signature_section section;
+    size_t size;
+    const void *data = history_data(node, member, &size);
+    const enum verdict verdict = verify_data(node, &identity, data, size, &section);
+    const bool was_signed = signer->section_at != 0;
+    const bool stays_unsigned = verdict == DATA_UNSIGNED && trust_accepts_unsigned(node);
+    signer->section_at = 0;
+    if (verdict == DATA_VALID || verdict == DATA_REVOKED) {
+        note_signer(node, member);
+    } else if (!stays_unsigned && size > 0) {
+        changes_withdraw(node, member); /* while it still has its name */
+        drop_remembered_data(node, member);
+    }
+    const bool has_changed = was_signed || !stays_unsigned;
+    if (has_changed && verdict != DATA_REVOKED && selkie_member_data(node->engine, &identity, &size) != NULL) {
+        (void)selkie_check_data(node->engine, &identity); /* which drops refused data, and notifies all modules */
+    }
+    changes_review(node, member);
+}
+
+/* P41.9 */
+static void expel_if_revoked(selkie_node *node, const struct selkie_member *member) {
+    struct data_signer *signer = &slots_find(node, member->slot)->signer;
+    struct signature_section section;
+    size_t size;
+    const unsigned char *data = history_data(node, member, &size);
+    if (signer->is_expelled || !read_signature_section(data, size, signer->section_at, &section)) {
+        return;
+    }
+    section.certificate.authority = signer->authority;
+    signer->is_revoked = trust_recheck(node, &section.certificate) == CERTIFICATE_REVOKED;
+    if (signer->is_revoked) {
+        const bool is_expelled = mark_as_left(node, node_identity_of(member));
+        slots_find(node, member->slot)->signer.is_expelled = is_expelled;
+    }
+}
+
+void signed_data_review_member(selkie_node *node, const struct selkie_member *member) {
+    const struct data_signer *signer = signer_of(node, member->slot);
+    if (signer == NULL || trust_find_authority(node, signer->authority) == NULL) {
+        verify_held_data(node, member);
+    }
+    expel_if_revoked(node, member);
+}
+
+void signed_data_review(selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    if (tags_sign_again(node) != 0) {
+        node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
+    }
+    if (node_same_identity(&node->signing.disputed, node_self(node))) {
+        (void)mark_as_left(node, *node_self(node));
+    }
+    while (selkie_next(node->engine, &cursor, &member)) {
+        if (slots_reserve(node, member.slot) == NULL) {
+            node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
+        } else if (!selkie_inet_same_address(member.identity, node_self(node))) {
+            signed_data_review_member(node, &member);
+        }
+    }
 }

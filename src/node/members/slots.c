@@ -21,6 +21,22 @@ static void drop_data(selkie_node *node, struct member_history *history) {
     history->data_size = 0;
 }
 
+void history_drop_data(selkie_node *node, uint32_t slot) {
+    drop_data(node, &slots_find(node, slot)->history);
+}
+
+/* P41.11. If there is no memory, the status has no reporter. */
+static void set_reporter(selkie_node *node, struct member_history *history, const struct certified_peer *peer) {
+    if (history->reported_by != NULL) {
+        node_release(node, history->reported_by, strlen(history->reported_by) + 1);
+    }
+    const size_t size = peer != NULL ? strlen(peer->certificate.name) + 1 : 0;
+    history->reported_by = size > 0 ? node_allocate(node, size) : NULL;
+    if (history->reported_by != NULL) {
+        memcpy(history->reported_by, peer->certificate.name, size);
+    }
+}
+
 /* If there is no memory, the member is listed without its name and tags. */
 static void retain_data(selkie_node *node, struct member_history *history, const void *data, size_t size) {
     drop_data(node, history);
@@ -59,6 +75,7 @@ void history_restore(selkie_node *node, const struct selkie_member *member, uint
 void history_free(selkie_node *node) {
     for (uint32_t slot = 0; slot < node->slots.capacity; slot++) {
         drop_data(node, &node->slots.items[slot].history);
+        set_reporter(node, &node->slots.items[slot].history, NULL);
     }
 }
 
@@ -78,6 +95,7 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     }
     struct member_history *history = &state->history;
     history->since_us = node->now;
+    set_reporter(node, history, node->peer);
     if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0) {
         history->known_since = node->now;
     }
@@ -102,6 +120,9 @@ void history_update_data(selkie_node *node, const struct selkie_notification *no
         struct member_slot *state = slots_find(node, member->slot);
         if (state != NULL) {
             drop_data(node, &state->history);
+        }
+        if (state != NULL && notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED) {
+            set_reporter(node, &state->history, NULL);
         }
     }
 }

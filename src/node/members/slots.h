@@ -5,6 +5,7 @@
 
 #include "node/members/changes.h"
 #include "node/members/duplicate_names.h"
+#include "node/members/signed_data.h"
 #include "selkie/node.h"
 
 /* ---- History ---- */
@@ -16,6 +17,7 @@ struct member_history {
     bool failed;           /* it went down without leaving, and has not been back since */
     void *data;            /* the last data of a member that is down; NULL: none */
     size_t data_size;
+    char *reported_by; /* the certified name of the peer that first reported the status; NULL: none */
 };
 
 /* Returns NULL, or a history of zeros, if nothing is known about the member. */
@@ -33,6 +35,8 @@ void history_restore(selkie_node *node, const struct selkie_member *member, uint
  * second comes after them, and retains or drops the data. */
 void history_update_status(selkie_node *node, const struct selkie_notification *notification);
 void history_update_data(selkie_node *node, const struct selkie_notification *notification);
+
+void history_drop_data(selkie_node *node, uint32_t slot);
 
 void history_free(selkie_node *node);
 
@@ -88,6 +92,7 @@ struct member_slot {
     struct name_entry name;
     struct reported_member reported;
     struct data_summary summary;
+    struct data_signer signer;
     bool is_replaced; /* see duplicate_names.h */
 };
 

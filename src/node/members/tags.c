@@ -1,10 +1,14 @@
 #include "node/members/tags.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/members/data_rights.h"
 #include "node/members/instance_list.h"
+
+enum { NAME_SIZE = 256 };
 
 enum {
     VERSION = 1,
@@ -146,10 +150,15 @@ struct data_tail {
     const char *services;
     struct selkie_reader sections[SECTION_LAST + 1]; /* by kind; `services` stands for SECTION_INSTANCES */
     size_t reserve;                                  /* bytes that have to stay free */
+    const struct certificate *certificate;           /* NULL: the data is unsigned */
+    bool trusts_key;
 };
 
-static struct data_tail tail_of(const struct tags *tags) {
-    struct data_tail tail = {.services = tags_read(tags->data, tags->size).services};
+static struct data_tail tail_of(const selkie_node *node) {
+    const struct tags *tags = &node->tags;
+    struct data_tail tail = {.services = tags_read(tags->data, tags->size).services,
+                             .certificate = trust_own(node),
+                             .trusts_key = trust_accepts_unsigned(node)};
     for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
         tail.sections[kind] = tags_read_section(tags->data, tags->size, (enum data_section)kind);
     }
@@ -180,11 +189,14 @@ static void put_data_sections(struct selkie_writer *writer, const struct data_ta
             selkie_put(writer, contents->next, contents->left);
         }
     }
+    if (tail->certificate != NULL) {
+        signed_data_put_section(writer, tail->certificate, tail->trusts_key);
+    }
 }
 
 static bool is_tail_empty(const struct data_tail *tail) {
     struct instance first;
-    bool is_empty = instance_list_is_plain(tail->services) &&
+    bool is_empty = tail->certificate == NULL && instance_list_is_plain(tail->services) &&
                     !instance_list_next(tail->services, &(struct instance_cursor){0, 0}, &first);
     for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
         is_empty = is_empty && tail->sections[kind].left == 0;
@@ -212,15 +224,35 @@ static bool append_tail(struct tags *tags, const struct data_tail *tail) {
     return !writer.failed && writer.left >= tail->reserve;
 }
 
-/* Completes the data, and passes it to the engine. */
-static int publish(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
-    if (!append_tail(tags, tail)) {
+/* Completes the data. Returns 0, TOO_LARGE or NOT_ALLOWED. */
+static int complete_data(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
+    struct needed_right needed;
+    if (!append_tail(tags, tail) || tags->size > selkie_data_limit(node->engine)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    int error = selkie_set_data(node->engine, tags->data, tags->size);
+    if (tail->certificate != NULL && !data_rights_allow(tail->certificate->rights, tags->data, tags->size, &needed)) {
+        return trust_refuse(node, needed.right, needed.subject);
+    }
+    return 0;
+}
+
+/* Completes the data, and passes it to the engine. The engine's copy has the signature, so only we can tell that
+ * nothing has changed. */
+static int publish(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
+    int error = complete_data(node, tags, tail);
+    if (error != 0) {
+        return error;
+    }
+    const bool is_same = tags->size == node->tags.size && memcmp(tags->data, node->tags.data, tags->size) == 0;
+    error = is_same ? 0 : selkie_set_data(node->engine, tags->data, tags->size);
     if (error != 0) {
         return error == SELKIE_E_NO_MEMORY ? SELKIE_NODE_E_NO_MEMORY : SELKIE_NODE_E_TOO_LARGE;
     }
+    const char *former = node->tags.certified_name, *name = tail->certificate != NULL ? tail->certificate->name : "";
+    if (former[0] != '\0' && name[0] != '\0' && strcmp(former, name) != 0) { /* P41.4 */
+        node->signing.disputed = *node_self(node);
+    }
+    snprintf(tags->certified_name, sizeof tags->certified_name, "%s", name);
     tags->revision = node->tags.revision + 1;
     node->tags = *tags;
     return 0;
@@ -231,18 +263,38 @@ int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
     tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS | KNOWS_REQUESTS;
     tags.flags |= (node_accepts_messages(node) ? KNOWS_MESSAGES : 0) | (runs_jobs ? 0 : RUNS_NO_JOBS);
     memcpy(tags.data + 1, name, strlen(name));
-    return publish(node, &tags, &(struct data_tail){.services = ""});
+    const struct data_tail tail = tail_of(node);
+    return publish(node, &tags, &tail);
+}
+
+/* Returns the name of a member with this certificate, which may be NULL: its own if that is covered, and otherwise the
+ * certified name. In a group, the first label of its own name takes the place of the `*`. */
+static const char *name_under(const struct certificate *certificate, const char *own, char name[NAME_SIZE]) {
+    if (certificate == NULL || certified_name_covers(certificate->name, own)) {
+        return own;
+    }
+    if (certificate->name[0] != '*') {
+        return certificate->name;
+    }
+    snprintf(name, NAME_SIZE, "%.*s%s", (int)strcspn(own, "."), own, certificate->name + 1);
+    for (char *letter = name; *letter != '\0'; letter++) {
+        *letter = *letter >= 'A' && *letter <= 'Z' ? (char)(*letter - 'A' + 'a') : *letter;
+    }
+    return name;
 }
 
 /* Copies the name and tags, and sets one tag. A NULL value removes it. */
-static bool copy_with_tag(const struct tags *before, struct tags *tags, const char *key, const char *value) {
-    const char *first = tags_read(before->data, before->size).tags;
+static bool copy_with_tag(const struct tags *before, const struct data_tail *tail, struct tags *tags, const char *key,
+                          const char *value) {
+    const struct labels labels = tags_read(before->data, before->size);
+    char buffer[NAME_SIZE];
+    const char *name = name_under(tail->certificate, labels.name, buffer);
     size_t size = strlen(key);
     tags->size = 0;
     tags->flags = before->flags;
     tags->candidacy = before->candidacy;
-    bool fits = append(tags, before->data, (size_t)(first - before->data));
-    for (const char *tag = first; *tag != '\0'; tag = next_string(tag)) {
+    bool fits = append(tags, before->data, 1) && append(tags, name, strlen(name) + 1);
+    for (const char *tag = labels.tags; *tag != '\0'; tag = next_string(tag)) {
         if (strncmp(tag, key, size) != 0 || tag[size] != '=') {
             fits = fits && append(tags, tag, strlen(tag) + 1);
         }
@@ -261,8 +313,9 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    const struct data_tail tail = tail_of(&node->tags);
-    int error = copy_with_tag(&node->tags, &tags, key, value) ? publish(node, &tags, &tail) : SELKIE_NODE_E_TOO_LARGE;
+    const struct data_tail tail = tail_of(node);
+    int error =
+        copy_with_tag(&node->tags, &tail, &tags, key, value) ? publish(node, &tags, &tail) : SELKIE_NODE_E_TOO_LARGE;
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));
     }
@@ -271,11 +324,28 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
 
 static int publish_tail(selkie_node *node, const struct data_tail *tail) {
     struct tags tags;
-    return copy_with_tag(&node->tags, &tags, "", NULL) ? publish(node, &tags, tail) : SELKIE_NODE_E_TOO_LARGE;
+    return copy_with_tag(&node->tags, tail, &tags, "", NULL) ? publish(node, &tags, tail) : SELKIE_NODE_E_TOO_LARGE;
+}
+
+int tags_validate_certificate(selkie_node *node, const struct certificate *certificate) {
+    struct tags tags;
+    struct data_tail tail = tail_of(node);
+    tail.certificate = certificate;
+    const int error = copy_with_tag(&node->tags, &tail, &tags, "", NULL) ? complete_data(node, &tags, &tail)
+                                                                         : SELKIE_NODE_E_TOO_LARGE;
+    if (error != 0) {
+        return error;
+    }
+    return certified_name_covers(certificate->name, tags_read(tags.data, tags.size).name) ? 0 : SELKIE_NODE_E_INVALID;
+}
+
+int tags_sign_again(selkie_node *node) {
+    const struct data_tail tail = tail_of(node);
+    return publish_tail(node, &tail) == SELKIE_NODE_E_NO_MEMORY ? SELKIE_NODE_E_NO_MEMORY : 0;
 }
 
 int tags_set_services(selkie_node *node, const char *list, size_t reserve) {
-    struct data_tail tail = tail_of(&node->tags);
+    struct data_tail tail = tail_of(node);
     tail.services = list;
     tail.reserve = reserve;
     return publish_tail(node, &tail);
@@ -283,17 +353,17 @@ int tags_set_services(selkie_node *node, const char *list, size_t reserve) {
 
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size) {
     SELKIE_ASSERT(kind != SECTION_INSTANCES && kind <= SECTION_LAST);
-    struct data_tail tail = tail_of(&node->tags);
+    struct data_tail tail = tail_of(node);
     tail.sections[kind] = (struct selkie_reader){(const unsigned char *)bytes, size, false};
     return publish_tail(node, &tail);
 }
 
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {
     struct tags tags;
-    if (!copy_with_tag(&node->tags, &tags, "", NULL)) {
+    const struct data_tail tail = tail_of(node);
+    if (!copy_with_tag(&node->tags, &tail, &tags, "", NULL)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     tags.candidacy = (struct candidacy){.can_lead = can_lead, .term = term};
-    const struct data_tail tail = tail_of(&node->tags);
     return publish(node, &tags, &tail);
 }

@@ -6,6 +6,7 @@
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
 #define SELKIE_NODE_MEMBERS_TAGS_H
 
+#include "node/credentials/certificate.h"
 #include "node/members/instance_list.h"
 #include "node/members/tag_strings.h"
 #include "selkie/bytes.h"
@@ -20,7 +21,8 @@ struct candidacy {
 struct tags {
     char data[SELKIE_DATA_MAX]; /* ours, with flags and services */
     size_t size;
-    unsigned flags; /* what this node can do; fixed when it is created */
+    char certified_name[CERTIFIED_NAME_MAX + 1]; /* in the data; "": it is unsigned */
+    unsigned flags;                              /* what this node can do; fixed when it is created */
     struct candidacy candidacy;
     uint64_t revision; /* counts the changes of the data */
 };
@@ -58,7 +60,15 @@ bool tags_run_jobs(const void *data, size_t size);
 /* Publishes the initial data: the name, and no tags. Returns 0 or NO_MEMORY. */
 int tags_init(selkie_node *node, const char *name, bool runs_jobs);
 
-/* See selkie_node_set_tag. */
+/* Returns 0 if our data can be signed with this certificate. Otherwise returns NOT_ALLOWED, TOO_LARGE, or INVALID if
+ * our name gives no label for the certificate's group. */
+int tags_validate_certificate(selkie_node *node, const struct certificate *certificate);
+
+/* Makes our data follow the credential: its name, its certificate, and whether we trust a key. Returns 0 or
+ * NO_MEMORY. */
+int tags_sign_again(selkie_node *node);
+
+/* See selkie_node_set_tag. This and the following functions also return NOT_ALLOWED. */
 int tags_set(selkie_node *node, const char *key, const char *value);
 
 /* Replaces the list of instances, if that leaves `reserve` bytes free. Returns 0, TOO_LARGE or NO_MEMORY. */

@@ -110,6 +110,8 @@ static struct score_input score_input_of(const void *name, size_t size, unsigned
 struct candidate_filter {
     const char *among;   /* as in selkie_node_owners */
     bool is_job;         /* only agents are candidates */
+    const char *job;     /* for the right `job:`; NULL: any job */
+    bool is_any;         /* rights do not matter */
     bool is_for_message; /* a leaving node passes over members that are known to be leaving */
 };
 
@@ -188,11 +190,28 @@ static bool is_passed_over(const selkie_node *node, const struct selkie_node_mem
     return peer != NULL && peer->is_leaving;
 }
 
+/* Returns the rights in the member's certificate, or NULL if its data is unsigned. */
+static const char *rights_of(const selkie_node *node, const struct selkie_inet *address) {
+    struct signed_data data;
+    if (!signed_data_find(node, address, &data)) {
+        return NULL;
+    }
+    return trust_recheck(node, &data.certificate) == CERTIFICATE_VALID ? data.certificate.rights : "";
+}
+
+/* P41.12 */
+static bool has_right_to_own(const selkie_node *node, const struct selkie_inet *address,
+                             const struct candidate_filter *filter) {
+    const char *rights = node->trust != NULL && !filter->is_any ? rights_of(node, address) : NULL;
+    return rights == NULL || rights_allow(rights, filter->is_job ? RIGHT_JOB : RIGHT_OWNER, filter->job);
+}
+
 /* Returns the member's weight, or 0 if it cannot own the key (P35.4). */
 static unsigned eligible_weight(const selkie_node *node, const struct selkie_node_member *member,
                                 const struct candidate_filter *filter) {
     bool can_own = member_is_live(member) && is_among(member, filter->among) &&
-                   (!filter->is_job || has_flag(node, member, tags_run_jobs));
+                   (!filter->is_job || has_flag(node, member, tags_run_jobs)) &&
+                   has_right_to_own(node, &member->address, filter);
     return can_own && !(filter->is_for_message && is_passed_over(node, member)) ? weight_of(member) : 0;
 }
 
@@ -272,12 +291,13 @@ static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node
             hash = fnv_add_string(hash, service.name);
         }
     }
-    return hash;
+    const char *rights = rights_of(node, &member->address);
+    return rights != NULL ? fnv_add_string(hash, rights) : hash;
 }
 
 /* Hashes all that decides the owners of keys, whatever `among` is. */
 static uint64_t candidates_hash(const selkie_node *node) {
-    const struct candidate_filter filter = {0};
+    const struct candidate_filter filter = {.is_any = true};
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     uint64_t sum = 0;
@@ -366,11 +386,13 @@ static bool fill_candidate_list(const selkie_node *node, struct candidate_list *
         memcpy(list->among, filter->among, size);
     }
     list->is_job = filter->is_job;
+    struct candidate_filter any_job = *filter; /* all jobs share a list */
+    any_job.job = NULL;
     struct selkie_cursor cursor = {0};
     struct candidate candidate;
     uint64_t words[SCORE_WORDS_MAX];
     bool has_ids = false;
-    while (candidates_next(node, filter, &cursor, &candidate, words)) {
+    while (candidates_next(node, &any_job, &cursor, &candidate, words)) {
         if (!append_candidate(node, list, &candidate)) {
             return false;
         }
@@ -472,6 +494,9 @@ static void insert_owner(struct ranking *ranking, const struct candidate *candid
 static void rank_candidates(const selkie_node *node, struct ranking *ranking, const struct candidate *candidates,
                             size_t count) {
     for (const struct candidate *candidate = candidates; candidate < candidates + count; candidate++) {
+        if (ranking->filter->job != NULL && !has_right_to_own(node, &candidate->address, ranking->filter)) {
+            continue;
+        }
         uint64_t score = score_of(&ranking->key, &candidate->input);
         bool is_listed = ranking->count < ranking->capacity ||
                          (ranking->count > 0 && outranks(candidate->tier, score, &ranking->owners[ranking->count - 1]));
@@ -539,7 +564,11 @@ size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_s
 
 size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
                               struct selkie_inet *owners, size_t capacity, size_t *alive) {
-    const struct candidate_filter filter = {among, .is_job = true};
+    char name[RIGHTS_MAX] = ""; /* only `job:*` covers a name that no list of rights can have */
+    if (job_size > 0 && job_size < sizeof name && memchr(job, '\0', job_size) == NULL) {
+        memcpy(name, job, job_size);
+    }
+    const struct candidate_filter filter = {among, .is_job = true, .job = node->trust != NULL ? name : NULL};
     return list_owners(node, &filter, job, job_size, owners, capacity, alive);
 }
 
@@ -548,7 +577,7 @@ size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t j
 /* This runs in every call. The engine's digest is cheap, and changes whenever a member or its data does. */
 bool owner_changes_deliver(selkie_node *node) {
     struct messages *messages = &node->messages;
-    uint64_t digest = selkie_view_digest(node->engine) + node_is_leaving(node);
+    uint64_t digest = selkie_view_digest(node->engine) + node_is_leaving(node) + (trust_is_revoked(node) ? 2 : 0);
     if (node_is_joining(node)) {
         messages->are_owners_reported = false;
         return false;

@@ -389,8 +389,10 @@ bool snapshot_deliver(selkie_node *node) {
     return true;
 }
 
+/* P41.7: the stored generation may have outbid a forged one, which must not set the clock and the terms of elections. */
 void snapshot_init(selkie_node *node) {
-    node->epoch_ms = selkie_inet_generation(node_self(node)) - node->created_at / 1000;
+    const uint64_t now_ms = node->trust != NULL ? node->snapshot.started_ms : selkie_inet_generation(node_self(node));
+    node->epoch_ms = now_ms - node->created_at / 1000;
     key_dates_init(node);
     snapshot_change(node, true);
 }

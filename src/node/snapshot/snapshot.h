@@ -55,6 +55,7 @@ bool stored_terms_has(const selkie_node *node, const struct election *election, 
 /* What was read from the previous run's snapshot, and the state of storing the next one. */
 struct snapshot {
     struct selkie_inet self;
+    uint64_t started_ms;         /* the wall-clock time of this start, as the host gave it */
     uint64_t clock;              /* of events */
     struct selkie_inet *members; /* seeds while we are alone */
     uint32_t count, capacity;

@@ -1,0 +1,76 @@
+#include "node/members/data_rights.h"
+
+#include <string.h>
+
+#include "base/cursor.h"
+#include "node/members/tags.h"
+
+enum { ELECTION_NUMBERS_SIZE = 1 + 1 + 4 + 8 }; /* what follows the two strings of an entry: leader/wire.h */
+
+static bool has_right(const char *rights, enum right right, const char *subject, struct needed_right *needed) {
+    *needed = (struct needed_right){right, subject};
+    return rights_allow(rights, right, subject);
+}
+
+/* Returns the value if the tag has this key, which includes the `=`. Otherwise returns NULL. */
+static const char *value_if_key(const char *tag, const char *key) {
+    return strncmp(tag, key, strlen(key)) == 0 ? tag + strlen(key) : NULL;
+}
+
+/* The tag `port` only has an effect together with the tag `service`, but may be set first. */
+static bool allow_tag(const char *rights, const char *tag, struct needed_right *needed) {
+    const char *service = value_if_key(tag, "service=");
+    if (service != NULL || value_if_key(tag, "port=") != NULL) {
+        return has_right(rights, RIGHT_SERVICE, service, needed);
+    }
+    return value_if_key(tag, "weight=") != NULL || has_right(rights, RIGHT_TAG, tag, needed);
+}
+
+/* An entry with port 0 is no instance. It may remain from draining a service in an earlier run. */
+static bool allow_instances(const char *rights, const char *list, struct needed_right *needed) {
+    struct instance_cursor cursor = {0, 0};
+    struct instance instance;
+    while (instance_list_next(list, &cursor, &instance)) {
+        if (instance.port != 0 && !has_right(rights, RIGHT_SERVICE, instance.name, needed)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const char *take_string(struct selkie_reader *reader) {
+    const unsigned char *end = reader->left > 0 ? memchr(reader->next, '\0', reader->left) : NULL;
+    return end != NULL ? (const char *)reader_take(reader, (size_t)(end - reader->next) + 1) : NULL;
+}
+
+/* This covers all entries that entry_next reads, and also those that it rejects for their contents. */
+static bool allow_elections(const char *rights, struct selkie_reader section, struct needed_right *needed) {
+    for (;;) {
+        const char *election = take_string(&section);
+        if (election == NULL || take_string(&section) == NULL || reader_take(&section, ELECTION_NUMBERS_SIZE) == NULL) {
+            return true;
+        }
+        if (!has_right(rights, RIGHT_VOTE, election, needed)) {
+            return false;
+        }
+    }
+}
+
+bool data_rights_allow(const char *rights, const void *data, size_t size, struct needed_right *needed) {
+    const struct labels labels = tags_read(data, size);
+    for (const char *tag = labels.tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        if (!allow_tag(rights, tag, needed)) {
+            return false;
+        }
+    }
+    if (tags_read_candidacy(data, size).can_lead && !has_right(rights, RIGHT_VOTE, "", needed)) {
+        return false;
+    }
+    const bool has_store =
+        tags_read_section(data, size, SECTION_KV).left > 0 || tags_read_section(data, size, SECTION_KV_LEGACY).left > 0;
+    if (has_store && !has_right(rights, RIGHT_STORE_READ, NULL, needed)) {
+        return false;
+    }
+    return allow_instances(rights, labels.services, needed) &&
+           allow_elections(rights, tags_read_section(data, size, SECTION_ELECTIONS), needed);
+}
