@@ -19,6 +19,7 @@
 #include "node/requests/requests.h"
 #include "node/transport/envelope.h"
 #include "node/transport/handshake.h"
+#include "node/transport/pairwise/pairwise.h"
 
 /* ---- Options ---- */
 
@@ -240,6 +241,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     if (notification->kind == SELKIE_NOTIFY_DEFUNCT) {
         node->since_us = node->now;
     }
+    node->pairwise.epoch++;
     candidate_cache_invalidate(node);
     events_notify(node, notification);
     members_notify(node, notification);
@@ -298,6 +300,7 @@ void node_destroy(selkie_node *node) {
     member_slots_free(node);
     snapshot_free(node);
     sessions_free(node);
+    pairwise_free(node);
     trust_free(node);
     keys_free(node);
     allocator.resize(allocator.ctx, node, sizeof *node, 0);

@@ -5,7 +5,7 @@
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
-#include "node/transport/envelope.h"
+#include "node/transport/pairwise/pairwise.h"
 
 /* ---- The credential ---- */
 
@@ -67,6 +67,7 @@ void credentials_review(selkie_node *node) {
     node->needs_review = false;
     signed_data_review(node);
     candidate_cache_invalidate(node);
+    pairwise_review(node);
     revocations_review(node);
 }
 

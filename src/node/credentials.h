@@ -4,8 +4,6 @@
 
 #include "selkie/node.h"
 
-enum { CREDENTIALS_DATAGRAM_MIN = 800 }; /* for a handshake with the largest certificate */
-
 /* Takes the options. Both may be NULL, and the credential is valid. Returns 0 or NO_MEMORY. */
 int credentials_init(selkie_node *node, const char *credential, const char *revocations);
 

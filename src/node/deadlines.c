@@ -12,6 +12,7 @@
 #include "node/leader/leader.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
+#include "node/transport/pairwise/pairwise.h"
 
 #define PAUSE_MIN SELKIE_MS(200) /* shorter pauses are harmless */
 
@@ -109,6 +110,8 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return messages_run;
     case DEADLINE_KV:
         return kv_mark_due;
+    case DEADLINE_PAIRWISE:
+        return pairwise_run;
     case DEADLINE_STORE:
         return snapshot_mark_due;
     case DEADLINE_COUNT:

@@ -39,18 +39,25 @@ static void receive_for_engine(selkie_node *node, const struct selkie_inet *from
     node_check(node, error);
 }
 
+static bool receive_lan_member(selkie_node *node, const struct selkie_inet *from, uint64_t token) {
+    if (!lan_is_own_id(node, token)) {
+        return false;
+    }
+    seeds_add_lan_member(node, from);
+    return true;
+}
+
 /* The token shows which module sent the Who. */
 static void receive_me(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
     struct who_answer answer;
-    (void)from;
-    if (who_read(&answer, payload, size) && !absent_receive(node, &answer) &&
-        !seeds_receive(node, answer.token, &answer.member) &&
+    if (who_read(&answer, payload, size) && !receive_lan_member(node, from, answer.token) &&
+        !absent_receive(node, &answer) && !seeds_receive(node, answer.token, &answer.member) &&
         !reach_receive_answer(node, answer.token, &answer.member)) {
         who_receive_ping_reply(node, answer.token, &answer.member);
     }
 }
 
-#define HANDLER_CASE(name, number, handler, bound, padded, resend)                                                     \
+#define HANDLER_CASE(name, number, handler, bound, members, padded, resend)                                            \
     case PAYLOAD_##name:                                                                                               \
         return handler;
 
@@ -73,20 +80,46 @@ static bool admit(selkie_node *node, const struct selkie_inet *from, struct open
     return is_admitted;
 }
 
+static void dispatch(selkie_node *node, const struct selkie_inet *from, const struct opened *opened) {
+    reach_note_datagram(node, from);
+    handler_of(opened->payload[0])(node, from, opened->payload, opened->size);
+}
+
+/* The handler of Me calls the host, which may call the node and so close the session. It needs no peer. */
+static void dispatch_with_peer(selkie_node *node, const struct opened *opened) {
+    node->peer = opened->peer;
+    revocations_note_digest(node, opened->digest);
+    if (opened->payload[0] == PAYLOAD_ME) {
+        node->peer = NULL;
+    }
+    dispatch(node, &opened->sender, opened);
+    node->peer = NULL;
+}
+
 static void receive_datagram(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {
     struct opened opened;
     if (!envelope_open(node, from, bytes, size, &opened)) {
         return;
     }
-    if (opened.is_for_all) {
+    switch (opened.kind) {
+    case OPENED_PLAINTEXT:
+        dispatch(node, from, &opened);
+        break;
+    case OPENED_WITH_KEY:
+        if (admit(node, from, &opened)) {
+            dispatch(node, from, &opened);
+        }
+        break;
+    case OPENED_IN_SESSION:
+        dispatch_with_peer(node, &opened);
+        break;
+    case OPENED_DISCOVERY:
         lan_receive(node, from, &opened);
-        return;
+        break;
+    case OPENED_DISCOVERY_ANSWER:
+        lan_receive_answer(node, from, &opened);
+        break;
     }
-    if (opened.is_sealed && !admit(node, from, &opened)) {
-        return;
-    }
-    reach_note_datagram(node, from);
-    handler_of(opened.payload[0])(node, from, opened.payload, opened.size);
 }
 
 void selkie_node_receive(selkie_node *node, const struct selkie_inet *from, const void *bytes, size_t size) {

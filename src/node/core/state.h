@@ -32,6 +32,7 @@
 #include "node/requests/pending.h"
 #include "node/revocations/revocations.h"
 #include "node/snapshot/snapshot.h"
+#include "node/transport/pairwise/state.h"
 #include "node/transport/replay_window.h"
 #include "node/transport/sent.h"
 
@@ -62,6 +63,7 @@ enum deadline {
     DEADLINE_MESSAGES,      /* send and retransmit segments */
     DEADLINE_REQUESTS,      /* end overdue requests, and retry waiting requests and responses */
     DEADLINE_KV,            /* run the timers of the key-value store */
+    DEADLINE_PAIRWISE,      /* run key operations, and end handshakes and sessions */
     DEADLINE_STORE,         /* store the snapshot, when the call ends */
     DEADLINE_COUNT
 };
@@ -96,6 +98,7 @@ struct selkie_node {
     struct keys keys;
     struct sessions sessions; /* of other nodes */
     struct sent sent;
+    struct pairwise pairwise;
     unsigned char handshake_secret[16]; /* see transport/handshake.h */
     struct trust *trust;                /* NULL: this node has no credential */
     bool needs_review;                  /* the credential, the revocations or the use of a shared key have changed */

@@ -14,6 +14,8 @@
 #include "node/credentials/file.h"
 #include "node/credentials/revocation_set.h"
 
+enum { CREDENTIALS_DATAGRAM_MIN = 800 }; /* for a handshake with the largest certificate */
+
 struct authority {
     uint64_t id;
     const struct authority_keys *keys;

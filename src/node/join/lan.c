@@ -4,6 +4,8 @@
 
 #include "node/core/state.h"
 #include "node/transport/handshake.h"
+#include "node/transport/pairwise/responder.h"
+#include "node/transport/who.h"
 
 /* Flags of a request. Other bits are ignored. */
 enum { HAS_OTHERS = 1 };
@@ -17,31 +19,73 @@ enum { NEAREST = 3, OTHERS = 3 };
 
 /* ---- Requests ---- */
 
-const char *lan_ask(selkie_node *node) {
-    struct lan *lan = &node->seeds.lan;
-    unsigned char request[PAYLOAD_MAX] = {0}, datagram[DATAGRAM_MAX];
-    size_t size = node->max_payload_size + SEALED_OVERHEAD;
-    struct nonce nonce = sent_next_nonce(node);
-    request[0] = selkie_active_count(node->engine) > 0 ? HAS_OTHERS : 0;
-    lan->requests[lan->asked++ % LAN_REQUESTS] = nonce.counter;
-    lan->session = nonce.session;
-    lan->answers = 0;
-    keys_seal_for_all(&node->keys, datagram, &nonce, request, node->max_payload_size);
+static int broadcast(selkie_node *node, const unsigned char *datagram, size_t size) {
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += size;
-    int error = node->host.discover(node->host.ctx, datagram, size);
+    return node->host.discover(node->host.ctx, datagram, size);
+}
+
+static int ask_with_key(selkie_node *node, unsigned index, uint8_t flags) {
+    struct lan *lan = &node->seeds.lan;
+    unsigned char request[PAYLOAD_MAX] = {flags}, datagram[DATAGRAM_MAX];
+    struct nonce nonce = sent_next_nonce(node);
+    lan->requests[index] = nonce.counter;
+    lan->session = nonce.session;
+    keys_seal_for_all(&node->keys, datagram, &nonce, request, node->max_payload_size);
+    return broadcast(node, datagram, node->max_payload_size + SEALED_OVERHEAD);
+}
+
+/* P40.10 */
+static int ask_with_gate_key(selkie_node *node, unsigned index, uint8_t flags) {
+    uint64_t *id = &node->seeds.lan.ids[index];
+    unsigned char request[GATED_MAX] = {0}, datagram[DATAGRAM_MAX];
+    struct selkie_writer writer = {request, sizeof request, false};
+    node_random(node, id, sizeof *id);
+    selkie_put_u8(&writer, GATED_DISCOVER);
+    selkie_put_u64(&writer, *id);
+    selkie_put_u8(&writer, flags);
+    gate_seal(node, trust_own(node)->authority, datagram, request, sizeof request);
+    return broadcast(node, datagram, sizeof request + SEALED_OVERHEAD);
+}
+
+const char *lan_ask(selkie_node *node) {
+    struct lan *lan = &node->seeds.lan;
+    const uint8_t flags = selkie_active_count(node->engine) > 0 ? HAS_OTHERS : 0;
+    const unsigned index = lan->asked++ % LAN_REQUESTS;
+    lan->answers = 0;
+    lan->retries = 0;
+    int error = node->keys.count > 0 ? ask_with_key(node, index, flags) : 0;
+    if (error == 0 && trust_own(node) != NULL) {
+        error = ask_with_gate_key(node, index, flags);
+    }
     if (error != 0 && selkie_inet_is_loopback(node_self(node))) {
         return "this node has a loopback address, which other machines cannot reach";
     }
     return error != 0 ? strerror(error) : NULL;
 }
 
+bool lan_is_own_id(const selkie_node *node, uint64_t id) {
+    for (unsigned i = 0; i < LAN_REQUESTS && id != 0; i++) {
+        if (node->seeds.lan.ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void lan_receive_answer(selkie_node *node, const struct selkie_inet *from, const struct opened *answer) {
+    if (lan_is_own_id(node, answer->discovery_id) && node->seeds.lan.retries < LAN_ANSWERS) {
+        node->seeds.lan.retries++;
+        who_ask(node, from, answer->discovery_id, NULL);
+    }
+}
+
 void lan_note_answer(selkie_node *node, const struct opened *opened) {
     struct lan *lan = &node->seeds.lan;
     uint64_t missed = handshake_missed(node, opened);
     const struct session *sender = missed != 0 ? sessions_find(&node->sessions, opened->nonce.session) : NULL;
-    bool is_old =
-        lan->session != node->sent.session || (sender != NULL && session_is_replay(sender, opened->nonce.counter));
+    bool is_old = lan->session != node->sent.session ||
+                  (sender != NULL && replay_window_has_seen(&sender->window, opened->nonce.counter));
     for (unsigned i = 0; i < LAN_REQUESTS && missed != 0 && !is_old; i++) {
         if (lan->requests[i] == missed && lan->answers < LAN_ANSWERS) {
             lan->answered[lan->answers++] = opened->nonce.session;
@@ -68,8 +112,9 @@ bool lan_is_verified(selkie_node *node, const struct selkie_inet *from, const st
  * does, even if we know it: it may have restarted (P31.32). */
 static bool should_ignore(const selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     struct selkie_member member;
-    return request->nonce.session == node->sent.session ||
-           ((request->payload[0] & HAS_OTHERS) != 0 && node_find_active(node, from, &member));
+    const bool is_own = request->authority != NULL ? lan_is_own_id(node, request->discovery_id)
+                                                   : request->nonce.session == node->sent.session;
+    return is_own || ((request->payload[0] & HAS_OTHERS) != 0 && node_find_active(node, from, &member));
 }
 
 /* Estimates how many nodes receive a request. When many start at once, none knows the others, but each receives their
@@ -105,6 +150,14 @@ static bool is_among_nearest(const selkie_node *node, const struct selkie_inet *
     return nearer < NEAREST;
 }
 
+static void answer_request(selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
+    if (request->authority != NULL) {
+        pairwise_responder_send_retry(node, request->authority->id, from, request->discovery_id);
+    } else {
+        handshake_challenge(node, from, request);
+    }
+}
+
 /* P31.31 */
 void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     uint64_t random;
@@ -116,6 +169,6 @@ void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct
     node_random(node, &random, sizeof random);
     if (random % receivers < OTHERS ||
         (receivers == known && node->seeds.lan.received <= NEAREST_RATE_MAX && is_among_nearest(node, from))) {
-        handshake_challenge(node, from, request);
+        answer_request(node, from, request);
     }
 }

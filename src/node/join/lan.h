@@ -2,7 +2,10 @@
  *
  * The node broadcasts a request to its networks, and only a few of the members that receive it reply. The reply is a
  * challenge (transport/handshake.h), because the request may be a replay. A member that completes the handshake is then
- * used like any seed. The request is larger than all replies together, so it cannot amplify traffic. */
+ * used like any seed. The request is larger than all replies together, so it cannot amplify traffic.
+ *
+ * With a certificate, the request travels under the gate key, and the reply is a Retry. The node then sends Who, which
+ * opens a session, and uses the member that answers it. */
 #ifndef SELKIE_NODE_JOIN_LAN_H
 #define SELKIE_NODE_JOIN_LAN_H
 
@@ -13,10 +16,12 @@ enum { LAN_REQUESTS = 4, LAN_ANSWERS = 16 };
 struct lan {
     bool is_on;                      /* `lan` is among the seeds */
     uint64_t requests[LAN_REQUESTS]; /* the counters of the latest requests */
+    uint64_t ids[LAN_REQUESTS];      /* of the same requests under the gate key; 0: none */
     uint64_t session;                /* in which they were sent */
     uint32_t asked;                  /* requests sent */
     uint64_t answered[LAN_ANSWERS];  /* sessions that replied to the latest request; 0: none */
     uint32_t answers;
+    uint32_t retries;  /* that have answered under the gate key since the latest request */
     uint32_t received; /* requests of other nodes since received_since */
     uint64_t received_since;
 };
@@ -26,6 +31,12 @@ const char *lan_ask(selkie_node *node);
 
 /* Handles the request of another node: replies, or leaves that to other members. */
 void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *request);
+
+/* Handles a Retry that may answer one of our requests under the gate key. */
+void lan_receive_answer(selkie_node *node, const struct selkie_inet *from, const struct opened *answer);
+
+/* Returns true if this is the ID of such a request, which is also the token of its Who. */
+bool lan_is_own_id(const selkie_node *node, uint64_t id);
 
 /* Records a datagram that replies to one of our requests. Call it before handshake_admit. */
 void lan_note_answer(selkie_node *node, const struct opened *opened);

@@ -249,6 +249,25 @@ static size_t write_associated_data(struct keys *keys, const unsigned char *data
     return keys->associated_size;
 }
 
+struct selkie_reader keys_cluster_name(const struct keys *keys) {
+    return (struct selkie_reader){keys->associated + NONCE_AT, keys->associated_size - NONCE_AT - SELKIE_INET_ADDR_SIZE,
+                                  false};
+}
+
+void keys_encrypt(struct keys *keys, const unsigned char *key, unsigned char *datagram,
+                  const struct selkie_inet *receiver, const void *payload, size_t size) {
+    size_t associated_size = write_associated_data(keys, datagram, receiver);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(datagram + SEALED_HEAD, NULL, payload, size, keys->associated,
+                                               associated_size, NULL, datagram + NONCE_AT, key);
+}
+
+bool keys_decrypt(struct keys *keys, const unsigned char *key, const unsigned char *datagram, size_t size,
+                  const struct selkie_inet *receiver, void *payload) {
+    size_t associated_size = write_associated_data(keys, datagram, receiver);
+    return crypto_aead_xchacha20poly1305_ietf_decrypt(payload, NULL, NULL, datagram + SEALED_HEAD, size - SEALED_HEAD,
+                                                      keys->associated, associated_size, datagram + NONCE_AT, key) == 0;
+}
+
 static void seal(struct keys *keys, uint8_t form, unsigned char *datagram, const struct nonce *nonce,
                  const struct selkie_inet *receiver, const void *payload, size_t size) {
     struct selkie_writer writer = {datagram, SEALED_HEAD, false};
@@ -258,9 +277,7 @@ static void seal(struct keys *keys, uint8_t form, unsigned char *datagram, const
     selkie_put_u64(&writer, nonce->session);
     selkie_put_u64(&writer, nonce->counter);
     selkie_put_u64(&writer, nonce->random);
-    size_t associated_size = write_associated_data(keys, datagram, receiver);
-    crypto_aead_xchacha20poly1305_ietf_encrypt(datagram + SEALED_HEAD, NULL, payload, size, keys->associated,
-                                               associated_size, NULL, datagram + NONCE_AT, keys->secret[0]);
+    keys_encrypt(keys, keys->secret[0], datagram, receiver, payload, size);
 }
 
 void keys_seal(struct keys *keys, unsigned char *datagram, const struct nonce *nonce,
@@ -282,12 +299,8 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
     selkie_get_u64(&reader, &nonce->session);
     selkie_get_u64(&reader, &nonce->counter);
     selkie_get_u64(&reader, &nonce->random);
-    size_t associated_size = write_associated_data(keys, datagram, receiver);
     for (uint32_t i = 0; i < keys->count; i++) {
-        if (keys->hints[i] == datagram[1] &&
-            crypto_aead_xchacha20poly1305_ietf_decrypt(payload, NULL, NULL, datagram + SEALED_HEAD, size - SEALED_HEAD,
-                                                       keys->associated, associated_size, datagram + NONCE_AT,
-                                                       keys->secret[i]) == 0) {
+        if (keys->hints[i] == datagram[1] && keys_decrypt(keys, keys->secret[i], datagram, size, receiver, payload)) {
             return true;
         }
     }

@@ -24,8 +24,10 @@ void key_dates_put(const selkie_node *node, struct selkie_writer *writer);
 /* An encrypted ("sealed") datagram: form 1, key hint 1, nonce 24, ciphertext, tag 16. */
 enum {
     SEALED_FORMAT = 1,
-    SEALED_FOR_ONE = 2, /* the same, bound to the receiver's address */
-    SEALED_FOR_ALL = 3, /* like 1, for LAN discovery: see join/lan.h */
+    SEALED_FOR_ONE = 2,  /* the same, bound to the receiver's address */
+    SEALED_FOR_ALL = 3,  /* like 1, for LAN discovery: see join/lan.h */
+    SEALED_GATED = 4,    /* like 1, under a gate key: see transport/pairwise/gate.h */
+    SEALED_PAIRWISE = 5, /* another layout: see transport/pairwise/session.h */
     SEALED_HEAD = 26,
     SEALED_OVERHEAD = 42
 };
@@ -70,6 +72,14 @@ int keys_add(struct keys *keys, const void *key);
 int keys_install(selkie_node *node, const void *key);
 int keys_use(selkie_node *node, const void *key);
 int keys_remove(selkie_node *node, const void *key);
+
+struct selkie_reader keys_cluster_name(const struct keys *keys);
+
+/* The envelope under any key. The caller writes the first SEALED_HEAD bytes of the datagram that is encrypted. */
+void keys_encrypt(struct keys *keys, const unsigned char *key, unsigned char *datagram,
+                  const struct selkie_inet *receiver, const void *payload, size_t size);
+bool keys_decrypt(struct keys *keys, const unsigned char *key, const unsigned char *datagram, size_t size,
+                  const struct selkie_inet *receiver, void *payload);
 
 /* Writes a datagram of size + SEALED_OVERHEAD bytes, which only `receiver` can decrypt; with NULL, any member can. */
 void keys_seal(struct keys *keys, unsigned char *datagram, const struct nonce *nonce,

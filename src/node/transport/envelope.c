@@ -4,41 +4,9 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-
-/* ---- The columns of payloads.h ---- */
-
-_Static_assert((int)PAYLOAD_WHO == (int)SELKIE_MESSAGES_MAX, "the kinds follow the messages of the engine");
-
-struct properties {
-    bool is_bound, is_padded;
-    enum resend resend;
-};
-
-#define PROPERTIES_CASE(name, number, handler, bound, padded, resend)                                                  \
-    case PAYLOAD_##name:                                                                                               \
-        return (struct properties){bound, padded, resend};
-
-/* A packet of the engine names its receiver in its header. Retired kinds and those of later versions must be bound. */
-static struct properties properties_of(uint8_t kind) {
-    switch (kind) {
-        PAYLOADS(PROPERTIES_CASE) /* NOLINT(bugprone-branch-clone) */
-    default:
-        return (struct properties){.is_bound = kind >= PAYLOAD_WHO, .resend = RESEND_ALWAYS};
-    }
-}
-
-bool payload_is_bound(const unsigned char *payload) {
-    return properties_of(payload[0]).is_bound;
-}
-
-static bool payload_is_padded(const unsigned char *payload) {
-    return properties_of(payload[0]).is_padded;
-}
-
-bool payload_is_kept(const unsigned char *payload) {
-    enum resend resend = properties_of(payload[0]).resend;
-    return resend == RESEND_ALWAYS || (resend == RESEND_AT_START && (payload[1] & PAYLOAD_AT_START) != 0);
-}
+#include "node/members/signed_data.h"
+#include "node/transport/output.h"
+#include "node/transport/pairwise/pairwise.h"
 
 /* ---- Sending ---- */
 
@@ -73,49 +41,74 @@ static size_t wrap_plaintext(const selkie_node *node, unsigned char *datagram, c
     return size + sizeof node->cluster;
 }
 
-void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *payload, size_t size) {
+static void send_without_session(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
+                                 size_t size) {
     unsigned char datagram[DATAGRAM_MAX];
-    const unsigned char *bytes = payload;
+    bool sealed = node->keys.count > 0 && (node->plaintext != SELKIE_PLAINTEXT_SEND || payload[0] == PAYLOAD_HANDSHAKE);
+    size_t total = sealed ? seal(node, datagram, to, payload, size) : wrap_plaintext(node, datagram, payload, size);
+    output_send(node, to, datagram, total);
+}
+
+/* P40.20: we have both a certificate and a key. Who may come from a process that has replaced a member that signed. */
+static void send_during_migration(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
+                                  size_t size) {
+    struct signed_data data;
+    size_t data_size;
+    const bool is_stranger = selkie_member_data(node->engine, to, &data_size) == NULL;
+    const bool signs = !is_stranger && signed_data_find(node, to, &data);
+    if (payload[0] == PAYLOAD_HANDSHAKE || (!is_stranger && !signs)) {
+        send_without_session(node, to, payload, size);
+        return;
+    }
+    if (is_stranger || payload[0] == PAYLOAD_ME || pairwise_is_silent(node, to)) {
+        send_without_session(node, to, payload, size);
+    }
+    pairwise_send(node, to, payload, size);
+}
+
+void envelope_send(selkie_node *node, const struct selkie_inet *to, const void *payload, size_t size) {
     SELKIE_ASSERT(size > 0 && size <= PAYLOAD_MAX);
-    bool sealed = node->keys.count > 0 && (node->plaintext != SELKIE_PLAINTEXT_SEND || bytes[0] == PAYLOAD_HANDSHAKE);
-    size_t total = sealed ? seal(node, datagram, to, bytes, size) : wrap_plaintext(node, datagram, bytes, size);
-    node->stats.datagrams_sent++;
-    node->stats.bytes_sent += total;
-    int error = node->host.send(node->host.ctx, to, datagram, total);
-    if (error != 0) {
-        bool is_outside = selkie_inet_is_loopback(node_self(node)) && !selkie_inet_is_loopback(to);
-        problem_report(node, PROBLEM_SEND, to,
-                       is_outside ? "this node has a loopback address, which other machines cannot reach"
-                                  : strerror(error));
+    if (node->trust == NULL || trust_own(node) == NULL) {
+        send_without_session(node, to, payload, size);
+    } else if (node->keys.count > 0) {
+        send_during_migration(node, to, payload, size);
+    } else {
+        pairwise_send(node, to, payload, size);
     }
 }
 
 /* ---- Receiving ---- */
 
+static const char *guess_cause(const selkie_node *node, const struct opened *opened) {
+    if (!trust_accepts_unsigned(node)) {
+        return "it uses a shared key, and this member accepts only credentials";
+    }
+    return opened->names_receiver ? "does it have another key, or is it for another member?"
+                                  : "does it have another key or cluster name?";
+}
+
 static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
                         struct opened *opened) {
     bool fits = size > SEALED_OVERHEAD && size <= sizeof opened->buffer + SEALED_OVERHEAD;
     opened->names_receiver = datagram[0] == SEALED_FOR_ONE;
-    opened->is_for_all = datagram[0] == SEALED_FOR_ALL;
+    opened->kind = datagram[0] == SEALED_FOR_ALL ? OPENED_DISCOVERY : OPENED_WITH_KEY;
+    opened->authority = NULL;
     if (!fits || !keys_open(&node->keys, datagram, size, node_self(node), &opened->nonce, opened->buffer)) {
-        if (opened->is_for_all) { /* P31.29: LAN discovery of another cluster: no reason to log */
+        if (opened->kind == OPENED_DISCOVERY) { /* P31.29: LAN discovery of another cluster: no reason to log */
             return false;
         }
-        problem_report(node, PROBLEM_NO_KEY, from,
-                       opened->names_receiver ? "does it have another key, or is it for another member?"
-                                              : "does it have another key or cluster name?");
+        problem_report(node, PROBLEM_NO_KEY, from, guess_cause(node, opened));
         return false;
     }
     opened->payload = opened->buffer;
     opened->size = size - SEALED_OVERHEAD;
-    opened->is_sealed = true;
     return true;
 }
 
 /* P31.6 */
 static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
                            size_t size, struct opened *opened) {
-    if (node->keys.count > 0 && node->plaintext == SELKIE_PLAINTEXT_REFUSE) {
+    if (keys_is_encrypted(node)) {
         problem_report(node, PROBLEM_CLEAR, from, NULL);
         return false;
     }
@@ -123,8 +116,7 @@ static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, co
         problem_report(node, PROBLEM_OTHER_CLUSTER, from, NULL); /* P31.5 */
         return false;
     }
-    opened->is_sealed = false;
-    opened->is_for_all = false;
+    opened->kind = OPENED_PLAINTEXT;
     opened->payload = datagram + sizeof node->cluster;
     opened->size = size - sizeof node->cluster;
     return true;
@@ -140,6 +132,9 @@ bool envelope_open(selkie_node *node, const struct selkie_inet *from, const void
     }
     if (size > 0 && bytes[0] >= SEALED_FORMAT && bytes[0] <= SEALED_FOR_ALL) {
         return open_sealed(node, from, bytes, size, opened);
+    }
+    if (size > 0 && (bytes[0] == SEALED_GATED || bytes[0] == SEALED_PAIRWISE)) {
+        return pairwise_open(node, from, bytes, size, opened);
     }
     problem_report(node, PROBLEM_BAD_PACKET, from, "its format is not known");
     return false;

@@ -130,7 +130,7 @@ static struct session *add_session(selkie_node *node, const struct nonce *nonce)
 }
 
 static void accept_counter(selkie_node *node, struct session *session, uint64_t counter) {
-    bool is_new = session_accept(session, counter);
+    bool is_new = replay_window_accept(&session->window, counter);
     SELKIE_ASSERT(is_new); /* handshake_admit has refused replays */
     sessions_touch(&node->sessions, session);
 }
@@ -183,7 +183,7 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
         return false;
     }
     /* P31.20: the missed payload is older than the handshake, and counts once. */
-    return session_accept(session, handshake.missed);
+    return replay_window_accept(&session->window, handshake.missed);
 }
 
 /* ---- All packets ---- */
@@ -230,10 +230,11 @@ static bool is_acceptable(const struct session *session, const struct selkie_ine
  * machines would reply to each other forever. Nor does a payload that is smaller than the reply. */
 static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct session *session,
                           const struct nonce *nonce, const struct opened *opened) {
-    const struct handshake handshake = {.flags = FLAG_USED, .challenge = session->id, .missed = session->highest};
+    const struct handshake handshake = {
+        .flags = FLAG_USED, .challenge = session->id, .missed = session->window.highest};
     problem_report(node, PROBLEM_REPLAY, from, NULL);
     if (opened->payload[0] != PAYLOAD_HANDSHAKE && opened->size >= HANDSHAKE_SIZE && is_bound_to(session, from) &&
-        session->highest - nonce->counter >= FAR_BEHIND) {
+        session->window.highest - nonce->counter >= FAR_BEHIND) {
         send_handshake(node, from, &handshake, NULL, 0);
     }
 }
@@ -246,7 +247,7 @@ bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct o
         return false;
     }
     /* P31.19 */
-    if (session != NULL && session_is_replay(session, nonce->counter)) {
+    if (session != NULL && replay_window_has_seen(&session->window, nonce->counter)) {
         reject_replay(node, from, session, nonce, opened);
         return false;
     }

@@ -17,36 +17,36 @@ static uint64_t bit_of(uint64_t counter) {
 }
 
 /* Slides the window up to this counter, and clears the bits that are reused. */
-static void advance_window(struct session *session, uint64_t counter) {
-    SELKIE_ASSERT(counter > session->highest);
-    if (counter - session->highest >= SESSION_WINDOW) {
-        memset(session->seen, 0, sizeof session->seen);
+static void advance_window(struct replay_window *window, uint64_t counter) {
+    SELKIE_ASSERT(counter > window->highest);
+    if (counter - window->highest >= SESSION_WINDOW) {
+        memset(window->seen, 0, sizeof window->seen);
     } else {
-        for (uint64_t passed = counter; passed > session->highest; passed--) { /* counting up could overflow */
-            session->seen[word_of(passed)] &= ~bit_of(passed);
+        for (uint64_t passed = counter; passed > window->highest; passed--) { /* counting up could overflow */
+            window->seen[word_of(passed)] &= ~bit_of(passed);
         }
     }
-    session->highest = counter;
+    window->highest = counter;
 }
 
-bool session_is_replay(const struct session *session, uint64_t counter) {
-    if (counter > session->highest) {
+bool replay_window_has_seen(const struct replay_window *window, uint64_t counter) {
+    if (counter > window->highest) {
         return false;
     }
-    if (session->highest - counter >= SESSION_WINDOW) {
+    if (window->highest - counter >= SESSION_WINDOW) {
         return true; /* we no longer know whether it has arrived */
     }
-    return (session->seen[word_of(counter)] & bit_of(counter)) != 0;
+    return (window->seen[word_of(counter)] & bit_of(counter)) != 0;
 }
 
-bool session_accept(struct session *session, uint64_t counter) {
-    if (session_is_replay(session, counter)) {
+bool replay_window_accept(struct replay_window *window, uint64_t counter) {
+    if (replay_window_has_seen(window, counter)) {
         return false;
     }
-    if (counter > session->highest) {
-        advance_window(session, counter);
+    if (counter > window->highest) {
+        advance_window(window, counter);
     }
-    session->seen[word_of(counter)] |= bit_of(counter);
+    window->seen[word_of(counter)] |= bit_of(counter);
     return true;
 }
 
@@ -103,7 +103,7 @@ struct session *sessions_add(selkie_node *node, uint64_t id, uint64_t base) {
     if (session == NULL) {
         return NULL;
     }
-    *session = (struct session){.id = id, .base = base, .highest = base};
+    *session = (struct session){.id = id, .base = base, .window.highest = base};
     hash_table_add(&node->sessions.by_id, &session->by_id, id, &node->allocator);
     list_append(&node->sessions.by_use, &session->by_use);
     return session;

@@ -12,14 +12,25 @@
 
 enum { SESSION_WINDOW = 1024 };
 
+struct replay_window {
+    uint64_t highest;                   /* counter */
+    uint64_t seen[SESSION_WINDOW / 64]; /* bitmap, by counter % SESSION_WINDOW */
+};
+
+/* Returns true if the counter has been seen, or is below the window. */
+bool replay_window_has_seen(const struct replay_window *window, uint64_t counter);
+
+/* Marks a counter as seen. Returns false if it is a replay. */
+bool replay_window_accept(struct replay_window *window, uint64_t counter);
+
+/* The session of another node under the shared key. */
 struct session {
     uint64_t id;
     uint64_t base;              /* counters up to this one predate the handshake, and may be replays */
-    uint64_t highest;           /* counter */
     struct selkie_inet address; /* port 0: another session has taken over the address */
     struct hash_link by_id, by_address;
     struct list_link by_use;
-    uint64_t seen[SESSION_WINDOW / 64]; /* bitmap of the window, by counter % SESSION_WINDOW */
+    struct replay_window window;
 };
 
 struct sessions {
@@ -44,12 +55,6 @@ void sessions_touch(struct sessions *sessions, struct session *session);
 
 /* If there are more than `maximum` sessions, evicts the least recently used one and returns true. */
 bool sessions_evict(selkie_node *node, uint32_t maximum);
-
-/* Returns true if the counter has been seen, or is below the window. */
-bool session_is_replay(const struct session *session, uint64_t counter);
-
-/* Marks a counter as seen. Returns false if it is a replay. */
-bool session_accept(struct session *session, uint64_t counter);
 
 void sessions_free(selkie_node *node);
 

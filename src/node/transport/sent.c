@@ -5,6 +5,8 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
+#define RESEND_WITHIN SELKIE_S(2)
+
 void sent_new_session(selkie_node *node, uint64_t age_us) {
     struct sent *sent = &node->sent;
     if (node->now - sent->started_at < age_us) {
@@ -63,4 +65,26 @@ const void *sent_take(struct sent *sent, uint64_t counter, const struct selkie_i
     packet->counter = 0;
     *size = packet->size;
     return sent->bytes + packet->begin % SENT_BYTES;
+}
+
+void sent_keep_for_session(selkie_node *node, uint64_t counter, uint64_t label, const struct selkie_inet *to,
+                           const void *payload, size_t size) {
+    sent_keep(&node->sent, counter, to, payload, size);
+    node->sent.packets[counter % SENT_PACKETS].label = label;
+    node->sent.packets[counter % SENT_PACKETS].sent_at = node->now;
+}
+
+/* P40.13 */
+size_t sent_take_for_session(selkie_node *node, uint64_t label, const struct selkie_inet *to, void *payload) {
+    for (unsigned i = 0; i < SENT_PACKETS; i++) {
+        const struct sent_packet *packet = &node->sent.packets[i];
+        size_t size;
+        const bool is_match = packet->label == label && node->now - packet->sent_at < RESEND_WITHIN;
+        const void *kept = is_match ? sent_take(&node->sent, packet->counter, to, &size) : NULL;
+        if (kept != NULL) {
+            memcpy(payload, kept, size);
+            return size;
+        }
+    }
+    return 0;
 }

@@ -22,6 +22,8 @@ struct sent {
         uint64_t begin;   /* the value of `written` at its start */
         struct selkie_inet to;
         uint16_t size;
+        uint64_t label;      /* in a pairwise session: the receiver's ID plus the session's counter */
+        uint64_t sent_at;    /* the same */
     } packets[SENT_PACKETS]; /* by counter % SENT_PACKETS */
 };
 
@@ -44,5 +46,11 @@ void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to
 /* Removes and returns the payload with this counter, if it is still kept and was sent to this address. Otherwise
  * returns NULL. The payload is valid until the next sent_keep. */
 const void *sent_take(struct sent *sent, uint64_t counter, const struct selkie_inet *to, size_t *size);
+
+/* The same for pairwise sessions, which have counters of their own. The second copies the payload and returns its size,
+ * or 0. */
+void sent_keep_for_session(selkie_node *node, uint64_t counter, uint64_t label, const struct selkie_inet *to,
+                           const void *payload, size_t size);
+size_t sent_take_for_session(selkie_node *node, uint64_t label, const struct selkie_inet *to, void *payload);
 
 #endif

@@ -17,21 +17,21 @@ static selkie_node *begin(void) {
 static void each_counter_is_accepted_once(void **state) {
     (void)state;
     struct session *session = sessions_add(begin(), 1, 100);
-    assert_true(session_accept(session, 102));
-    assert_true(session_accept(session, 101));
-    assert_false(session_accept(session, 101));
-    assert_false(session_accept(session, 102));
-    assert_true(session_accept(session, 102 + SESSION_WINDOW));
-    assert_false(session_accept(session, 102));
-    assert_true(session_accept(session, 103));
-    assert_false(session_accept(session, 103));
-    assert_true(session_accept(session, 10 * SESSION_WINDOW));
-    assert_true(session_accept(session, 9 * SESSION_WINDOW + 1));
-    assert_false(session_accept(session, 9 * SESSION_WINDOW));
-    assert_true(session_accept(session, UINT64_MAX - 5)); /* the window then slides to the very end */
-    assert_true(session_accept(session, UINT64_MAX));
-    assert_false(session_accept(session, UINT64_MAX));
-    assert_true(session_accept(session, UINT64_MAX - 1));
+    assert_true(replay_window_accept(&session->window, 102));
+    assert_true(replay_window_accept(&session->window, 101));
+    assert_false(replay_window_accept(&session->window, 101));
+    assert_false(replay_window_accept(&session->window, 102));
+    assert_true(replay_window_accept(&session->window, 102 + SESSION_WINDOW));
+    assert_false(replay_window_accept(&session->window, 102));
+    assert_true(replay_window_accept(&session->window, 103));
+    assert_false(replay_window_accept(&session->window, 103));
+    assert_true(replay_window_accept(&session->window, 10 * SESSION_WINDOW));
+    assert_true(replay_window_accept(&session->window, 9 * SESSION_WINDOW + 1));
+    assert_false(replay_window_accept(&session->window, 9 * SESSION_WINDOW));
+    assert_true(replay_window_accept(&session->window, UINT64_MAX - 5)); /* the window then slides to the very end */
+    assert_true(replay_window_accept(&session->window, UINT64_MAX));
+    assert_false(replay_window_accept(&session->window, UINT64_MAX));
+    assert_true(replay_window_accept(&session->window, UINT64_MAX - 1));
 }
 
 /* Compares with a model that remembers every counter. */
@@ -53,7 +53,7 @@ static void the_window_forgets_nothing(void **state) {
             continue;
         }
         bool is_new = !came[counter] && counter + SESSION_WINDOW > highest;
-        if (session_accept(session, counter) != is_new) {
+        if (replay_window_accept(&session->window, counter) != is_new) {
             fail_msg("counter %u after %u: expected %d", (unsigned)counter, (unsigned)highest, is_new);
         }
         came[counter] = true;

@@ -1,0 +1,270 @@
+#include "node/transport/pairwise/initiator.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "node/core/state.h"
+#include "node/transport/pairwise/queue.h"
+
+#define REPEAT_AFTER SELKIE_MS(100)
+#define PAYLOAD_TIMEOUT SELKIE_S(2)
+
+enum { WAITING_MAX = 16, PADDING = 56 }; /* with the cookie, a Hello has 64 bytes beyond its Noise message */
+
+struct waiting_payload {
+    struct list_link link;
+    uint64_t since;
+    size_t size;
+    unsigned char bytes[];
+};
+
+struct started_handshake {
+    struct hash_link by_id, by_address;
+    struct list_link by_age, unsent;
+    struct selkie_inet address;
+    struct list waiting;
+    uint64_t created_at;
+    size_t first_size; /* of the Noise message; 0: the Hello is not written, and the fields below are not set */
+    uint64_t id, authority;
+    struct own_claim own;
+    uint64_t repeat_after, retry_after;
+    unsigned char ephemeral_secret[NOISE_KEY_SIZE];
+    unsigned char hello[GATED_MAX];
+};
+
+/* ---- The table ---- */
+
+static struct started_handshake *find_by_address(const selkie_node *node, const struct selkie_inet *address) {
+    const struct hash_table *table = &node->pairwise.started.by_address;
+    HASH_TABLE_EACH_MATCH (handshake, table, pairwise_hash(node, address, NULL, 0), struct started_handshake,
+                           by_address) {
+        if (selkie_inet_same_address(&handshake->address, address)) {
+            return handshake;
+        }
+    }
+    return NULL;
+}
+
+static struct started_handshake *find_by_id(const selkie_node *node, const struct gated *message) {
+    struct hash_link *link = hash_table_find(&node->pairwise.started.by_id, gated_number(message, 1));
+    return CONTAINER_OF(link, struct started_handshake, by_id);
+}
+
+bool pairwise_initiator_is_connecting(const selkie_node *node, const struct selkie_inet *to) {
+    return find_by_address(node, to) != NULL;
+}
+
+static void await_budget(selkie_node *node, struct started_handshake *handshake) {
+    list_append(&node->pairwise.started.unsent, &handshake->unsent);
+    node_lower_deadline(node, DEADLINE_PAIRWISE, node->now);
+}
+
+static struct started_handshake *add_handshake(selkie_node *node, const struct selkie_inet *to) {
+    struct started_handshake *handshake = node_allocate(node, sizeof *handshake);
+    if (handshake == NULL) {
+        return NULL;
+    }
+    *handshake = (struct started_handshake){.address = *to, .created_at = node->now};
+    hash_table_add(&node->pairwise.started.by_address, &handshake->by_address, pairwise_hash(node, to, NULL, 0),
+                   &node->allocator);
+    list_append(&node->pairwise.started.by_age, &handshake->by_age);
+    await_budget(node, handshake);
+    return handshake;
+}
+
+static void drop_first_payload(selkie_node *node, struct started_handshake *handshake) {
+    struct waiting_payload *payload = LIST_POP(&handshake->waiting, struct waiting_payload, link);
+    node_release(node, payload, sizeof *payload + payload->size);
+}
+
+static void erase_hello(selkie_node *node, struct started_handshake *handshake) {
+    hash_table_remove(&node->pairwise.started.by_id, &handshake->by_id, &node->allocator);
+    sodium_memzero(handshake->ephemeral_secret, sizeof handshake->ephemeral_secret);
+    handshake->first_size = 0;
+}
+
+static void end_handshake(selkie_node *node, struct started_handshake *handshake) {
+    while (!list_is_empty(&handshake->waiting)) {
+        drop_first_payload(node, handshake);
+    }
+    if (handshake->first_size > 0) {
+        erase_hello(node, handshake);
+    } else {
+        list_remove(&node->pairwise.started.unsent, &handshake->unsent);
+    }
+    hash_table_remove(&node->pairwise.started.by_address, &handshake->by_address, &node->allocator);
+    list_remove(&node->pairwise.started.by_age, &handshake->by_age);
+    node_release(node, handshake, sizeof *handshake);
+}
+
+/* P40.6 */
+uint64_t pairwise_initiator_expire(selkie_node *node) {
+    LIST_EACH_SAFE (handshake, &node->pairwise.started.by_age, struct started_handshake, by_age) {
+        if (node->now - handshake->created_at < HANDSHAKE_TIMEOUT) {
+            return handshake->created_at + HANDSHAKE_TIMEOUT;
+        }
+        end_handshake(node, handshake);
+    }
+    return NEVER;
+}
+
+void pairwise_initiator_free(selkie_node *node) {
+    LIST_EACH_SAFE (handshake, &node->pairwise.started.by_age, struct started_handshake, by_age) {
+        end_handshake(node, handshake);
+    }
+    hash_table_free(&node->pairwise.started.by_id, &node->allocator);
+    hash_table_free(&node->pairwise.started.by_address, &node->allocator);
+}
+
+/* ---- Hello ---- */
+
+/* P40.7: the padding lets the Reply be larger than the Noise message, without amplification. */
+static void send_hello(selkie_node *node, struct started_handshake *handshake) {
+    const size_t size = min_size(GATED_HEAD + handshake->first_size + PADDING, GATED_MAX);
+    handshake->repeat_after = node->now + REPEAT_AFTER;
+    gate_send(node, handshake->authority, &handshake->address, handshake->hello, size);
+}
+
+static void write_hello(selkie_node *node, struct started_handshake *handshake) {
+    unsigned char introduction[INTRODUCTION_MAX];
+    handshake->own = own_claim_of(node);
+    handshake->authority = trust_own(node)->authority;
+    handshake->id = pairwise_session_draw_id(node, handshake->authority);
+    hash_table_add(&node->pairwise.started.by_id, &handshake->by_id, handshake->id, &node->allocator);
+    node_random(node, handshake->ephemeral_secret, sizeof handshake->ephemeral_secret);
+    const struct noise_party party = introduction_party(node, handshake->ephemeral_secret);
+    const size_t size = introduction_write(node, handshake->id, introduction);
+    memset(handshake->hello, 0, sizeof handshake->hello);
+    handshake->hello[0] = GATED_HELLO;
+    noise_write_first(&party, (struct noise_bytes){introduction, size}, handshake->hello + GATED_HEAD);
+    handshake->first_size = NOISE_FIRST_OVERHEAD + size;
+}
+
+bool pairwise_initiator_send_next(selkie_node *node) {
+    struct started_handshake *handshake = LIST_POP(&node->pairwise.started.unsent, struct started_handshake, unsent);
+    if (handshake != NULL) {
+        write_hello(node, handshake);
+        send_hello(node, handshake);
+    }
+    return handshake != NULL;
+}
+
+/* P40.15: a Hello with our former certificate or address is written again. Returns true if the Hello can be used. */
+static bool has_current_hello(selkie_node *node, struct started_handshake *handshake) {
+    if (handshake->first_size > 0 && !own_claim_is_current(node, &handshake->own)) {
+        erase_hello(node, handshake);
+        await_budget(node, handshake);
+    }
+    return handshake->first_size > 0;
+}
+
+static void keep_payload(selkie_node *node, struct started_handshake *handshake, const unsigned char *bytes,
+                         size_t size) {
+    struct waiting_payload *payload = node_allocate(node, sizeof *payload + size);
+    if (payload == NULL) {
+        return;
+    }
+    if (list_length(&handshake->waiting) == WAITING_MAX) {
+        drop_first_payload(node, handshake);
+    }
+    *payload = (struct waiting_payload){.since = node->now, .size = size};
+    memcpy(payload->bytes, bytes, size);
+    list_append(&handshake->waiting, &payload->link);
+}
+
+/* P40.6 */
+void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
+                                size_t size) {
+    struct started_handshake *handshake = find_by_address(node, to);
+    if (handshake == NULL) {
+        handshake = add_handshake(node, to);
+    }
+    if (handshake == NULL) {
+        return;
+    }
+    if (has_current_hello(node, handshake) && node->now >= handshake->repeat_after) {
+        send_hello(node, handshake);
+    }
+    if (size > 0) {
+        keep_payload(node, handshake, payload, size);
+    }
+}
+
+/* P40.8 */
+bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *retry) {
+    struct started_handshake *handshake = find_by_id(node, retry);
+    if (handshake == NULL) {
+        return false;
+    }
+    memcpy(handshake->hello + 1, retry->bytes + GATED_HEAD, GATED_PAIR_SIZE - GATED_HEAD);
+    if (has_current_hello(node, handshake) && node->now >= handshake->retry_after) {
+        handshake->retry_after = node->now + REPEAT_AFTER;
+        send_hello(node, handshake);
+    }
+    return true;
+}
+
+/* ---- Reply ---- */
+
+/* Sends the payloads that are still recent, and ends the handshake. */
+static void finish_handshake(selkie_node *node, struct started_handshake *handshake, struct pairwise_session *session) {
+    LIST_EACH (payload, &handshake->waiting, struct waiting_payload, link) {
+        if (node->now - payload->since < PAYLOAD_TIMEOUT &&
+            pairwise_session_carries(node, session, &session->address, payload->bytes)) {
+            pairwise_session_send(node, session, payload->bytes, payload->size);
+        }
+    }
+    end_handshake(node, handshake);
+}
+
+void pairwise_initiator_adopt(selkie_node *node, struct pairwise_session *session) {
+    struct started_handshake *handshake = find_by_address(node, &session->address);
+    if (handshake != NULL && own_claim_is_current(node, &session->own)) {
+        finish_handshake(node, handshake, session);
+    }
+}
+
+void pairwise_initiator_queue_reply(selkie_node *node, const struct gated *reply) {
+    if (find_by_id(node, reply) != NULL) {
+        const uint64_t hash = pairwise_hash(node, &reply->from, reply->bytes, reply->size);
+        fair_queue_push(node, &node->pairwise.replies, reply, hash);
+    }
+}
+
+static void open_session(selkie_node *node, struct started_handshake *handshake, const struct gated *reply,
+                         const struct introduction *introduction, const struct noise_keys *keys) {
+    struct pairwise_session *session = pairwise_session_new(node, handshake->id, introduction, &handshake->address);
+    if (session == NULL) {
+        return;
+    }
+    session->keys = *keys;
+    session->source = reply->from;
+    session->is_initiator = true;
+    pairwise_session_confirm(node, session);
+    finish_handshake(node, handshake, session);
+    if (session->counter == 0) { /* the responder forgets a session that nothing confirms */
+        pairwise_session_send(node, session, NULL, 0);
+    }
+}
+
+/* P40.6: an invalid Reply changes nothing, because every holder of the gate key can send one. */
+void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *reply) {
+    struct started_handshake *handshake = find_by_id(node, reply);
+    unsigned char remote_static[NOISE_KEY_SIZE], payload[GATED_MAX];
+    struct introduction introduction;
+    struct noise_keys keys;
+    if (handshake == NULL || !has_current_hello(node, handshake)) {
+        return;
+    }
+    const struct noise_party party = introduction_party(node, handshake->ephemeral_secret);
+    const struct noise_bytes first = {handshake->hello + GATED_HEAD, handshake->first_size};
+    const struct noise_bytes second = {reply->bytes + GATED_HEAD, reply->size - GATED_HEAD};
+    if (!noise_read_second(&party, first, second, remote_static, payload, &keys)) {
+        return;
+    }
+    struct selkie_reader reader = {payload, second.size - NOISE_SECOND_OVERHEAD, false};
+    if (introduction_read(&reader, &introduction) && introduction_verify(node, &introduction, remote_static, reply)) {
+        open_session(node, handshake, reply, &introduction, &keys);
+    }
+    sodium_memzero(&keys, sizeof keys);
+}

@@ -1,0 +1,31 @@
+/* The handshakes that we start, and the payloads that wait for them. An address has at most one. */
+#ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_INITIATOR_H
+#define SELKIE_NODE_TRANSPORT_PAIRWISE_INITIATOR_H
+
+#include "node/transport/pairwise/session.h"
+
+/* Starts a handshake, or repeats its Hello. The payload waits for the new session; with size 0 there is none. */
+void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
+                                size_t size);
+
+bool pairwise_initiator_is_connecting(const selkie_node *node, const struct selkie_inet *to);
+
+/* Sends the Hello of the next handshake that has none. Returns false if there is no such handshake. */
+bool pairwise_initiator_send_next(selkie_node *node);
+
+/* Returns false if no handshake has the Retry's ID. */
+bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *retry);
+
+/* The first queues a Reply. The second takes one from the queue, and does the key operations. */
+void pairwise_initiator_queue_reply(selkie_node *node, const struct gated *reply);
+void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *reply);
+
+/* The peer has opened this session, so our own handshake with its address is superfluous. */
+void pairwise_initiator_adopt(selkie_node *node, struct pairwise_session *session);
+
+/* Ends the handshakes that have timed out. Returns when the next one does, or NEVER. */
+uint64_t pairwise_initiator_expire(selkie_node *node);
+
+void pairwise_initiator_free(selkie_node *node);
+
+#endif

@@ -1,0 +1,395 @@
+#include "node/transport/pairwise/pairwise.h"
+
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/pairwise/initiator.h"
+#include "node/transport/pairwise/queue.h"
+#include "node/transport/pairwise/responder.h"
+#include "node/transport/payloads.h"
+
+#define INITIATOR_RENEWS_AFTER SELKIE_S(55 * 60)
+#define RESPONDER_RENEWS_AFTER SELKIE_S(57 * 60) /* or a ping and its answer would start two handshakes */
+#define RENEW_INTERVAL SELKIE_S(1)
+#define SILENCE_MAX SELKIE_S(2)
+#define BUDGET_PERIOD SELKIE_MS(100)
+
+enum { BUDGET_PER_CALL = 16, BUDGET_PER_PERIOD = 80 };
+
+/* Nodes with only a shared key never get here, and so draw no random numbers for sessions. */
+static void draw_secrets(selkie_node *node) {
+    struct pairwise *pairwise = &node->pairwise;
+    if (!pairwise->has_secrets) {
+        node_random(node, pairwise->hash_secret, sizeof pairwise->hash_secret);
+        node_random(node, pairwise->cookie_secret, sizeof pairwise->cookie_secret);
+        pairwise->has_secrets = true;
+    }
+}
+
+/* ---- Sending ---- */
+
+/* P40.15 */
+static struct pairwise_session *session_for_sending(const selkie_node *node, const struct selkie_inet *to) {
+    struct pairwise_session *session = pairwise_session_at(node, to);
+    const bool is_usable =
+        session != NULL && pairwise_session_is_valid(node, session) && own_claim_is_current(node, &session->own);
+    return is_usable ? session : NULL;
+}
+
+/* P40.16: a peer that has restarted with another gate key sends no Reset. */
+static bool is_silent(const selkie_node *node, const struct pairwise_session *session) {
+    return session->unanswered_since != NEVER && node->now - session->unanswered_since >= SILENCE_MAX;
+}
+
+bool pairwise_is_silent(const selkie_node *node, const struct selkie_inet *to) {
+    const struct pairwise_session *session = session_for_sending(node, to);
+    return session != NULL && is_silent(node, session);
+}
+
+/* Starts a handshake that replaces the session, at most once a second. The payload waits for it. */
+static void renew_session(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
+                          size_t size) {
+    if (!pairwise_initiator_is_connecting(node, &session->address)) {
+        if (node->now < session->renew_after) {
+            return;
+        }
+        session->renew_after = node->now + RENEW_INTERVAL;
+    }
+    pairwise_initiator_connect(node, &session->address, payload, size);
+}
+
+void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload, size_t size) {
+    draw_secrets(node);
+    struct pairwise_session *session = session_for_sending(node, to);
+    if (session == NULL) {
+        pairwise_initiator_connect(node, to, payload, size);
+        return;
+    }
+    if (!pairwise_session_carries(node, session, to, payload)) { /* the member may have a new certificate */
+        renew_session(node, session, payload, size);
+        return;
+    }
+    pairwise_session_send(node, session, payload, size);
+    const uint64_t age_max = session->is_initiator ? INITIATOR_RENEWS_AFTER : RESPONDER_RENEWS_AFTER;
+    if (node->now - session->created_at >= age_max || is_silent(node, session)) { /* P40.14 */
+        renew_session(node, session, NULL, 0);
+    }
+}
+
+/* ---- Receiving gated messages ---- */
+
+/* P40.13: anybody with the gate key can forge a Reset, so the session stays in use until another one replaces it. */
+static void receive_reset(selkie_node *node, const struct gated *reset) {
+    const uint64_t id = gated_number(reset, 1), counter = gated_number(reset, GATED_HEAD);
+    struct pairwise_session *session = pairwise_session_by_remote_id(node, id, &reset->from);
+    unsigned char payload[PAYLOAD_MAX];
+    if (session == NULL) {
+        return;
+    }
+    const size_t size = sent_take_for_session(node, id + counter, &session->address, payload);
+    if (session->is_current) {
+        renew_session(node, session, payload, size);
+    } else if (size > 0) {
+        pairwise_send(node, &session->address, payload, size);
+    }
+}
+
+/* Returns the authority if it lacks the revocation in this message. */
+static struct authority *read_revoked(const selkie_node *node, const struct gated *gated,
+                                      struct revocation *revocation) {
+    struct selkie_reader reader = {gated->bytes + 1, gated->size - 1, false};
+    struct authority *authority = trust_find_authority(node, gated->authority);
+    const bool is_new = authority != NULL && revocation_read(&reader, revocation) &&
+                        revocation_set_lacks(&authority->revocations, revocation);
+    return is_new ? authority : NULL;
+}
+
+static void queue_revoked(selkie_node *node, const struct gated *gated) {
+    struct revocation revocation;
+    if (read_revoked(node, gated, &revocation) != NULL) {
+        const uint64_t hash = pairwise_hash(node, &gated->from, gated->bytes, gated->size);
+        fair_queue_push(node, &node->pairwise.replies, gated, hash);
+    }
+}
+
+static void handle_revoked(selkie_node *node, const struct gated *gated) {
+    struct revocation revocation;
+    struct authority *authority = read_revoked(node, gated, &revocation);
+    if (authority != NULL && trust_add_revocation(node, authority, &revocation) < 0) {
+        problem_report(node, PROBLEM_UNAUTHENTIC, &gated->from, "a revocation in a handshake");
+    }
+}
+
+/* LAN discovery is not the transport's job, so its messages go to the caller. */
+static bool pass_to_lan(const selkie_node *node, const struct gated *gated, enum opened_kind kind,
+                        struct opened *opened) {
+    opened->kind = kind;
+    opened->authority = trust_find_authority(node, gated->authority);
+    opened->discovery_id = gated_number(gated, 1);
+    opened->payload = gated->bytes + GATED_HEAD;
+    opened->size = gated->size - GATED_HEAD;
+    return true;
+}
+
+static bool receive_gated(selkie_node *node, const struct gated *gated, struct opened *opened) {
+    const unsigned kind = gated->bytes[0];
+    if (kind == GATED_DISCOVER && gated->size >= GATED_MAX) { /* it is larger than all its Retries */
+        return pass_to_lan(node, gated, OPENED_DISCOVERY, opened);
+    }
+    if (gated->size < GATED_PAIR_SIZE || gated->size > GATED_MAX) {
+        problem_report(node, PROBLEM_BAD_PACKET, &gated->from, "its handshake has the wrong size");
+    } else if (kind == GATED_HELLO) {
+        pairwise_responder_receive_hello(node, gated);
+    } else if (kind == GATED_REPLY) {
+        pairwise_initiator_queue_reply(node, gated);
+    } else if (kind == GATED_RETRY && !pairwise_initiator_receive_retry(node, gated)) {
+        return pass_to_lan(node, gated, OPENED_DISCOVERY_ANSWER, opened);
+    } else if (kind == GATED_RESET) {
+        receive_reset(node, gated);
+    } else if (kind == GATED_REVOKED) {
+        queue_revoked(node, gated);
+    }
+    return false;
+}
+
+static bool open_gated(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
+                       struct opened *opened) {
+    struct gated gated = {.from = *from};
+    if (node->trust == NULL || !gate_open(node, datagram, size, opened->buffer, &gated)) {
+        if (size < CREDENTIALS_DATAGRAM_MIN) { /* P31.29: a larger one may be LAN discovery of another cluster */
+            problem_report(node, PROBLEM_NO_KEY, from,
+                           "it has a credential. Does this member trust its authority, and is it the same cluster?");
+        }
+        return false;
+    }
+    return trust_own(node) != NULL && receive_gated(node, &gated, opened);
+}
+
+/* ---- Receiving in a session ---- */
+
+struct datagram_head {
+    uint64_t id, counter, random;
+};
+
+/* P40.12. With the counter 0, the sender does not resend its payload. */
+static void send_reset(selkie_node *node, const struct selkie_inet *to, uint64_t id, uint64_t counter, size_t size) {
+    const struct authority *authority = gate_authority_of_id(node, id);
+    if (authority == NULL) {
+        problem_report(node, PROBLEM_NO_KEY, to, "its session is not known");
+    } else if (size >= SEALED_OVERHEAD + GATED_PAIR_SIZE) {
+        gate_send_pair(node, authority->id, to, GATED_RESET, id, counter);
+    }
+}
+
+/* P40.12: a machine that was restored from a VM snapshot repeats counters, with other random bytes. */
+static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct pairwise_session *session,
+                          const struct datagram_head *head, size_t size) {
+    problem_report(node, PROBLEM_REPLAY, from, NULL);
+    if (!pairwise_session_has_source(session, from)) {
+        return;
+    }
+    if (session->window.highest - head->counter >= PAIRWISE_RECENT) {
+        send_reset(node, from, head->id, 0, size);
+    } else if (session->randoms[head->counter % PAIRWISE_RECENT] != (uint16_t)head->random) {
+        send_reset(node, from, head->id, head->counter, size);
+    }
+}
+
+static void note_received(selkie_node *node, struct pairwise_session *session, const struct datagram_head *head) {
+    if (session->window.highest - head->counter < PAIRWISE_RECENT) {
+        session->randoms[head->counter % PAIRWISE_RECENT] = (uint16_t)head->random;
+    }
+    if (session->unconfirmed != NULL) {
+        pairwise_responder_confirm(node, session);
+        pairwise_initiator_adopt(node, session);
+    }
+    struct pairwise_session *current = session->is_current ? session : pairwise_session_at(node, &session->address);
+    if (current != NULL) {
+        current->unanswered_since = NEVER;
+    }
+}
+
+/* P40.17 */
+static bool names_other_source(const struct opened *opened) {
+    struct selkie_reader reader = {opened->payload, opened->size, false};
+    struct selkie_header header = {.struct_size = sizeof header};
+    struct selkie_inet source, destination, peer;
+    struct selkie_codec codec;
+    if (opened->payload[0] >= SELKIE_MESSAGES_MAX) {
+        return false;
+    }
+    codec_fill(&codec);
+    return codec.decode_header(&codec, &reader, &header, &source, &destination, &peer) == 0 &&
+           !selkie_inet_same_address(&source, &opened->peer->address);
+}
+
+/* The advertised address is the sender of a payload. Only Who and Me concern the address at which the peer was reached. */
+static bool admit_payload(selkie_node *node, struct pairwise_session *session, struct opened *opened) {
+    const bool is_contact = opened->payload[0] == PAYLOAD_WHO || opened->payload[0] == PAYLOAD_ME;
+    opened->kind = OPENED_IN_SESSION;
+    opened->peer = &session->peer;
+    opened->sender = is_contact ? session->address : session->peer.address;
+    return !names_other_source(opened) &&
+           pairwise_session_carries(node, session, &session->peer.address, opened->payload);
+}
+
+static bool open_in_session(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
+                            size_t size, struct opened *opened) {
+    struct selkie_reader reader = {datagram + 1, size - 1, false};
+    struct datagram_head head;
+    if (size < PAIRWISE_OVERHEAD || trust_own(node) == NULL) {
+        problem_report(node, PROBLEM_NO_KEY, from, "its session is not known");
+        return false;
+    }
+    selkie_get_u64(&reader, &head.id);
+    selkie_get_u64(&reader, &head.counter);
+    selkie_get_u64(&reader, &head.random);
+    struct pairwise_session *session = pairwise_session_find(node, head.id);
+    if (session == NULL || !pairwise_session_is_valid(node, session) ||
+        !selkie_inet_same_address(&session->own.address, node_self(node))) { /* P40.15 */
+        send_reset(node, from, head.id, head.counter, size);
+        return false;
+    }
+    if (!pairwise_session_decrypt(session, datagram, size, opened->buffer)) {
+        problem_report(node, PROBLEM_NO_KEY, from, "it was changed on its way, or forged");
+        return false;
+    }
+    if (!replay_window_accept(&session->window, head.counter)) { /* P40.11 */
+        reject_replay(node, from, session, &head, size);
+        return false;
+    }
+    note_received(node, session, &head);
+    selkie_get_u32(&(struct selkie_reader){opened->buffer, PAIRWISE_DIGEST_SIZE, false}, &opened->digest);
+    opened->payload = opened->buffer + PAIRWISE_DIGEST_SIZE;
+    opened->size = size - PAIRWISE_OVERHEAD;
+    if (opened->size > 0 && opened->payload[0] == PAYLOAD_WHO && !pairwise_session_has_source(session, from)) {
+        send_reset(node, from, head.id, head.counter, size); /* a NAT has changed the source, so Me needs a session */
+        return false;
+    }
+    return opened->size > 0 && admit_payload(node, session, opened);
+}
+
+bool pairwise_open(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
+                   struct opened *opened) {
+    if (size > DATAGRAM_MAX) {
+        problem_report(node, PROBLEM_BAD_PACKET, from, "it is too large");
+        return false;
+    }
+    if (trust_own(node) != NULL) {
+        draw_secrets(node);
+    }
+    return datagram[0] == SEALED_GATED ? open_gated(node, from, datagram, size, opened)
+                                       : open_in_session(node, from, datagram, size, opened);
+}
+
+/* ---- The deadline ---- */
+
+static bool may_start(const struct pairwise *pairwise) {
+    return !list_is_empty(&pairwise->started.unsent) && pairwise->budget.starts < BUDGET_PER_PERIOD;
+}
+
+static bool may_handle_reply(const struct pairwise *pairwise) {
+    return fair_queue_length(&pairwise->replies) > 0 &&
+           pairwise->budget.hellos + pairwise->budget.replies < BUDGET_PER_PERIOD;
+}
+
+/* Half of the budget is reserved for the handshakes that we start. */
+static bool may_handle_hello(const struct pairwise *pairwise) {
+    return fair_queue_length(&pairwise->hellos) > 0 && pairwise->budget.hellos < BUDGET_PER_PERIOD / 2 &&
+           pairwise->budget.hellos + pairwise->budget.replies < BUDGET_PER_PERIOD;
+}
+
+/* P40.9. Writing a Hello costs a fraction of the other two steps, and has a budget of its own. */
+static void run_key_operations(selkie_node *node) {
+    struct pairwise *pairwise = &node->pairwise;
+    unsigned char buffer[GATED_MAX];
+    struct gated gated;
+    unsigned done = 0;
+    while (done < BUDGET_PER_CALL / 2 && may_handle_hello(pairwise) &&
+           fair_queue_pop(node, &pairwise->hellos, buffer, &gated)) {
+        pairwise_responder_handle_hello(node, &gated);
+        pairwise->budget.hellos++;
+        done++;
+    }
+    while (done < BUDGET_PER_CALL && may_handle_reply(pairwise) &&
+           fair_queue_pop(node, &pairwise->replies, buffer, &gated)) {
+        if (gated.bytes[0] == GATED_REPLY) {
+            pairwise_initiator_handle_reply(node, &gated);
+        } else {
+            handle_revoked(node, &gated);
+        }
+        pairwise->budget.replies++;
+        done++;
+    }
+    for (unsigned i = 0; i < BUDGET_PER_CALL && may_start(pairwise) && pairwise_initiator_send_next(node); i++) {
+        pairwise->budget.starts++;
+    }
+}
+
+static uint64_t next_key_operation(const selkie_node *node) {
+    const struct pairwise *pairwise = &node->pairwise;
+    if (may_start(pairwise) || may_handle_reply(pairwise) || may_handle_hello(pairwise)) {
+        return node->now;
+    }
+    const bool is_idle = list_is_empty(&pairwise->started.unsent) && fair_queue_length(&pairwise->replies) == 0 &&
+                         fair_queue_length(&pairwise->hellos) == 0;
+    return is_idle ? NEVER : pairwise->budget.ends_at;
+}
+
+/* P40.14: erasing the keys is what keeps stolen memory from decrypting older recordings. */
+static uint64_t expire_sessions(selkie_node *node) {
+    LIST_EACH_SAFE (session, &node->pairwise.sessions.by_age, struct pairwise_session, by_age) {
+        if (node->now - session->created_at < PAIRWISE_LIFETIME) {
+            return session->created_at + PAIRWISE_LIFETIME;
+        }
+        pairwise_session_close(node, session);
+    }
+    return NEVER;
+}
+
+void pairwise_run(selkie_node *node) {
+    struct pairwise *pairwise = &node->pairwise;
+    if (trust_own(node) == NULL) { /* the credential was removed in this call */
+        return;
+    }
+    if (node->now >= pairwise->budget.ends_at) {
+        memset(&pairwise->budget, 0, sizeof pairwise->budget);
+        pairwise->budget.ends_at = node->now + BUDGET_PERIOD;
+    }
+    const uint64_t started_due = pairwise_initiator_expire(node);
+    run_key_operations(node);
+    const uint64_t expiry_due = min_u64(pairwise_responder_expire(node), expire_sessions(node));
+    node->deadlines[DEADLINE_PAIRWISE] = min_u64(next_key_operation(node), min_u64(started_due, expiry_due));
+}
+
+/* ---- Changes of trust ---- */
+
+/* P40.19 */
+void pairwise_review(selkie_node *node) {
+    if (trust_own(node) == NULL) {
+        pairwise_free(node);
+        return;
+    }
+    node->pairwise.epoch++;
+    pairwise_responder_review(node);
+    LIST_EACH_SAFE (session, &node->pairwise.sessions.by_age, struct pairwise_session, by_age) {
+        if (trust_recheck(node, &session->peer.certificate) != CERTIFICATE_VALID) {
+            pairwise_session_close(node, session);
+        }
+    }
+}
+
+void pairwise_free(selkie_node *node) {
+    struct pairwise *pairwise = &node->pairwise;
+    pairwise_initiator_free(node);
+    pairwise_responder_free(node);
+    fair_queue_free(node, &pairwise->hellos);
+    fair_queue_free(node, &pairwise->replies);
+    LIST_EACH_SAFE (session, &pairwise->sessions.by_age, struct pairwise_session, by_age) {
+        pairwise_session_close(node, session);
+    }
+    hash_table_free(&pairwise->sessions.by_id, &node->allocator);
+    hash_table_free(&pairwise->sessions.by_address, &node->allocator);
+    hash_table_free(&pairwise->sessions.by_remote_id, &node->allocator);
+}

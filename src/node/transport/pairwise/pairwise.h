@@ -1,0 +1,34 @@
+/* Pairwise sessions: the transport of members with a certificate. Section 40 of docs/protocol.md has the rules.
+ *
+ *     A (initiator.h)                    B (responder.h)
+ *     |---- Hello: e, s, certificate --->|  proves nothing. A's payloads wait
+ *     |<--- Reply: e, s, certificate ----|  authenticates B
+ *     |---- the first datagram --------->|  authenticates A
+ *
+ * noise.h has the cryptography, gate.h the messages outside a session, and session.h the datagrams inside one. Key
+ * operations take a thousand times as long as a datagram, so they wait in queues (queue.h), and run from a deadline with
+ * a budget. */
+#ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_PAIRWISE_H
+#define SELKIE_NODE_TRANSPORT_PAIRWISE_PAIRWISE_H
+
+#include "node/transport/opened.h"
+
+/* The node has a certificate. */
+void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload, size_t size);
+
+/* Returns true if the peer of the session at this address has long left a Ping or Who unanswered. */
+bool pairwise_is_silent(const selkie_node *node, const struct selkie_inet *to);
+
+/* Handles a datagram of the form SEALED_GATED or SEALED_PAIRWISE. Returns true if `opened` has something to handle. */
+bool pairwise_open(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
+                   struct opened *opened);
+
+/* Handles DEADLINE_PAIRWISE. */
+void pairwise_run(selkie_node *node);
+
+/* Follows the credential and the revocations. */
+void pairwise_review(selkie_node *node);
+
+void pairwise_free(selkie_node *node);
+
+#endif

@@ -1,0 +1,27 @@
+/* The handshakes that others start. A Hello proves nothing, so its session stays unconfirmed until the first datagram:
+ * we send nothing in it, and it replaces no other session. */
+#ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_RESPONDER_H
+#define SELKIE_NODE_TRANSPORT_PAIRWISE_RESPONDER_H
+
+#include "node/transport/pairwise/session.h"
+
+/* The first repeats a Reply, asks for a cookie, or queues the Hello. The second takes a Hello from the queue, and does
+ * the key operations. */
+void pairwise_responder_receive_hello(selkie_node *node, const struct gated *hello);
+void pairwise_responder_handle_hello(selkie_node *node, const struct gated *hello);
+
+/* Sends the cookie of this address. */
+void pairwise_responder_send_retry(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id);
+
+/* The first datagram of this session has arrived. */
+void pairwise_responder_confirm(selkie_node *node, struct pairwise_session *session);
+
+/* Ends the handshakes that have timed out. Returns when the next one does, or NEVER. */
+uint64_t pairwise_responder_expire(selkie_node *node);
+
+/* Ends the handshakes whose peer is revoked or no longer trusted. */
+void pairwise_responder_review(selkie_node *node);
+
+void pairwise_responder_free(selkie_node *node);
+
+#endif

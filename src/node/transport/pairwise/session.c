@@ -1,0 +1,219 @@
+#include "node/transport/pairwise/session.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "base/cursor.h"
+#include "node/core/state.h"
+#include "node/members/signed_data.h"
+#include "node/transport/opened.h"
+#include "node/transport/output.h"
+#include "node/transport/pairwise/queue.h"
+#include "node/transport/payloads.h"
+
+enum { SPARE_SESSIONS = 1024 }; /* beyond two per member */
+
+_Static_assert(PAIRWISE_OVERHEAD == PAIRWISE_HEAD + PAIRWISE_DIGEST_SIZE + NOISE_TAG_SIZE, "as the header says");
+_Static_assert(PAIRWISE_HEAD == 1 + crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "all but the form is the nonce");
+_Static_assert((int)PAIRWISE_OVERHEAD <= (int)ENVELOPE_MAX, "every payload of the shared key fits");
+
+/* ---- Our own claim ---- */
+
+static uint64_t own_certificate_mark(const selkie_node *node) {
+    const struct certificate *own = trust_own(node);
+    uint64_t mark;
+    memcpy(&mark, own->bytes + own->size - SIGNATURE_SIZE, sizeof mark);
+    return mark;
+}
+
+struct own_claim own_claim_of(const selkie_node *node) {
+    return (struct own_claim){*node_self(node), own_certificate_mark(node)};
+}
+
+bool own_claim_is_current(const selkie_node *node, const struct own_claim *claim) {
+    return claim->certificate == own_certificate_mark(node) &&
+           selkie_inet_same_address(&claim->address, node_self(node));
+}
+
+/* ---- The tables. An ID is its own hash ---- */
+
+struct pairwise_session *pairwise_session_find(const selkie_node *node, uint64_t id) {
+    return CONTAINER_OF(hash_table_find(&node->pairwise.sessions.by_id, id), struct pairwise_session, by_id);
+}
+
+static struct pairwise_session *find_at(const selkie_node *node, const struct selkie_inet *address, bool is_current) {
+    const uint64_t hash = pairwise_hash(node, address, NULL, 0);
+    HASH_TABLE_EACH_MATCH (session, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
+        if (session->is_current == is_current && selkie_inet_same_address(&session->address, address)) {
+            return session;
+        }
+    }
+    return NULL;
+}
+
+struct pairwise_session *pairwise_session_at(const selkie_node *node, const struct selkie_inet *address) {
+    return find_at(node, address, true);
+}
+
+bool pairwise_session_has_source(const struct pairwise_session *session, const struct selkie_inet *from) {
+    return selkie_inet_same_address(from, &session->address) || selkie_inet_same_address(from, &session->source);
+}
+
+struct pairwise_session *pairwise_session_by_remote_id(const selkie_node *node, uint64_t remote_id,
+                                                       const struct selkie_inet *from) {
+    const struct hash_table *table = &node->pairwise.sessions.by_remote_id;
+    HASH_TABLE_EACH_MATCH (session, table, remote_id, struct pairwise_session, by_remote_id) {
+        if (pairwise_session_has_source(session, from)) {
+            return session;
+        }
+    }
+    return NULL;
+}
+
+uint64_t pairwise_session_draw_id(selkie_node *node, uint64_t authority) {
+    uint64_t id = gate_draw_id(node, authority);
+    while (pairwise_session_find(node, id) != NULL || hash_table_find(&node->pairwise.started.by_id, id) != NULL) {
+        id = gate_draw_id(node, authority);
+    }
+    return id;
+}
+
+/* ---- Life ---- */
+
+struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, const struct introduction *introduction,
+                                              const struct selkie_inet *address) {
+    const struct certificate *certificate = &introduction->peer.certificate;
+    struct pairwise_session *session = node_allocate(node, sizeof *session + certificate->size);
+    if (session == NULL) {
+        return NULL;
+    }
+    *session = (struct pairwise_session){.id = id,
+                                         .remote_id = introduction->id,
+                                         .address = *address,
+                                         .source = *address,
+                                         .own = own_claim_of(node),
+                                         .peer.address = introduction->peer.address,
+                                         .created_at = node->now,
+                                         .unanswered_since = NEVER};
+    session->peer.certificate = certificate_copy(certificate, session->certificate);
+    hash_table_add(&node->pairwise.sessions.by_id, &session->by_id, id, &node->allocator);
+    return session;
+}
+
+void pairwise_session_close(selkie_node *node, struct pairwise_session *session) {
+    struct pairwise *pairwise = &node->pairwise;
+    SELKIE_ASSERT(node->peer != &session->peer);
+    hash_table_remove(&pairwise->sessions.by_id, &session->by_id, &node->allocator);
+    if (list_contains(&pairwise->sessions.by_age, &session->by_age)) {
+        list_remove(&pairwise->sessions.by_age, &session->by_age);
+        hash_table_remove(&pairwise->sessions.by_address, &session->by_address, &node->allocator);
+        hash_table_remove(&pairwise->sessions.by_remote_id, &session->by_remote_id, &node->allocator);
+    }
+    sodium_memzero(&session->keys, sizeof session->keys);
+    node_release(node, session, sizeof *session + session->peer.certificate.size);
+}
+
+/* P40.14: the peer may still send in the former session, unless that is of its previous process. */
+static void replace_sessions(selkie_node *node, struct pairwise_session *session) {
+    struct pairwise_session *oldest = find_at(node, &session->address, false);
+    struct pairwise_session *former = find_at(node, &session->address, true);
+    if (oldest != NULL) {
+        pairwise_session_close(node, oldest);
+    }
+    if (former == NULL) {
+        return;
+    }
+    session->renew_after = former->renew_after;
+    former->is_current = false;
+    if (!node_same_identity(&former->peer.address, &session->peer.address)) {
+        pairwise_session_close(node, former);
+    }
+}
+
+void pairwise_session_confirm(selkie_node *node, struct pairwise_session *session) {
+    struct pairwise *pairwise = &node->pairwise;
+    replace_sessions(node, session);
+    if (pairwise->sessions.by_address.count >= 2 * (size_t)selkie_member_count(node->engine) + SPARE_SESSIONS) {
+        pairwise_session_close(node, LIST_FRONT(&pairwise->sessions.by_age, struct pairwise_session, by_age));
+    }
+    session->is_current = true;
+    const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);
+    hash_table_add(&pairwise->sessions.by_address, &session->by_address, hash, &node->allocator);
+    hash_table_add(&pairwise->sessions.by_remote_id, &session->by_remote_id, session->remote_id, &node->allocator);
+    struct pairwise_session *older = LIST_BACK(&pairwise->sessions.by_age, struct pairwise_session, by_age);
+    while (older != NULL && older->created_at > session->created_at) {
+        older = LIST_BEFORE(older, struct pairwise_session, by_age);
+    }
+    list_insert_after(&pairwise->sessions.by_age, older != NULL ? &older->by_age : NULL, &session->by_age);
+    node_lower_deadline(node, DEADLINE_PAIRWISE, session->created_at + PAIRWISE_LIFETIME);
+    node->stats.sessions_opened++;
+}
+
+/* A session stays open until the end of the call in which it became invalid, because a handler may be using it. */
+bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_session *session) {
+    return node->now - session->created_at < PAIRWISE_LIFETIME &&
+           (!node->needs_review || trust_recheck(node, &session->peer.certificate) == CERTIFICATE_VALID);
+}
+
+/* ---- Datagrams ---- */
+
+/* P40.18 */
+bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const struct selkie_inet *member,
+                              const unsigned char *payload) {
+    struct signed_data data;
+    if (!payload_is_for_members(payload) || node->keys.count > 0) {
+        return true;
+    }
+    if (!selkie_inet_same_address(member, &session->peer.address)) {
+        return false;
+    }
+    if (session->member_epoch == 1 + node->pairwise.epoch) {
+        return true;
+    }
+    if (!signed_data_find(node, member, &data) || strcmp(data.certificate.name, session->peer.certificate.name) != 0) {
+        return false;
+    }
+    session->member_epoch = 1 + node->pairwise.epoch;
+    return true;
+}
+
+static void note_sent(selkie_node *node, struct pairwise_session *session, uint64_t number,
+                      const unsigned char *payload, size_t size) {
+    if (payload_is_kept(payload)) {
+        sent_keep_for_session(node, number, session->remote_id + session->counter, &session->address, payload, size);
+    }
+    if ((payload[0] == SELKIE_PING || payload[0] == PAYLOAD_WHO) && session->unanswered_since == NEVER) {
+        session->unanswered_since = node->now;
+    }
+}
+
+/* P40.11: the random bytes keep nonces unique if a virtual machine is cloned. */
+void pairwise_session_send(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
+                           size_t size) {
+    unsigned char datagram[PAIRWISE_OVERHEAD + PAYLOAD_MAX], *text = datagram + PAIRWISE_HEAD;
+    struct selkie_writer writer = {datagram, sizeof datagram, false};
+    const struct nonce nonce = sent_next_nonce(node);
+    selkie_put_u8(&writer, SEALED_PAIRWISE);
+    selkie_put_u64(&writer, session->remote_id);
+    selkie_put_u64(&writer, ++session->counter);
+    selkie_put_u64(&writer, nonce.random);
+    selkie_put_u32(&writer, trust_find_authority(node, trust_own(node)->authority)->revocations.digest);
+    if (size > 0) {
+        note_sent(node, session, nonce.counter, payload, size);
+        selkie_put(&writer, payload, size);
+    }
+    if (size > 0 && size < HANDSHAKE_SIZE && payload_is_padded(payload)) { /* so that it can draw a Reset */
+        memset(writer_take(&writer, HANDSHAKE_SIZE - size), 0, HANDSHAKE_SIZE - size);
+    }
+    const size_t text_size = (size_t)(writer.next - text);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(text, NULL, text, text_size, NULL, 0, NULL, datagram + 1,
+                                               session->keys.send);
+    output_send(node, &session->address, datagram, PAIRWISE_HEAD + text_size + NOISE_TAG_SIZE);
+}
+
+bool pairwise_session_decrypt(const struct pairwise_session *session, const unsigned char *datagram, size_t size,
+                              unsigned char *plaintext) {
+    return crypto_aead_xchacha20poly1305_ietf_decrypt(plaintext, NULL, NULL, datagram + PAIRWISE_HEAD,
+                                                      size - PAIRWISE_HEAD, NULL, 0, datagram + 1,
+                                                      session->keys.receive) == 0;
+}
