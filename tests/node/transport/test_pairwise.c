@@ -280,7 +280,6 @@ static void an_invalid_reply_ends_no_handshake(void **state) {
 static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
     char name[CERTIFIED_NAME_MAX + 1] = {0};
     (void)state;
-    network.options.max_datagram_size = CREDENTIALS_DATAGRAM_MIN;
     start_as(B, authority_credential(0, memset(name, 'b', CERTIFIED_NAME_MAX), long_rights(), 1));
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(seen[B][GATED_RETRY].count, 1);
@@ -291,7 +290,8 @@ static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
     network_run(&network, SELKIE_MS(50));
     assert_int_equal(seen[B][GATED_RETRY].count, 3);
     assert_int_equal(seen[B][GATED_REPLY].count, 1);
-    assert_int_equal(ping(B, C), 1); /* the largest Hello fits too */
+    assert_int_equal(ping(B, C), 1);
+    assert_in_range(seen[B][GATED_HELLO].last.size, 1, CREDENTIALS_DATAGRAM_MIN);
 }
 
 /* P40.8 */
