@@ -3,6 +3,7 @@
 #include "agent/own_member.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { KEY_SIZE = sizeof "operator " + INSTANCE_ID_SIZE };
 
@@ -39,6 +40,21 @@ bool drains_is_drained(const selkie_node *node, const struct instance_id *id) {
         }
     }
     return false;
+}
+
+/* An instance that is drained now is the operator's, and so is its drain. */
+void drains_list_held(json_t *held, const selkie_node *node, json_t *instances) {
+    static const char prefix[] = "client ";
+    const char *key;
+    const json_t *value;
+    struct instance_id id;
+    struct error ignored;
+    json_object_foreach(held, key, value) {
+        if (strncmp(key, prefix, strlen(prefix)) == 0 && instance_id_read(&id, key + strlen(prefix), &ignored) &&
+            !drains_is_drained(node, &id)) {
+            json_append(instances, json_text(key + strlen(prefix)));
+        }
+    }
 }
 
 /* The call fails if the snapshot has no such drain, which is as good. */

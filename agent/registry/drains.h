@@ -13,6 +13,9 @@ bool drains_is_drained(const selkie_node *node, const struct instance_id *id);
 /* Makes the node forget the drains of these instances of client sockets, and holds them. */
 void drains_take(json_t *held, selkie_node *node, const json_t *instances);
 
+/* Appends the held drains of clients to the list, so that they outlast a further restart. */
+void drains_list_held(json_t *held, const selkie_node *node, json_t *instances);
+
 void drains_hold(json_t *held, const struct instance_id *id, bool is_client);
 bool drains_is_held(const json_t *held, const struct instance_id *id, bool is_client);
 void drains_release(json_t *held, const struct instance_id *id, bool is_client);

@@ -129,6 +129,7 @@ void registry_save_drains(struct agent *agent) {
             json_append(drains, json_text(instance_id_format(instance, id)));
         }
     }
+    drains_list_held(registry->held_drains, agent->member.node, drains);
     registry->saved_drains = drains;
     if (json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before)) {
         save(registry);
@@ -273,6 +274,7 @@ static bool offer(struct agent *agent, const struct definition *definition, bool
         return false;
     }
     drains_release(held, id, is_client);
+    drains_release(held, id, true); /* the operator has taken the instance over */
     if (is_new && !is_drained && (is_client || !definition->is_resumed) && drains_is_drained(agent->member.node, id)) {
         if (is_client) { /* the node has used up the drain that it remembered for the operator */
             drains_hold(held, id, false);

@@ -371,9 +371,10 @@ class Drains(Case):
         self.attach(self.web, "web:2")
         for service in "web:1", "web:2":
             request(self.web, "POST", "drain", {"service": service})
-        for _ in range(2):
-            stop(agent)
-            agent = self.serve()
+        for restarts in 1, 2:
+            for _ in range(restarts):
+                stop(agent)
+                agent = self.serve()
             self.attach(self.web, "web:2", resumed=True)
             self.assertEqual(instances(agent), {"web:1": "draining", "web:2": "draining"})
 
