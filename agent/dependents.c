@@ -1,5 +1,6 @@
 #include "agent/dependents.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define FORCE_ADVICE "or use `selkie reload --force`"
@@ -58,8 +59,34 @@ static bool check_members(const selkie_node *node, struct trust before, struct t
                      count == 1 ? "" : "s", first.text);
 }
 
+static bool removes_trust(struct trust before, struct trust after) {
+    for (uint32_t i = 0; i < before.credential->trusted_count; i++) {
+        if (!trusts_authority(after, before.credential->trusted[i])) {
+            return true;
+        }
+    }
+    return accepts_unsigned(before);
+}
+
+/* The store counts the records that are not from this member's authority. If that one goes too, any entry may depend on
+ * it. A member that trusts a key, or that may not read the store, has no orphans. */
+static bool check_records(const struct agent *agent, struct trust before, struct trust after, struct error *error) {
+    if (accepts_unsigned(after) || !removes_trust(before, after) ||
+        !selkie_rights_allow(after.credential->rights, "store-read")) {
+        return true;
+    }
+    const struct selkie_kv_status status = kv_status_of(agent);
+    const bool keeps_authority = trusts_authority(after, before.credential->authority);
+    const uint64_t count = keeps_authority ? status.unendorsed_records - status.orphans : status.entries;
+    return count == 0 ||
+           error_set(error,
+                     "%" PRIu64 " record%s of the store would no longer be replicated: first run `selkie kv endorse` "
+                     "on a member with the new credential and store:*, " FORCE_ADVICE,
+                     count, count == 1 ? "" : "s");
+}
+
 bool dependents_check(const struct agent *agent, const struct selkie_credential_info *credential, bool has_key,
                       struct error *error) {
     const struct trust before = {&agent->credential.info, agent->keys.count > 0}, after = {credential, has_key};
-    return check_members(agent->member.node, before, after, error);
+    return check_members(agent->member.node, before, after, error) && check_records(agent, before, after, error);
 }

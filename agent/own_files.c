@@ -130,6 +130,16 @@ static bool check_kv_link(const char *path, struct error *error) {
     return good;
 }
 
+/* Revocations would be appended to the other file, or replaced with it. */
+static bool check_revocations_file(const struct agent_options *options, struct error *error) {
+    const char *path = options->revocations_file;
+    const bool is_used = is_used_for(path, options->snapshot) || is_used_for(path, options->kv.file) ||
+                         is_file_with_suffix(path, options->snapshot, REGISTRY_FILE_SUFFIX) ||
+                         is_same_file(path, options->credential) || is_same_file(path, options->key) ||
+                         is_same_file(path, options->socket);
+    return !is_used || error_set(error, "--revocations-file %s: the agent needs this path for another setting", path);
+}
+
 bool own_files_check(const struct agent_options *options, struct error *error) {
     const char *kv_file = options->kv.file;
     if (is_same_file(kv_file, options->snapshot)) {
@@ -138,7 +148,8 @@ bool own_files_check(const struct agent_options *options, struct error *error) {
     if (is_same_file(kv_file, options->socket)) {
         return error_set(error, "--kv-file %s is also the socket: the store needs a file of its own", kv_file);
     }
-    bool good = check_kv_link(kv_file, error) && check_socket("socket", options->socket, error);
+    bool good = check_revocations_file(options, error) && check_kv_link(kv_file, error) &&
+                check_socket("socket", options->socket, error);
     for (size_t i = 0; good && i < options->client_sockets.count; i++) {
         good = check_client_socket(options, i, error);
     }

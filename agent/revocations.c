@@ -19,7 +19,7 @@ static void warn_unless_writable(const char *path, const struct log *log) {
     if (access(access(path, F_OK) == 0 ? path : dirname(copy), W_OK) != 0) {
         log_write(log, SELKIE_LOG_WARNING,
                   "cannot write %s: %s. A restart will lose the revocations until another member sends them: use "
-                  "--snapshot with a writable directory",
+                  "--revocations-file with a writable directory",
                   path, strerror(errno));
     }
     free(copy);
@@ -29,6 +29,9 @@ void revocations_choose_path(struct agent *agent, const struct agent_options *op
     struct revocations *revocations = &agent->revocations;
     const bool has_snapshot = agent->options.snapshot[0] != '\0' && agent->snapshot_conflict == NULL;
     const char *base = has_snapshot ? agent->options.snapshot : options->credential;
+    if (agent->options.revocations_file[0] != '\0') {
+        snprintf(revocations->path, sizeof revocations->path, "%s", agent->options.revocations_file);
+    }
     if (revocations->path[0] == '\0' && base[0] != '\0') {
         snprintf(revocations->path, sizeof revocations->path, "%s" REVOCATIONS_SUFFIX, base);
         revocations->is_written_by_agent = agent->member.node != NULL;

@@ -1,5 +1,5 @@
-/* Where the agent keeps revocations: in SNAPSHOT.revocations, or without a snapshot in CREDENTIAL.revocations. The
- * libuv host writes the file, unless the agent had neither setting when it started. */
+/* Where the agent keeps revocations: in --revocations-file, or SNAPSHOT.revocations, or CREDENTIAL.revocations. The
+ * libuv host writes the file, unless the agent had none of these settings when it started. */
 #ifndef SELKIE_AGENT_REVOCATIONS_H
 #define SELKIE_AGENT_REVOCATIONS_H
 

@@ -506,6 +506,10 @@ paths:
   /v1/reload:
     post:
       summary: Reload the settings
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, properties: {force: {type: boolean}}}
       responses:
         '200':
           description: OK
@@ -689,6 +693,10 @@ components:
         maintenance: {type: [string, 'null']}
         self: {type: boolean}
         rtt_s: {type: [number, 'null']}
+        certified_name: {type: string}
+        reported_by: {type: string}
+        revoked: {type: boolean}
+        trusts_key: {type: boolean}
         suspected_by: {type: [string, 'null']}
         confirmed_by: {type: array, items: {type: string}}
         generation: {type: integer, format: int64}
@@ -802,6 +810,7 @@ components:
         term: {type: integer, format: int64}
         name: {type: string}
         payload: {type: string}
+        certified_name: {type: string}
         level: {type: string, enum: [error, warning, info]}
         message: {type: string}
     Reachability:
@@ -840,6 +849,7 @@ components:
         bound: {type: string}
         cluster: {type: string}
         encrypted: {type: boolean}
+        credential: {$ref: '#/components/schemas/OwnCredential'}
         members: {$ref: '#/components/schemas/Counters'}
         isolated: {type: boolean}
         snapshot: {oneOf: [{$ref: '#/components/schemas/Snapshot'}, {type: 'null'}]}
@@ -855,6 +865,20 @@ components:
         dns: {type: array, items: {type: string}}
         handlers: {type: array, items: {type: string}}
         seeds: {type: array, items: {$ref: '#/components/schemas/Seed'}}
+    OwnCredential:
+      type: [object, 'null']
+      properties:
+        file: {type: string}
+        revocations_file: {type: string}
+        name: {type: [string, 'null']}
+        rights: {type: [string, 'null']}
+        serial: {type: [integer, 'null'], format: int64}
+        authority: {type: [string, 'null']}
+        trusted: {type: array, items: {type: string}}
+        revoked: {type: boolean}
+        trusts_key: {type: boolean}
+        revocations_stored: {type: boolean}
+        peers_refused: {type: integer, format: int64}
     Snapshot:
       type: object
       required: [writing, error]

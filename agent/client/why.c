@@ -26,6 +26,7 @@ static void print_accusers(const json_t *accused, const json_t *names) {
         const char *between = i + 1 < count ? ", " : " and ";
         print_member(i == 0 ? ", confirmed by " : between, json_text_of(names, address), address);
     }
+    printable_print(", first reported by ", json_text_of(accused, "reported_by"));
     printf("\n");
 }
 
@@ -63,7 +64,8 @@ const struct command why_command = {
     .words = "MEMBER",
     .description =
         "Prints the status of a member, which member suspected it, which members confirmed the suspicion, and its\n"
-        "recent events. MEMBER is a name or an address.\n",
+        "recent events. With credentials, it also names the peer that first reported each change, which cannot be\n"
+        "forged. MEMBER is a name or an address.\n",
     .least_words = 1,
     .most_words = 1,
     .options = &(struct client_options){.socket = ""},

@@ -89,6 +89,9 @@ json_t *describe_member(const struct selkie_node_member *member) {
     json_put(object, "rtt_s", member->round_trip_us > 0 ? json_seconds(member->round_trip_us) : json_null());
     json_put(object, "suspected_by", member->has_accuser ? describe_address(&member->accuser) : json_null());
     json_put(object, "confirmed_by", json_array());
+    if (member->reported_by != NULL) {
+        json_put(object, "reported_by", json_text(member->reported_by));
+    }
     json_put(object, "generation", json_count(selkie_inet_generation(&member->address)));
     return object;
 }

@@ -114,8 +114,8 @@ size_t agent_event_copy_size(const struct agent_event *event) {
     const struct selkie_node_instance *instance = &event->instance;
     size_t service_size = instance->service != NULL ? strlen(instance->service) + 1 + strlen(instance->tags) + 1 : 0;
     return strlen(member->name) + 1 + tag_text_size(member->tags) + selkie_node_services_size(member) + service_size +
-           event_size + optional_size(member->certified_name) + optional_size(event->certified_name) +
-           (event->accusers != NULL ? sizeof *event->accusers : 0);
+           event_size + optional_size(member->certified_name) + optional_size(member->reported_by) +
+           optional_size(event->certified_name) + (event->accusers != NULL ? sizeof *event->accusers : 0);
 }
 
 static const void *put(char **buffer, const void *bytes, size_t size) {
@@ -134,6 +134,7 @@ struct agent_event agent_event_copy(const struct agent_event *event, char *buffe
     copy.member.tags = put(&buffer, event->member.tags, tag_text_size(event->member.tags));
     copy.member.former_tags = NULL;
     copy.member.certified_name = put_optional(&buffer, event->member.certified_name);
+    copy.member.reported_by = put_optional(&buffer, event->member.reported_by);
     copy.certified_name = put_optional(&buffer, event->certified_name);
     if (event->member.services != NULL) {
         copy.member.services = put(&buffer, event->member.services, selkie_node_services_size(&event->member));

@@ -72,7 +72,9 @@ static void put_own(struct handler_input *input, const struct agent *agent, cons
     put(input, "SELKIE_MEMBER_ADDRESS",
         agent_event_has_member(event) ? selkie_inet_format(&event->member.address, address) : "");
     const char *certified_name = event->name != NULL ? event->certified_name : event->member.certified_name;
-    put(input, "SELKIE_CERTIFIED_NAME", certified_name != NULL ? certified_name : "");
+    if (certified_name != NULL) {
+        put(input, "SELKIE_CERTIFIED_NAME", certified_name);
+    }
     put_tags(input, "SELKIE_MEMBER_TAG_", event->member.tags);
     if (event->is_about_leader) {
         put_leader(input, event);

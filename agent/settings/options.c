@@ -68,6 +68,15 @@ static bool read_address(void *values, const struct setting *setting, const char
            (strchr(text, '%') != NULL || address_text_read(text, SELKIE_UV_PORT, &address, error));
 }
 
+/* People give the secret itself instead of its file, so the error does not quote the value. */
+static bool read_secret_path(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct setting as_text = *setting;
+    as_text.kind = SETTING_TEXT;
+    return strlen(text) < setting->size
+               ? setting_read(&as_text, values, text, error)
+               : error_set(error, "a path of at most %zu bytes is expected", setting->size - 1);
+}
+
 static bool check_addresses(const char *list, unsigned port, struct error *error) {
     const char *text;
     size_t length;
@@ -221,6 +230,7 @@ enum { ON_RELOAD = 1, ON_RESTART };
 #define DURATION(field, min, max, when) NUMBER(field, SETTING_DURATION, min, max, when)
 #define SWITCH(field, when) NUMBER(field, SETTING_SWITCH, 0, 1, when)
 #define TEXT(field, when) SETTING_TEXT, 0, 0, FIELD(field), NULL, NULL, (when)
+#define SECRET_PATH(field) SETTING_TEXT_FUNCTION, 0, 0, FIELD(field), NULL, read_secret_path, ON_RELOAD
 #define ADDRESS(field, when) SETTING_FUNCTION, 0, 0, FIELD(field), NULL, read_address, (when)
 #define CHOICE(field, names, when) SETTING_CHOICE, 0, 0, FIELD(field), (names), NULL, (when)
 
@@ -228,11 +238,11 @@ static const struct setting cluster_settings[] = {
     {"join", "HOST", "a seed: the name or address of a member to join through; can be repeated, or separated by commas",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_seeds, ON_RELOAD)},
     {"key", "FILE", "encrypt gossip with the key in this file, which all members need; `selkie keygen` generates one",
-     TEXT(key, ON_RELOAD)},
+     SECRET_PATH(key)},
     {"credential", "FILE",
      "use this member's own keys, certified name and rights instead of a shared key; `selkie credential new` issues "
      "them",
-     TEXT(credential, ON_RELOAD)},
+     SECRET_PATH(credential)},
     {"unencrypted", "MODE",
      "refuse, accept or send plaintext packets; used to enable encryption in a running cluster (refuse)",
      CHOICE(plaintext, plaintext_names, ON_RELOAD)},
@@ -268,6 +278,10 @@ static const struct setting member_settings[] = {
     {"snapshot", "FILE",
      "save the known members in this file, so that the agent can rejoin without seeds after a restart",
      TEXT(snapshot, ON_RESTART)},
+    {"revocations-file", "FILE",
+     "keep the revocations of credentials in this file (the path of the snapshot, or else of the credential, with "
+     "the suffix .revocations)",
+     TEXT(revocations_file, ON_RESTART)},
     {"replay", NULL, "also receive recent events that were sent before this member joined", SWITCH(replay, ON_RESTART)},
     {"socket", "PATH", "the control socket, which the other commands connect to (" SOCKET_OF_SYSTEM " for root)",
      TEXT(socket, ON_RESTART)},
@@ -283,9 +297,9 @@ static const struct setting member_settings[] = {
     {"http-token", "FILE",
      "require the token in this file for the API on --http; without a token, the API is only served on loopback "
      "addresses",
-     TEXT(http_token, ON_RELOAD)},
+     SECRET_PATH(http_token)},
     {"http-view-token", "FILE", "like --http-token, but this token cannot read the key-value store; both can be set",
-     TEXT(http_view_token, ON_RELOAD)},
+     SECRET_PATH(http_view_token)},
     {"metrics-omit-alive", NULL,
      "export selkie_member_status only for members that are not alive; recommended for more than 100 members",
      SWITCH(metrics_omit_alive, ON_RELOAD)},

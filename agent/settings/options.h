@@ -35,6 +35,7 @@ struct agent_options {
     struct seed_commands seed_commands;
     char cluster[NAME_SIZE];
     char key[PATH_SIZE], credential[PATH_SIZE], snapshot[PATH_SIZE], config[PATH_SIZE];
+    char revocations_file[PATH_SIZE];
     char socket[SOCKET_PATH_SIZE];
     struct client_socket_settings client_sockets;
     char http[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */

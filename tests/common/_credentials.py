@@ -32,7 +32,7 @@ class Authority:
 
     def public(self):
         """The line that makes a member trust this authority."""
-        return _run("authority", "public", "--authority", self.path)
+        return _run("authority", "public", self.path)
 
     def text(self, name, rights="all"):
         """A new credential. The name of a group is `*.GROUP`."""
