@@ -16,6 +16,7 @@ from typing import Any
 sys.dont_write_bytecode = True  # keeps the source tree clean
 
 import agent_seeds  # noqa: E402
+import credential_seeds
 import frame_seeds
 import instance_seeds  # noqa: E402
 import kv_seeds  # noqa: E402
@@ -865,6 +866,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("member_data", member_data),
         ("node", node),
         ("envelope", envelope),
+        ("credentials", credential_seeds.credentials),
         ("events", events),
         ("messages", messages),
         ("frames", frame_seeds.frames),
