@@ -834,6 +834,29 @@ def fingerprint(key: bytes) -> str:
     return hashlib.blake2b(b"selkie key fingerprint 1", key=key, digest_size=16).hexdigest()[:16]
 
 
+# ---- signed_events: steps with a kind, a number, the offset of a changed byte, and bytes ----
+
+
+def signed_events() -> Seeds:
+    def step(what: int, number: int, data: bytes = b"", changed: int = 0xFFFF) -> bytes:
+        return struct.pack(">BBHH", what, number, changed, len(data)) + data
+
+    def query(name: bytes) -> bytes:
+        return step(0, 1, name + b"\0" + bytes(8) + b"\0\0\1\1\0\0")
+
+    event = b"event\0payload"
+    yield "events", step(0, 0, event) + step(0, 0, b"other\0") + step(0, 3) + step(0, 9, b"later") + step(4, 20)
+    yield "changed", b"".join(step(0, 0, event, offset) for offset in (0, 1, 21, 22, 30, 36, 50, 150, 200))
+    yield "queries", b"".join(map(query, (b"echo", b"selkie:credentials", b"selkie:reach", b"selkie:keys")))
+    yield "revoked", query(b"echo") + step(0, 0, event) + step(1, 1) + step(0, 0, event) + step(4, 20)
+    yield "forged-revocations", b"".join(step(1, 2, changed=offset) for offset in (1, 9, 17, 18, 40))
+    revocations = b"".join(step(1, 7 * 32 + first) for first in (2, 10, 18))
+    sums = b"".join(step(2, form, bytes(size)) for form in range(4) for size in (2, 4, 256))
+    yield "sums", revocations + sums + step(2, 1, bytes(256), changed=0)
+    asked = b"".join(step(3, 0, text) for text in (b" c 2", b" c 3", b" a 1", b" " + b"x" * 70))
+    yield "confirmations", step(1, 2) + asked + step(3, 0, changed=0)
+
+
 # ---- seed_sources: an SRV answer, the output of a program, a list of seeds or an address ----
 
 
@@ -868,6 +891,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("envelope", envelope),
         ("credentials", credential_seeds.credentials),
         ("events", events),
+        ("signed_events", signed_events),
         ("messages", messages),
         ("frames", frame_seeds.frames),
         ("kv", kv_seeds.links),

@@ -88,6 +88,7 @@ struct selkie_revocation {
     char authority[SELKIE_FINGERPRINT_SIZE]; /* the fingerprint of the issuer */
     char line[304];                          /* the `revocation` line, with its newline */
     bool has_more;                           /* host.revoked: another call follows at once */
+    bool is_repeat;                          /* host.revoked: it has had this line before, and did not store it */
 };
 
 /* ---- Nodes ------------------------------------------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
+#include "node/messages/inbox.h"
 #include "node/transport/pairwise/pairwise.h"
 
 /* ---- The credential ---- */
@@ -69,6 +70,9 @@ void credentials_review(selkie_node *node) {
     candidate_cache_invalidate(node);
     pairwise_review(node);
     revocations_review(node);
+    events_review(node);
+    queries_review(node);
+    inbox_review(node);
 }
 
 /* ---- Inspection ---- */

@@ -37,7 +37,9 @@ void signers_trust(unsigned member, unsigned authority) {
 void signers_start(void) {
     for (unsigned i = 0; i < network.count; i++) {
         network.options.name = name_of(i);
-        network_start(&network, i, "10.0.0.1");
+        if (node_of(i) == NULL) {
+            network_start(&network, i, "10.0.0.1");
+        }
     }
     network.options.name = NULL;
     assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));

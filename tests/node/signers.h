@@ -16,7 +16,7 @@ void signers_issue(unsigned member, unsigned issuer, const char *rights);
 /* Makes that credential trust a further authority. */
 void signers_trust(unsigned member, unsigned authority);
 
-/* Starts all members, and waits until they know each other and the clock of events. */
+/* Starts the members that do not run yet, and waits until all know each other and the clock of events. */
 void signers_start(void);
 
 /* Lets a member do what its certificate does not allow. */

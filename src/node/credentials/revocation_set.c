@@ -57,6 +57,7 @@ static void fill_item(selkie_node *node, struct revocation_set *set, struct held
     set->sums[held->bucket] += hash - held->hash;
     set->digest += hash - held->hash;
     held->hash = hash;
+    held->is_reported = false;
     held->number = ++node->revocations.added;
     memmove(held->bytes, revocation->bytes, revocation->size);
     (void)revocation_read(&(struct selkie_reader){held->bytes, revocation->size, false}, &held->revocation);

@@ -11,9 +11,10 @@ enum { REVOCATIONS_MAX = 32768, REVOCATION_BUCKETS = 64 };
 struct held_revocation {
     struct revocation revocation; /* points to `bytes` */
     struct hash_link by_name;
-    uint64_t number; /* see revocations/revocations.h */
-    uint32_t bucket; /* by its name */
-    uint32_t hash;   /* of its name and `before` */
+    uint64_t number;  /* see revocations/revocations.h */
+    bool is_reported; /* to the host */
+    uint32_t bucket;  /* by its name */
+    uint32_t hash;    /* of its name and `before` */
     unsigned char bytes[REVOCATION_MAX];
 };
 

@@ -15,9 +15,9 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
     X(NONE,       "none",       PATTERN_NONE,     "") \
     X(SERVICE,    "service:",   PATTERN_ANY_CASE, "members/data_rights.c") \
     X(TAG,        "tag:",       PATTERN_PREFIX,   "members/data_rights.c") \
-    X(EVENT,      "event:",     PATTERN_PREFIX,   "") \
-    X(VOTE,       "vote:",      PATTERN_ANY_CASE, "members/data_rights.c") \
-    X(OPERATE,    "operate",    PATTERN_NONE,     "") \
+    X(EVENT,      "event:",     PATTERN_PREFIX,   "events/signing.c") \
+    X(VOTE,       "vote:",      PATTERN_ANY_CASE, "leader/leader.c leader/settings.c leader/voters.c members/data_rights.c") \
+    X(OPERATE,    "operate",    PATTERN_NONE,     "events/signing.c leader/leader.c leader/settings.c leader/voters.c") \
     X(OWNER,      "owner",      PATTERN_NONE,     "messages/owners.c") \
     X(JOB,        "job:",       PATTERN_WHOLE,    "messages/owners.c") \
     X(STORE,      "store:",     PATTERN_PREFIX,   "") \

@@ -4,6 +4,8 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/events/gossip.h"
+#include "node/members/certified_sender.h"
 #include "node/members/tags.h"
 
 /* ---- The send queue ---- */
@@ -23,7 +25,7 @@ struct event_draft {
     uint64_t ends_at; /* as in struct event */
     const void *text; /* name, zero, payload */
     size_t text_size;
-    size_t size; /* with the head */
+    size_t size; /* with the head and the signature, when it was accepted */
 };
 
 enum {
@@ -99,6 +101,7 @@ static void event_queue_free(selkie_node *node) {
 #define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock may advance this far at any time, */
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and this far once per CLOCK_LEAP_INTERVAL */
 #define CLOCK_LEAP_INTERVAL SELKIE_S(600)
+#define CLOCK_CEILING (UINT64_C(1) << 60) /* with credentials, plus the wall clock */
 
 enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spreads in about a second */
 
@@ -149,11 +152,18 @@ void events_note_missing(selkie_node *node) {
 
 /* A malicious member could move the clock to its maximum, after which no event can be sent. With rate-limited leaps
  * that takes a year. Other members follow a clock that is far ahead as fast as it got there. A node that has just
- * joined has no clock yet, and accepts any. */
+ * joined has no clock yet, and accepts any.
+ *
+ * P42.14: with credentials, a hostile member must not block others. It could use up their leaps, and move a sender's
+ * clock out of their reach. So all members accept the same times, up to a ceiling that rises faster than events come. */
 bool events_advance_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
-    if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
+    if (!trust_accepts_unsigned(node)) {
+        if (ahead > 0 && clock > CLOCK_CEILING + node_date(node, node->now) * 1000) {
+            return false;
+        }
+    } else if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
         if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) { /* P32.16 */
             return false;
         }
@@ -167,14 +177,38 @@ bool events_advance_clock(selkie_node *node, uint64_t clock) {
     return true;
 }
 
-enum selkie_verdict events_receive(selkie_node *node, const struct event_header *head, const void *bytes, size_t size) {
+/* P42.8: most copies are duplicates, and need no verification. */
+static enum selkie_verdict admit_event(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
+    if (event_log_is_duplicate(&node->events.log, &(struct event){.time = head->time, .id = head->id})) {
+        return SELKIE_KNOWN;
+    }
+    const enum selkie_verdict verdict = event_verify(node, head, bytes, size);
+    if (verdict != SELKIE_NEW) {
+        return verdict;
+    }
+    if (!event_quota_spend(node, event_signer(head), size)) {
+        problem_report(node, PROBLEM_NOT_ALLOWED, NULL, "a member without an event right sends too many queries");
+        return SELKIE_KNOWN;
+    }
+    if (!events_advance_clock(node, head->time)) {
+        return trust_accepts_unsigned(node) ? SELKIE_REFUSED : SELKIE_KNOWN;
+    }
+    return SELKIE_NEW;
+}
+
+enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
     uint64_t lifetime_us;
-    if (!is_valid(head, &lifetime_us) || !events_advance_clock(node, head->time)) { /* P32.4 */
+    if (!is_valid(head, &lifetime_us)) { /* P32.4 */
         return SELKIE_REFUSED;
+    }
+    const enum selkie_verdict verdict = admit_event(node, head, bytes, size);
+    if (verdict != SELKIE_NEW) {
+        return verdict;
     }
     bool is_old = events->knows_clock && head->time <= events->base;
     struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .delivered = is_old};
+    event.authority = head->certificate.authority;
     event.received_at = is_old ? 0 : node->now;
     event.ends_at = expiry_of(node, lifetime_us);
     enum event_added added = event_log_add(node, &event, bytes);
@@ -186,7 +220,7 @@ enum selkie_verdict events_receive(selkie_node *node, const struct event_header 
         return SELKIE_KNOWN;
     }
     snapshot_change(node, false);
-    if (!is_old) {
+    if (!is_old || !trust_accepts_unsigned(node)) { /* P42.15: if our base is too high, Known spreads our clock */
         events->received_at = node->now;
         schedule_repair(node);
     }
@@ -258,12 +292,18 @@ static bool clear_to_publish(selkie_node *node, const struct event_draft *draft)
 static bool publish(selkie_node *node, const struct event_draft *draft) {
     struct events *events = &node->events;
     unsigned char bytes[EVENT_MAX];
-    struct selkie_writer writer = {bytes, sizeof bytes, false};
-    struct event event = {.time = events->clock + 1, .received_at = node->now, .ends_at = draft->ends_at};
-    event.id = event_head_put(&writer, draft->kind, event.time, node_self(node));
-    selkie_put(&writer, draft->text, draft->text_size);
-    SELKIE_ASSERT(!writer.failed);
-    event.size = (uint16_t)(sizeof bytes - writer.left);
+    struct event_header head = {.kind = draft->kind,
+                                .time = events->clock + 1,
+                                .sender = *node_self(node),
+                                .text = draft->text,
+                                .text_size = draft->text_size};
+    const size_t size = event_encode(node, bytes, &head);
+    const struct event event = {.time = head.time,
+                                .id = head.id,
+                                .received_at = node->now,
+                                .ends_at = draft->ends_at,
+                                .authority = head.certificate.authority,
+                                .size = (uint16_t)size};
     if (event_log_add(node, &event, bytes) != EVENT_ADDED) {
         return false;
     }
@@ -279,11 +319,21 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
     return true;
 }
 
+/* Returns 0, or the error for an event that our credential does not allow, or that does not fit with it. */
+static int validate_draft(selkie_node *node, const struct event_draft *draft) {
+    const size_t limit = min_size(selkie_broadcast_limit(node->engine), EVENT_MAX);
+    const int error = event_require_right(node, draft->kind, draft->text);
+    return error == 0 && event_size_for(node, draft->text_size) > limit ? SELKIE_NODE_E_EVENT_TOO_LARGE
+                                                                        : error; /* P32.5 */
+}
+
 /* A query that has timed out in the queue is dropped: nobody is waiting for its answers. */
 static void publish_queued(selkie_node *node) {
     const struct event_draft *draft;
     while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
-        if (draft->ends_at > node->now && !(clear_to_publish(node, draft) && publish(node, draft))) { /* P32.8 */
+        if (validate_draft(node, draft) != 0) { /* the credential has changed */
+            node->stats.events_dropped++;
+        } else if (draft->ends_at > node->now && !(clear_to_publish(node, draft) && publish(node, draft))) { /* P32.8 */
             uint64_t interval_ends = node->events.queue.interval_start + EVENT_PACING_INTERVAL;
             node_lower_deadline(node, DEADLINE_ORDER,
                                 interval_ends > node->now ? interval_ends : node->now + EVENT_PACING_INTERVAL);
@@ -307,14 +357,18 @@ int events_send(selkie_node *node, enum event_kind kind, const void *text, size_
                                       .ends_at = expiry_of(node, lifetime_us),
                                       .text = text,
                                       .text_size = size,
-                                      .size = event_head_size(node_self(node)) + size};
+                                      .size = event_size_for(node, size)};
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    if (draft.size > selkie_broadcast_limit(node->engine)) { /* P32.5 */
-        return SELKIE_NODE_E_EVENT_TOO_LARGE;
+    const int error = validate_draft(node, &draft);
+    if (error != 0) {
+        return error;
     }
     if (!make_log_space(node, queue->count + 1, queue->bytes + event_log_footprint(draft.size))) { /* P32.6 */
+        return SELKIE_NODE_E_BUSY;
+    }
+    if (!event_quota_spend(node, trust_own(node), draft.size)) {
         return SELKIE_NODE_E_BUSY;
     }
     notice_own_pause(node);
@@ -413,12 +467,14 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
 void events_deliver(selkie_node *node, const struct event_header *head) {
     const char *name = (const char *)head->text;
     size_t skipped = strlen(name) + 1;
+    const struct certified_sender sender = certified_sender_of(node, event_signer(head), &head->sender);
     const struct selkie_node_event delivered = {.struct_size = sizeof delivered,
                                                 .name = name,
                                                 .payload = name + skipped,
                                                 .payload_size = head->text_size - skipped,
                                                 .sender = head->sender,
-                                                .time = head->time};
+                                                .time = head->time,
+                                                .certified_name = certified_sender_name(&sender)};
     node->stats.events_told++;
     if (node->host.event != NULL) {
         node->host.event(node->host.ctx, &delivered);
@@ -438,8 +494,8 @@ bool events_next(selkie_node *node, struct event_copy *next) {
         return false;
     }
     bool follows_gap = event->time > events->delivered_time + 1;
-    if (follows_gap && node->now - event->received_at < ORDER_WAIT) { /* P32.17 */
-        node_lower_deadline(node, DEADLINE_ORDER, event->received_at + ORDER_WAIT);
+    if (follows_gap && node->now - event_log_waiting_since(event) < ORDER_WAIT) { /* P32.17 */
+        node_lower_deadline(node, DEADLINE_ORDER, event_log_waiting_since(event) + ORDER_WAIT);
         return false;
     }
     if (follows_gap) {
@@ -448,8 +504,37 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     events->delivered_time = max_u64(events->delivered_time, event->time);
     event_log_mark_delivered(&events->log, event);
     next->ends_at = event->ends_at;
-    memcpy(next->bytes, event->bytes, event->size + 1u);
-    return event_head_read(next->bytes, event->size, &next->head);
+    memcpy(next->bytes, event->bytes, event->size);
+    if (!event_head_read_fields(next->bytes, event->size, &next->head)) {
+        return false;
+    }
+    next->head.certificate.authority = event->authority;
+    next->bytes[(size_t)(next->head.text - next->bytes) + next->head.text_size] =
+        '\0'; /* or the certificate's version */
+    return true;
+}
+
+static bool is_still_trusted(const selkie_node *node, const struct event *event) {
+    struct event_header head;
+    enum validity validity = CERTIFICATE_UNTRUSTED;
+    if (event->authority != 0 && event_head_read_fields(event->bytes, event->size, &head)) {
+        head.certificate.authority = event->authority;
+        validity = trust_recheck(node, &head.certificate);
+    }
+    return validity == CERTIFICATE_VALID || (validity == CERTIFICATE_UNTRUSTED && trust_accepts_unsigned(node));
+}
+
+/* P42.11: an expired event stays in the log, but repair neither lists nor sends it. */
+void events_review(selkie_node *node) {
+    struct event_log *log = &node->events.log;
+    for (uint32_t i = 0; i < log->count; i++) {
+        struct event *event = log->events[i];
+        if (event->ends_at != 0 && !is_still_trusted(node, event)) {
+            event->ends_at = 0;
+            event_log_mark_delivered(log, event);
+            event_gossip_withdraw(node, event->id, event->size);
+        }
+    }
 }
 
 void events_free(selkie_node *node) {

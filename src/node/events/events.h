@@ -16,6 +16,7 @@
 #include "base/list.h"
 #include "node/events/head.h"
 #include "node/events/log.h"
+#include "node/events/signing.h"
 
 struct event_queue {
     struct list list;
@@ -46,6 +47,7 @@ struct event_copy {
 struct events {
     struct event_log log;
     struct event_queue queue;
+    struct event_quota quota;
     uint64_t clock;          /* the Lamport clock: the highest time that we know */
     uint64_t leapt_at;       /* when the clock last jumped by more than CLOCK_STEP_MAX */
     uint64_t base;           /* events up to this time are not delivered */
@@ -93,7 +95,7 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
 bool events_advance_clock(selkie_node *node, uint64_t clock);
 
 /* Handles an event from gossip or repair. It must not be a marker. */
-enum selkie_verdict events_receive(selkie_node *node, const struct event_header *head, const void *bytes, size_t size);
+enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size);
 
 /* Returns true if the member that the clock check asked first has had its time to answer. */
 bool events_is_clock_check_overdue(const selkie_node *node);
@@ -122,6 +124,9 @@ void events_deliver(selkie_node *node, const struct event_header *head);
 
 /* Returns true while own events are queued or still being gossiped, so that leaving would lose them. */
 bool events_are_in_flight(const selkie_node *node);
+
+/* Drops the events that are revoked, or no longer trusted. */
+void events_review(selkie_node *node);
 
 void events_free(selkie_node *node);
 

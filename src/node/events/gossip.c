@@ -28,10 +28,10 @@ static void schedule_rounds(selkie_node *node, unsigned rounds) {
     }
 }
 
-static enum selkie_verdict receive_broadcast(selkie_node *node, const struct event_header *head, const void *bytes,
+static enum selkie_verdict receive_broadcast(selkie_node *node, struct event_header *head, const void *bytes,
                                              size_t size) {
     if (head->kind == EVENT_KIND_MARKER) {
-        return propagation_receive_marker(node, head) ? SELKIE_NEW : SELKIE_KNOWN;
+        return propagation_receive_marker(node, head, bytes, size);
     }
     return events_receive(node, head, bytes, size);
 }
@@ -83,6 +83,10 @@ const struct selkie_broadcasts *event_gossip_handler(struct selkie_broadcasts *h
                                           .done = on_done,
                                           .wants = wants_broadcasts};
     return handler;
+}
+
+void event_gossip_withdraw(selkie_node *node, uint64_t id, size_t size) {
+    node_check(node, selkie_withdraw_broadcast(node->engine, &(struct key){.id = id, .size = size}));
 }
 
 /* Sends the whole backlog to a few members, or as much of it as a round allows. Returns false if nothing was sent. */

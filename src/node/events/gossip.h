@@ -10,4 +10,7 @@ const struct selkie_broadcasts *event_gossip_handler(struct selkie_broadcasts *h
 /* Timer: runs one gossip round. */
 void event_gossip_run(selkie_node *node);
 
+/* Stops gossiping an event. */
+void event_gossip_withdraw(selkie_node *node, uint64_t id, size_t size);
+
 #endif

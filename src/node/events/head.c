@@ -1,5 +1,6 @@
 #include "node/events/head.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "node/core/codec.h"
@@ -10,16 +11,29 @@ size_t event_head_size(const struct selkie_inet *sender) {
     return selkie_inet_is_v4(sender) ? EVENT_HEAD_V4 : EVENT_HEAD_MAX;
 }
 
-uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint64_t time,
-                        const struct selkie_inet *sender) {
+uint64_t event_head_put(struct selkie_writer *writer, unsigned kind, uint64_t time, const struct selkie_inet *sender) {
     const struct selkie_writer before = *writer;
-    selkie_put_u8(writer, (uint8_t)((unsigned)kind << EVENT_KIND_SHIFT | (selkie_inet_is_v4(sender) ? 0u : EVENT_V6)));
+    selkie_put_u8(writer, (uint8_t)(kind << EVENT_KIND_SHIFT | (selkie_inet_is_v4(sender) ? 0u : EVENT_V6)));
     selkie_put_u64(writer, time);
     codec_put_identity(writer, sender);
     return codec_hash(0, before.next, before.left - writer->left);
 }
 
-bool event_head_read(const void *bytes, size_t size, struct event_header *head) {
+/* P42.7: the body of a signed event has a size, and ends before the certificate and the signature. */
+static bool read_signed_body(struct selkie_reader *reader, struct event_header *head) {
+    uint16_t text_size;
+    if (!selkie_get_u16(reader, &text_size) || text_size > reader->left) {
+        return false;
+    }
+    head->kind -= EVENT_KIND_SIGNED;
+    head->text = reader->next;
+    head->text_size = text_size;
+    reader->next += text_size;
+    reader->left -= text_size;
+    return certificate_read(reader, &head->certificate) && reader->left == SIGNATURE_SIZE;
+}
+
+bool event_head_read_fields(const void *bytes, size_t size, struct event_header *head) {
     struct selkie_reader reader = {bytes, size, false};
     uint8_t flags = 0;
     if (size > EVENT_MAX || !selkie_get_u8(&reader, &flags) || !selkie_get_u64(&reader, &head->time) ||
@@ -27,10 +41,28 @@ bool event_head_read(const void *bytes, size_t size, struct event_header *head) 
         return false;
     }
     head->kind = flags >> EVENT_KIND_SHIFT;
-    head->id = codec_hash(0, bytes, size - reader.left); /* P32.13 */
     head->text = reader.next;
     head->text_size = reader.left;
-    return true;
+    head->certificate = (struct certificate){0};
+    return head->kind / EVENT_KIND_SIGNED != 1 || read_signed_body(&reader, head);
+}
+
+bool event_head_read(const void *bytes, size_t size, struct event_header *head) {
+    unsigned char hash[crypto_generichash_BYTES_MIN];
+    if (!event_head_read_fields(bytes, size, head)) {
+        return false;
+    }
+    if (head->certificate.bytes == NULL) {
+        head->id = codec_hash(0, bytes, size - head->text_size); /* P32.13 */
+        return true;
+    }
+    crypto_generichash(hash, sizeof hash, bytes, size - SIGNATURE_SIZE, NULL, 0); /* P42.8 */
+    return selkie_get_u64(&(struct selkie_reader){hash, sizeof hash, false}, &head->id);
+}
+
+bool query_is_reserved(const char *name) {
+    static const char prefix[] = "selkie:";
+    return strncmp(name, prefix, sizeof prefix - 1) == 0;
 }
 
 static bool get_list(struct selkie_reader *reader, const char **texts) {

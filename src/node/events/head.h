@@ -2,6 +2,7 @@
 #ifndef SELKIE_NODE_EVENTS_HEAD_H
 #define SELKIE_NODE_EVENTS_HEAD_H
 
+#include "node/credentials/certificate.h"
 #include "selkie/codec.h"
 #include "selkie/inet.h"
 
@@ -15,27 +16,38 @@ enum {
 enum event_kind {
     EVENT_KIND_PLAIN,
     EVENT_KIND_QUERY,
-    EVENT_KIND_MARKER, /* see propagation.h */
-    EVENT_KIND_EMPTY   /* only advances the clock */
+    EVENT_KIND_MARKER,     /* see propagation.h */
+    EVENT_KIND_EMPTY,      /* only advances the clock */
+    EVENT_KIND_SIGNED = 32 /* is added to the others on the wire: see signing.h */
 };
 
 struct event_header {
-    uint8_t kind;
+    uint8_t kind; /* without EVENT_KIND_SIGNED */
     uint64_t time, id;
     struct selkie_inet sender;
     const unsigned char *text; /* the body: the name, a zero, and the rest, depending on the kind */
     size_t text_size;
+    struct certificate certificate; /* of a signed event. Its authority is 0 unless the event has been verified */
 };
 
 /* Returns the size of a header with this sender. */
 size_t event_head_size(const struct selkie_inet *sender);
 
-/* Writes a header, and returns the event's ID. */
-uint64_t event_head_put(struct selkie_writer *writer, enum event_kind kind, uint64_t time,
-                        const struct selkie_inet *sender);
+/* Writes a header, and returns the ID that an unsigned event has. */
+uint64_t event_head_put(struct selkie_writer *writer, unsigned kind, uint64_t time, const struct selkie_inet *sender);
 
 /* Parses the header of a complete event. Returns false if it is malformed. */
 bool event_head_read(const void *bytes, size_t size, struct event_header *head);
+
+/* The same without the ID, which takes most of the time for a signed event. */
+bool event_head_read_fields(const void *bytes, size_t size, struct event_header *head);
+
+/* The built-in queries that need a right: see queries/builtin. */
+#define KEY_QUERY "selkie:keys"
+#define REACH_QUERY "selkie:reach"
+
+/* P32.33: reserved queries are never delivered to the host. */
+bool query_is_reserved(const char *name);
 
 #define QUERY_LIFETIME_MAX SELKIE_S(3600)
 

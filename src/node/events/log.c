@@ -7,6 +7,8 @@
 
 enum { SLOTS_FIRST = 16, LIMIT_COUNT = 2 * EVENTS_MAX, LIMIT_BYTES = 2 * EVENTS_BYTES }; /* with the reserve */
 
+enum { EVENT_OVERHEAD = 41 }; /* P32.6 */
+
 static bool is_before(uint64_t time, uint64_t id, uint64_t other_time, uint64_t other_id) {
     return time != other_time ? time < other_time : id < other_id;
 }
@@ -34,12 +36,24 @@ static bool contains(const struct event_log *log, const struct event *event) {
     return index < log->count && log->events[index]->id == event->id && log->events[index]->time == event->time;
 }
 
+bool event_log_is_duplicate(const struct event_log *log, const struct event *event) {
+    return !is_above_watermark(log, event) || contains(log, event); /* P32.14, P32.13 */
+}
+
+uint64_t event_log_waiting_since(const struct event *event) {
+    return event->received_at - min_u64(event->received_at, SELKIE_MS(event->late_ms));
+}
+
 size_t event_log_footprint(size_t size) {
+    return EVENT_OVERHEAD + size;
+}
+
+static size_t size_of_event(size_t size) {
     return sizeof(struct event) + size + 1;
 }
 
 static void free_event(selkie_node *node, struct event *event) {
-    node_release(node, event, event_log_footprint(event->size));
+    node_release(node, event, size_of_event(event->size));
 }
 
 /* ---- Eviction ---- */
@@ -67,7 +81,7 @@ static bool may_evict_first(const selkie_node *node, uint64_t retention_us) {
     const struct event_log *log = &node->events.log;
     const struct event *first = log->count > 0 ? log->events[0] : NULL;
     return first != NULL && first->delivered &&
-           (first->received_at == 0 || node->now - first->received_at >= retention_us);
+           (first->received_at == 0 || node->now - event_log_waiting_since(first) >= retention_us);
 }
 
 static bool fits_capacity(const struct event_log *log, uint32_t count, size_t bytes) {
@@ -115,7 +129,7 @@ static uint32_t evict_for(selkie_node *node, const struct event *event) {
 
 enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes) {
     struct event_log *log = &node->events.log;
-    if (!is_above_watermark(log, event) || contains(log, event)) { /* P32.14, P32.13 */
+    if (event_log_is_duplicate(log, event)) {
         return EVENT_DUPLICATE;
     }
     size_t footprint = event_log_footprint(event->size);
@@ -124,11 +138,15 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
         raise_watermark(node, event);
         return EVENT_DUPLICATE;
     }
-    struct event *copy = reserve_slot(node) ? node_allocate(node, footprint) : NULL;
+    struct event *copy = reserve_slot(node) ? node_allocate(node, size_of_event(event->size)) : NULL;
     if (copy == NULL) {
         return EVENT_NO_MEMORY;
     }
     *copy = *event;
+    if (index < log->count && !trust_accepts_unsigned(node)) { /* P42.13 */
+        const uint64_t late_us = node->now - event_log_waiting_since(log->events[index]);
+        copy->late_ms = (uint16_t)min_u64((late_us + 999) / 1000, UINT16_MAX);
+    }
     memcpy(copy->bytes, bytes, event->size);
     copy->bytes[event->size] = '\0';
     memmove(log->events + index + 1, log->events + index, (log->count - index) * sizeof *log->events);

@@ -15,9 +15,11 @@ enum { EVENTS_MAX = 4096, EVENTS_BYTES = 1 << 20 }; /* the capacity, without the
 
 struct event {
     uint64_t time;        /* of the Lamport clock */
-    uint64_t id;          /* a hash of the header, unique per event */
+    uint64_t id;          /* a hash, unique per event */
     uint64_t received_at; /* 0: it predates this node's membership */
     uint64_t ends_at;     /* when it expires; NEVER: it does not */
+    uint64_t authority;   /* that certified its signer; 0: it is unsigned, or was not verified */
+    uint16_t late_ms;     /* see event_log_waiting_since */
     bool delivered;       /* to the host, or it is not for the host */
     uint16_t size;
     unsigned char bytes[]; /* in wire format, followed by a zero */
@@ -39,6 +41,12 @@ size_t event_log_footprint(size_t size);
 /* Evicts events that have been kept for `retention_us`, until `count` more events with a footprint of `bytes` fit into
  * the capacity. Returns false if they do not. */
 bool event_log_make_space(selkie_node *node, uint32_t count, size_t bytes, uint64_t retention_us);
+
+/* Returns true if the log has this time and ID, or they are below its watermark. */
+bool event_log_is_duplicate(const struct event_log *log, const struct event *event);
+
+/* Returns when the event arrived. Among signed events, a late one counts from the arrival of its successor. */
+uint64_t event_log_waiting_since(const struct event *event);
 
 /* Keeps a copy of an event, unless it is a duplicate. */
 enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes);

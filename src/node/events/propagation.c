@@ -9,7 +9,7 @@
 
 #define MARKER_LIFETIME SELKIE_S(30) /* much longer than gossip takes */
 
-enum { CONFIRMERS = 5, MARKER_MAX = EVENT_HEAD_MAX + 1 + 2 * DELAYS_MAX };
+enum { CONFIRMERS = 5, MARKER_TEXT_MAX = 1 + 2 * DELAYS_MAX };
 
 /* ---- Delays ---- */
 
@@ -101,22 +101,24 @@ void propagation_init(selkie_node *node, uint64_t every_us) {
 /* The wall-clock time replaces the generation. It makes the marker's ID unique, and orders concurrent markers. */
 static void send_marker(selkie_node *node) {
     struct propagation *propagation = &node->propagation;
-    unsigned char bytes[MARKER_MAX];
-    struct selkie_writer writer = {bytes, sizeof bytes, false};
-    struct selkie_inet sender = *node_self(node);
+    unsigned char text[MARKER_TEXT_MAX], bytes[EVENT_MAX];
+    struct selkie_writer writer = {text, sizeof text, false};
+    struct event_header head = {
+        .kind = EVENT_KIND_MARKER, .time = node->events.clock, .sender = *node_self(node), .text = text};
     uint64_t wall_ms = node_date(node, node->now) & CODEC_GENERATION_MAX;
-    selkie_inet_set_generation(&sender, wall_ms);
-    uint64_t id = event_head_put(&writer, EVENT_KIND_MARKER, node->events.clock, &sender);
+    selkie_inet_set_generation(&head.sender, wall_ms);
     put_delays(&writer, &propagation->delays);
+    head.text_size = sizeof text - writer.left;
+    const size_t size = event_encode(node, bytes, &head);
     count_delays(node, &propagation->delays);
     propagation->delays.count = 0;
-    propagation->latest = (struct marker){.id = id, .wall_ms = wall_ms, .seen_at = node->now, .is_ours = true};
-    node_check(node, selkie_add_broadcast(node->engine, bytes, sizeof bytes - writer.left, EVENT_PRIORITY));
+    propagation->latest = (struct marker){.id = head.id, .wall_ms = wall_ms, .seen_at = node->now, .is_ours = true};
+    node_check(node, selkie_add_broadcast(node->engine, bytes, size, EVENT_PRIORITY));
 }
 
 void propagation_run(selkie_node *node) {
-    bool is_member =
-        selkie_active_count(node->engine) > 0 && !node_is_leaving(node) && !events_await_clock(&node->events);
+    bool is_member = selkie_active_count(node->engine) > 0 && !node_is_leaving(node) &&
+                     !events_await_clock(&node->events) && !trust_is_revoked(node);
     if (is_member && events_start_clock(node)) { /* a marker has the time of the latest event, and 0 is not valid */
         send_marker(node);
         node_set_deadline(node, DEADLINE_MARKER, node->propagation.every_us);
@@ -160,16 +162,19 @@ static void maybe_confirm(selkie_node *node, const struct event_header *head) {
     }
 }
 
-bool propagation_receive_marker(selkie_node *node, const struct event_header *head) {
+enum selkie_verdict propagation_receive_marker(selkie_node *node, struct event_header *head, const void *bytes,
+                                               size_t size) {
     const struct marker marker = {
         .id = head->id, .wall_ms = selkie_inet_generation(&head->sender), .seen_at = node->now};
-    if (!is_new(&marker, &node->propagation.latest)) {
-        return false;
+    const enum selkie_verdict verdict =
+        is_new(&marker, &node->propagation.latest) ? event_verify(node, head, bytes, size) : SELKIE_KNOWN;
+    if (verdict != SELKIE_NEW) {
+        return verdict;
     }
     const struct delays delays = read_delays(head);
     count_delays(node, &delays);
     node->propagation.latest = marker;
     wait_for_marker(node, 2); /* gossip may miss this member once */
     maybe_confirm(node, head);
-    return true;
+    return SELKIE_NEW;
 }

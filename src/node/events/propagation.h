@@ -32,8 +32,9 @@ void propagation_init(selkie_node *node, uint64_t every_us);
 /* Timer: sends a marker. */
 void propagation_run(selkie_node *node);
 
-/* Handles a marker from gossip. Returns true if it is new and must be forwarded. */
-bool propagation_receive_marker(selkie_node *node, const struct event_header *head);
+/* Handles a marker from gossip. Returns SELKIE_NEW if it must be forwarded. */
+enum selkie_verdict propagation_receive_marker(selkie_node *node, struct event_header *head, const void *bytes,
+                                               size_t size);
 
 /* Handles a confirmation. */
 void propagation_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);

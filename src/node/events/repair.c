@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/core/state.h"
+#include "node/members/signed_data.h"
 #include "node/transport/envelope.h"
 
 #define ANSWER_WAIT SELKIE_MS(500) /* wait for a member that knows the clock, after an answer from one that does not */
@@ -17,6 +18,31 @@ enum {
     ASK_ALL = 1,            /* list all events, not only recent events */
     REPLY_BYTES_MAX = 32768 /* bytes of events in reply to one Want */
 };
+
+/* ---- Whom a joiner believes (P42.15) ---- */
+
+/* Chooses a random active member with an `event` right. Returns false if there is none, or if a shared key counts. */
+static bool pick_event_sender(const selkie_node *node, struct selkie_inet *chosen) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    struct signed_data data;
+    uint32_t count = 0, random;
+    while (!trust_accepts_unsigned(node) && selkie_next(node->engine, &cursor, &member)) {
+        const struct selkie_inet identity = node_identity_of(&member);
+        if (member.state != SELKIE_DOWN && signed_data_find(node, &identity, &data) &&
+            may_send_events(&data.certificate)) {
+            node_random(node, &random, sizeof random);
+            count++;
+            *chosen = random % count == 0 ? identity : *chosen;
+        }
+    }
+    return count > 0;
+}
+
+static bool may_give_base(const selkie_node *node) {
+    struct selkie_inet better = {0};
+    return node->peer == NULL || may_send_events(&node->peer->certificate) || !pick_event_sender(node, &better);
+}
 
 /* ---- 16-bit hashes. Each payload has a new salt, so collisions do not repeat ---- */
 
@@ -108,8 +134,8 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     if (!selkie_get_u64(&reader, &ours.salt) || !events_advance_clock(node, clock)) {
         return;
     }
-    if ((flags & KNOWN_ANSWER) != 0 && events_await_clock(events)) {
-        receive_base(node, base, (flags & KNOWN_GUESS) != 0);
+    if ((flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
+        receive_base(node, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
     }
     if ((flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
         finish_clock_check(node, from);
@@ -244,13 +270,17 @@ void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from,
 /* Asks for the clock, or completes the join without an answer. */
 static void sync_clock_on_join(selkie_node *node) {
     const struct events *events = &node->events;
-    struct selkie_inet other;
+    struct selkie_inet other = {0};
     if ((events->answered_at != 0 && node->now - events->answered_at >= ANSWER_WAIT) ||
         node->now - events->joined_at >= JOIN_WAIT_MAX) {
         events_learn_clock(node, events->answered_base);
         return;
     }
-    for (unsigned i = 0; i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
+    const bool knows_sender = pick_event_sender(node, &other);
+    if (knows_sender) {
+        send_ask(node, &other);
+    }
+    for (unsigned i = knows_sender; i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
         send_ask(node, &other);
     }
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_ASK_INTERVAL);

@@ -2,6 +2,7 @@
 
 #include "node/core/state.h"
 #include "node/leader/voters.h"
+#include "node/members/certified_sender.h"
 #include "node/snapshot/snapshot.h"
 
 /* ---- Replies to the requests of others. vote.h decides what this node grants ---- */
@@ -47,6 +48,9 @@ static bool would_vote(const selkie_node *node, const struct election *election)
 }
 
 static void receive_release(selkie_node *node, struct election *election, const struct leader_request *release) {
+    if (release->term > election->terms.highest && release->campaign == 0 && release->successor == 0) {
+        voters_log_raised_term(node, election, false, release->term);
+    }
     terms_note_leader(node, election, release->term);
     if (release->campaign != 0) {
         vote_release(node, election, release->campaign);
@@ -80,7 +84,7 @@ static void answer_request(selkie_node *node, struct election *election, const s
         receive_release(node, election, request);
         break;
     case REQUEST_TRANSFER:
-        handover_receive_transfer(node, election, request);
+        handover_receive_transfer(node, election, request, false);
         break;
     case REQUEST_TYPE_COUNT:
         break;
@@ -119,6 +123,20 @@ void leader_free(selkie_node *node) {
 
 /* ---- Payloads. Those about an election that this node does not know are ignored (P36.3) ---- */
 
+/* P42.17 */
+static bool peer_may_vote(selkie_node *node, const char *name) {
+    return node->peer == NULL || trust_check_right(node, &node->peer->certificate, RIGHT_VOTE, name);
+}
+
+static bool peer_may_request(selkie_node *node, const char *name, const struct leader_request *request) {
+    const bool is_for_operators =
+        request->type == REQUEST_TRANSFER || (request->type == REQUEST_RELEASE && request->campaign == 0);
+    if (is_for_operators && node->peer != NULL && rights_allow(node->peer->certificate.rights, RIGHT_OPERATE, NULL)) {
+        return true;
+    }
+    return peer_may_vote(node, name);
+}
+
 void leader_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                             size_t size) {
     struct leader_request request;
@@ -127,7 +145,7 @@ void leader_receive_request(selkie_node *node, const struct selkie_inet *from, c
         return;
     }
     struct election *election = table_find(node, name);
-    if (election != NULL) {
+    if (election != NULL && peer_may_request(node, name, &request)) {
         answer_request(node, election, from, &request);
     }
 }
@@ -138,7 +156,7 @@ void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, con
     char name[ELECTION_NAME_SIZE];
     struct election *election = leader_wire_read_reply(name, &reply, payload, size) ? table_find(node, name) : NULL;
     (void)from;
-    if (election != NULL) {
+    if (election != NULL && !is_from_other_peer(node, &reply.voter) && peer_may_vote(node, name)) {
         election_receive_reply(node, election, reply);
     }
 }

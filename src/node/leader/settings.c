@@ -95,7 +95,8 @@ static bool has_unpublished_changes(selkie_node *node) {
 void publish_changes(selkie_node *node) {
     struct publisher *publisher = &node->leader.publisher;
     bool delays_announcement = node_is_leaving(node) && !node_has_announced_leave(node);
-    if (has_unpublished_changes(node) && (voters_is_member(node) || delays_announcement)) {
+    bool is_revoked = trust_is_revoked(node) && !node_is_leaving(node); /* its next credential may have fewer rights */
+    if (has_unpublished_changes(node) && (voters_is_member(node) || delays_announcement || is_revoked)) {
         if (node->now >= publisher->retry_at && publish_entries(node) != 0) {
             problem_report(node, PROBLEM_MEMORY, NULL, "the other members learn late who leads");
             publisher->retry_at = node->now + PUBLISH_RETRY_US;
@@ -168,6 +169,9 @@ int leader_join_election(selkie_node *node, const struct selkie_node_election_op
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
+    if (!trust_allows(node, RIGHT_VOTE, name)) { /* a revoked node may join, for its next credential */
+        return trust_refuse(node, RIGHT_VOTE, name);
+    }
     struct election *election = table_find(node, name);
     bool is_new = name[0] != '\0' && (election == NULL || !election->settings.is_voter);
     if (is_new && count_joined_elections(node) >= SELKIE_NODE_ELECTIONS_MAX) {
@@ -202,6 +206,9 @@ int leader_set(selkie_node *node, bool can_lead, uint32_t quorum) {
     }
     if (!can_lead) {
         return unnamed->settings.is_voter ? leader_leave_election(node, "") : 0;
+    }
+    if (!trust_allows(node, RIGHT_VOTE, "")) {
+        return trust_refuse(node, RIGHT_VOTE, "");
     }
     struct election_settings settings = {.is_implicit = true};
     if (unnamed->settings.is_voter) {
@@ -245,21 +252,30 @@ int leader_confirm_stop(selkie_node *node, const char *name, uint64_t term) {
 
 /* ---- Calls on any member ---- */
 
-static struct election *find_visible_election(selkie_node *node, const char *name) {
-    struct election *election = table_find(node, name);
-    bool is_visible = election != NULL && (election->name[0] == '\0' || voters_count(node, election).voters != 0);
-    return is_visible ? election : NULL;
-}
-
-int leader_transfer(selkie_node *node, const char *name, const struct selkie_inet *to) {
+/* Finds an election for a handover or a raised term. Returns 0, or the error of that call. */
+static int find_election_to_operate(selkie_node *node, const char *name, struct election **found) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    struct election *election = find_visible_election(node, name);
-    if (election == NULL) {
-        return SELKIE_NODE_E_UNKNOWN_ELECTION;
+    if (trust_is_revoked(node)) {
+        return SELKIE_NODE_E_REVOKED;
     }
-    int error = handover_request(node, election, to);
+    if (!voters_may_operate(node, name != NULL ? name : "")) {
+        return trust_refuse(node, RIGHT_OPERATE, NULL);
+    }
+    struct election *election = table_find(node, name);
+    bool is_visible = election != NULL && (election->name[0] == '\0' || voters_count(node, election).voters != 0);
+    *found = election;
+    return is_visible ? 0 : SELKIE_NODE_E_UNKNOWN_ELECTION;
+}
+
+int leader_transfer(selkie_node *node, const char *name, const struct selkie_inet *to) {
+    struct election *election = NULL;
+    int error = find_election_to_operate(node, name, &election);
+    if (error != 0) {
+        return error;
+    }
+    error = handover_request(node, election, to);
     election_review(node, election);
     return error;
 }
@@ -268,16 +284,19 @@ int leader_raise_term(selkie_node *node, const char *name, uint64_t term) {
     if (term > SELKIE_NODE_RAISED_TERM_MAX) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (node_is_leaving(node)) {
-        return SELKIE_NODE_E_LEAVING;
-    }
-    struct election *election = find_visible_election(node, name);
-    if (election == NULL) {
-        return SELKIE_NODE_E_UNKNOWN_ELECTION;
+    struct election *election = NULL;
+    int error = find_election_to_operate(node, name, &election);
+    if (error != 0) {
+        return error;
     }
     if (view_leadership(node, election, node->now).term <= term) { /* P36.15 */
         terms_note_leader(node, election, term + 1);               /* so that a leader in this very term is stale too */
         snapshot_change(node, true);
+        voters_log_raised_term(node, election, true, term + 1);
+        if (trust_own(node) != NULL) { /* P42.19: otherwise the voters would learn the term from the leader */
+            const struct leader_request release = {.type = REQUEST_RELEASE, .term = election->terms.highest};
+            round_release_all(node, election, &release);
+        }
     }
     return 0;
 }

@@ -226,14 +226,18 @@ static void schedule_notice(selkie_node *node, struct election *election, uint64
     timers_lower(node, election, ELECTION_TIMER_STALE, node->now + delay_us + spread_us);
 }
 
+static bool may_depose(const selkie_node *node, const struct election *election) {
+    return voters_is_member(node) && voters_may_operate(node, election->name);
+}
+
 void known_check_stale(selkie_node *node, struct election *election) {
-    if (is_stale(election) && voters_is_member(node) && election->timers[ELECTION_TIMER_STALE] == NEVER) {
+    if (is_stale(election) && may_depose(node, election) && election->timers[ELECTION_TIMER_STALE] == NEVER) {
         schedule_notice(node, election, 0);
     }
 }
 
 void known_depose_stale(selkie_node *node, struct election *election) {
-    if (is_stale(election) && voters_is_member(node)) {
+    if (is_stale(election) && may_depose(node, election)) {
         const struct leader_request request = {.type = REQUEST_RELEASE, .term = election->terms.highest};
         leader_wire_send_request(node, &election->known.member, election->name, &request);
         schedule_notice(node, election, REPEAT_US);

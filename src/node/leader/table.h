@@ -67,6 +67,7 @@ struct election {
     struct handover handover;
     struct published_entry published;
     struct leadership told; /* to host.election */
+    uint64_t logs_free_at;  /* the rate limit of voters_log_request */
     uint64_t timers[ELECTION_TIMER_COUNT];
 };
 

@@ -195,7 +195,7 @@ int handover_request(selkie_node *node, struct election *election, const struct 
         return SELKIE_NODE_E_NOT_CANDIDATE;
     }
     if (leader.is_self) {
-        handover_receive_transfer(node, election, &transfer);
+        handover_receive_transfer(node, election, &transfer, true);
     } else {
         election->handover.transfer = (struct repeated_request){transfer, node->now + TRANSFER_FOR_US};
         handover_repeat(node, election);
@@ -207,9 +207,13 @@ int handover_request(selkie_node *node, struct election *election, const struct 
 
 /* P36.36: the term keeps a late Transfer from ending a later term. The leader does not give up its term for a successor
  * that it does not know as a candidate. */
-void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer) {
+void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer,
+                               bool is_own) {
     if (transfer->term == view_own_term(election, node->now) && transfer->term != 0 &&
         is_candidate_with_score(node, election, transfer->successor)) {
+        if (election->handover.successor != transfer->successor) { /* a Transfer is repeated */
+            voters_log_request(node, election, is_own, "asked for a handover");
+        }
         election->handover.successor = transfer->successor;
     }
 }

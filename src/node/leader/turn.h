@@ -67,7 +67,8 @@ struct handover {
 /* See selkie_node_transfer_leader. */
 int handover_request(selkie_node *node, struct election *election, const struct selkie_inet *to);
 
-void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer);
+void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer,
+                               bool is_own);
 
 /* Tells the voters that our campaign has ended, and the successor if there is one. A leader without a quorum has the
  * campaign 0. */

@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/members/certified_sender.h"
 #include "node/members/instance_list.h"
 
 /* ---- Candidates ---- */
@@ -122,7 +123,7 @@ uint64_t eligibility_backoff_left(const struct election *election, uint64_t now)
 
 bool voters_is_member(const selkie_node *node) {
     return !node_is_leaving(node) && selkie_connection(node->engine) != SELKIE_UNDEAD &&
-           !selkie_inet_is_placeholder(node_self(node));
+           !selkie_inet_is_placeholder(node_self(node)) && !trust_is_revoked(node); /* P42.18 */
 }
 
 struct voter_entry voters_entry_of(const selkie_node *node, const struct election *election,
@@ -239,4 +240,40 @@ void voters_check_quorum(selkie_node *node, struct election *election) {
         warn_of_quorum(node, election, details);
     }
     timers_lower(node, election, ELECTION_TIMER_QUORUM, node->now + CONFIRM_AFTER_US);
+}
+
+/* ---- Credentials ---- */
+
+#define LOG_INTERVAL_US SELKIE_S(1)
+
+enum { LOG_BURST = 10 };
+
+bool voters_may_operate(const selkie_node *node, const char *name) {
+    return trust_allows(node, RIGHT_VOTE, name) || trust_allows(node, RIGHT_OPERATE, NULL); /* P42.17 */
+}
+
+/* P42.19 */
+void voters_log_request(selkie_node *node, struct election *election, bool is_own, const char *action) {
+    struct certified_sender sender = {0};
+    char line[300];
+    if (is_own) {
+        sender = certified_sender_of(node, trust_own(node), node_self(node));
+    } else if (node->peer != NULL) {
+        sender = certified_sender_of(node, &node->peer->certificate, &node->peer->address);
+    }
+    election->logs_free_at = max_u64(election->logs_free_at, node->now);
+    if (certified_sender_name(&sender) == NULL || node->host.log == NULL ||
+        election->logs_free_at - node->now > LOG_BURST * LOG_INTERVAL_US) {
+        return;
+    }
+    election->logs_free_at += LOG_INTERVAL_US;
+    snprintf(line, sizeof line, "%s %s in the %selection%s%s", sender.name, action,
+             election->name[0] == '\0' ? "unnamed " : "", election->name[0] != '\0' ? " " : "", election->name);
+    node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
+}
+
+void voters_log_raised_term(selkie_node *node, struct election *election, bool is_own, uint64_t term) {
+    char action[64];
+    snprintf(action, sizeof action, "raised the term to %" PRIu64, term);
+    voters_log_request(node, election, is_own, action);
 }

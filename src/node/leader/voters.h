@@ -53,7 +53,8 @@ struct voter_count {
     uint32_t lowest_quorum; /* that another voter has published; 0: none has */
 };
 
-/* Returns true if this node is a member that can take part in elections: it has an address and is not leaving. */
+/* Returns true if this node is a member that can take part in elections: it has an address, and is neither
+ * leaving nor revoked. */
 bool voters_is_member(const selkie_node *node);
 
 /* Returns what the data of another member says about an election. A member that is down is no voter. */
@@ -83,5 +84,13 @@ void voters_check_quorum(selkie_node *node, struct election *election);
 
 /* Reports a problem, with the name of the election before the details. */
 void voters_warn(selkie_node *node, const struct election *election, enum problem problem, const char *details);
+
+/* Returns true if our credential allows handovers and raised terms in this election. */
+bool voters_may_operate(const selkie_node *node, const char *name);
+
+/* Logs "NAME `action` in the election X" for a request of the current peer, or with `is_own` of this node. Without a
+ * certificate it logs nothing. */
+void voters_log_request(selkie_node *node, struct election *election, bool is_own, const char *action);
+void voters_log_raised_term(selkie_node *node, struct election *election, bool is_own, uint64_t term);
 
 #endif

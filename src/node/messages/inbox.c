@@ -34,7 +34,8 @@ struct inbox {
     uint64_t ack_at;               /* NEVER: no ack is pending */
     enum channel_kind kind;
     struct selkie_inet sender;
-    uint64_t channel; /* 0: none */
+    struct certified_sender certified; /* of the latest segment */
+    uint64_t channel;                  /* 0: none */
     uint64_t closed[CLOSED_MAX];
     unsigned closed_count;
     uint32_t epoch;                 /* of the latest channel of this generation of the sender; 0: none */
@@ -113,7 +114,7 @@ static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
         return INVALID;
     }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) { /* P34.12 */
-        inbox->unfinished = intake_make_message(node, &inbox->sender, &head);
+        inbox->unfinished = intake_make_message(node, &inbox->sender, &head, &inbox->certified);
     }
     return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
 }
@@ -123,6 +124,7 @@ static bool finish_message(selkie_node *node, struct inbox *inbox) {
     if (memchr(received->bytes, '\0', received->size) == NULL || !tags_is_text(received->bytes)) {
         return false;
     }
+    intake_set_sender(node, received, &inbox->certified);
     received->inbox = inbox;
     list_append(&inbox->received, &received->inbox_link);
     intake_add(node, received);
@@ -474,17 +476,64 @@ static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sen
     return inbox;
 }
 
+/* P42.16: a channel survives a new certificate and a migration, but no other name may continue it. The member's name is
+ * looked up only when it may have changed. */
+static void note_certificate(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
+    struct certified_sender *certified = &inbox->certified;
+    if (node->peer == NULL) {
+        certified->name[0] = '\0';
+        return;
+    }
+    const struct certificate *certificate = &node->peer->certificate;
+    const bool has_other_name = strcmp(certified->certificate_name, certificate->name) != 0;
+    if (has_other_name && certified->certificate_name[0] != '\0') {
+        close_channel(node, inbox);
+    }
+    if (has_other_name || certified->serial != certificate->serial || certified->authority != certificate->authority ||
+        certified->name[0] == '\0' || certified->name[0] == '*' || head->channel != inbox->channel ||
+        !node_same_identity(&head->sender, &inbox->sender)) {
+        *certified = certified_sender_of(node, certificate, &head->sender);
+    }
+}
+
 /* Returns false for a late segment from a process whose successor has already sent segments. */
-static bool accept_sender(const selkie_node *node, struct inbox *inbox, const struct selkie_inet *sender) {
-    uint64_t generation = selkie_inet_generation(sender), latest = selkie_inet_generation(&inbox->sender);
+static bool accept_sender(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
+    uint64_t generation = selkie_inet_generation(&head->sender), latest = selkie_inet_generation(&inbox->sender);
     if (generation < latest && node->now - inbox->received_at < STALE_US) {
         return false;
     }
     if (generation != latest) {
         inbox->epoch = 0;
     }
-    inbox->sender = *sender;
+    note_certificate(node, inbox, head);
+    inbox->sender = head->sender;
     return true;
+}
+
+/* P42.11. An idle channel stays open, because its sender may have a new certificate by now. */
+void inbox_review(selkie_node *node) {
+    struct messages *messages = &node->messages;
+    for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
+        for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
+            struct inbox *inbox = messages->peers[slot].inboxes[kind];
+            if (inbox != NULL && (inbox->head_size > 0 || !list_is_empty(&inbox->buffered)) &&
+                certified_sender_is_revoked(node, &inbox->certified)) {
+                close_channel(node, inbox);
+            }
+        }
+        for (struct received *at = messages->intakes[kind].undelivered, *next; at != NULL; at = next) {
+            next = LIST_AFTER(at, struct received, link);
+            if (at->own == NULL && certified_sender_is_revoked(node, intake_sender(node, at))) {
+                if (at->inbox != NULL) {
+                    close_channel(node, at->inbox);
+                }
+                intake_drop_undelivered(node, at);
+            }
+        }
+    }
+    for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
+        inbox_resume(node, kind);
+    }
 }
 
 /* ---- The host has handled messages ---- */
@@ -578,11 +627,11 @@ void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsi
     struct selkie_reader reader = {payload, size, false};
     struct segment_header head;
     if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node)) ||
-        (head.kind == CHANNEL_LINKS && node->kv == NULL)) {
+        (head.kind == CHANNEL_LINKS && node->kv == NULL) || is_from_other_peer(node, &head.sender)) {
         return;
     }
     struct inbox *inbox = find_inbox(node, &head.sender, head.kind);
-    if (inbox == NULL || !accept_sender(node, inbox, &head.sender)) {
+    if (inbox == NULL || !accept_sender(node, inbox, &head)) {
         return;
     }
     receive_window_count_sender(node, &inbox->round);

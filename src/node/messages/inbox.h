@@ -28,6 +28,9 @@ void inbox_ack_all(selkie_node *node, bool at_once);
 /* Frees the incomplete messages of failed senders, if their memory is needed. */
 void inbox_reclaim(selkie_node *node, enum channel_kind kind);
 
+/* Drops what revoked members have sent, unless the host has seen it. */
+void inbox_review(selkie_node *node);
+
 /* The engine has forgotten this member. */
 void inbox_forget(selkie_node *node, uint32_t slot);
 

@@ -26,10 +26,32 @@ static size_t size_of_received(const selkie_node *node, enum frame_kind kind) {
     return sizeof(struct received) + (kind == FRAME_MESSAGE || kind == FRAME_REQUEST ? node->messages.scratch_size : 0);
 }
 
+/* Only messages from sessions have space for the sender, so a shared key does not pay for it. */
+static size_t sender_offset(const selkie_node *node, enum frame_kind kind) {
+    const size_t alignment = _Alignof(struct certified_sender);
+    return (size_of_received(node, kind) + alignment - 1) / alignment * alignment;
+}
+
+static size_t size_with_sender(const selkie_node *node, enum frame_kind kind, bool is_certified) {
+    return is_certified ? sender_offset(node, kind) + sizeof(struct certified_sender) : size_of_received(node, kind);
+}
+
+const struct certified_sender *intake_sender(const selkie_node *node, const struct received *received) {
+    static const struct certified_sender nobody;
+    return received->is_certified ? (const void *)((const char *)received + sender_offset(node, received->kind))
+                                  : &nobody;
+}
+
+void intake_set_sender(const selkie_node *node, struct received *received, const struct certified_sender *certified) {
+    if (received->is_certified) {
+        memcpy((char *)received + sender_offset(node, received->kind), certified, sizeof *certified);
+    }
+}
+
 size_t intake_cost(const selkie_node *node, const struct received *received) {
     size_t contents = received->own != NULL ? message_cost(received->own) : heap_cost(received->size + 1u);
     size_t bookkeeping = received->kind == FRAME_REQUEST ? INTAKE_REQUEST_COST : 0;
-    return heap_cost(size_of_received(node, received->kind)) + contents + bookkeeping;
+    return heap_cost(size_with_sender(node, received->kind, received->is_certified)) + contents + bookkeeping;
 }
 
 void intake_free_message(selkie_node *node, struct received *received) {
@@ -44,7 +66,7 @@ void intake_free_message(selkie_node *node, struct received *received) {
     } else {
         node_release(node, received->bytes, received->capacity);
     }
-    node_release(node, received, size_of_received(node, received->kind));
+    node_release(node, received, size_with_sender(node, received->kind, received->is_certified));
 }
 
 void intake_remove(selkie_node *node, struct received *received) {
@@ -53,6 +75,15 @@ void intake_remove(selkie_node *node, struct received *received) {
     if (!received->is_retained) {
         intake_free_message(node, received);
     }
+}
+
+void intake_drop_undelivered(selkie_node *node, struct received *received) {
+    struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
+    SELKIE_ASSERT(received->inbox == NULL);
+    if (intake->undelivered == received) {
+        intake->undelivered = LIST_AFTER(received, struct received, link);
+    }
+    intake_remove(node, received);
 }
 
 void intake_release(selkie_node *node, struct received *received) {
@@ -73,8 +104,10 @@ void intake_add(selkie_node *node, struct received *received) {
 }
 
 static struct received *new_received(selkie_node *node, const struct selkie_inet *sender,
-                                     const struct frame_header *head, struct message *own) {
-    struct received *received = node_allocate(node, size_of_received(node, head->kind));
+                                     const struct frame_header *head, struct message *own,
+                                     const struct certified_sender *certified) {
+    const bool is_certified = certified_sender_name(certified) != NULL;
+    struct received *received = node_allocate(node, size_with_sender(node, head->kind, is_certified));
     if (received != NULL) {
         *received = (struct received){.own = own,
                                       .kind = head->kind,
@@ -82,15 +115,17 @@ static struct received *new_received(selkie_node *node, const struct selkie_inet
                                       .number = head->number,
                                       .is_for_all = head->is_for_all,
                                       .redeliveries = head->redeliveries,
+                                      .is_certified = is_certified,
                                       .size = head->size};
+        intake_set_sender(node, received, certified);
         node->messages.intakes[wire_channel_of(head->kind)].bytes += intake_cost(node, received);
     }
     return received;
 }
 
 struct received *intake_make_message(selkie_node *node, const struct selkie_inet *sender,
-                                     const struct frame_header *head) {
-    return new_received(node, sender, head, NULL);
+                                     const struct frame_header *head, const struct certified_sender *certified) {
+    return new_received(node, sender, head, NULL, certified);
 }
 
 /* ---- Messages from this node to itself ---- */
@@ -107,7 +142,8 @@ static void admit_next_own(selkie_node *node) {
     }
     struct message *message = delivery_queue_first(&messages->own)->message;
     const struct frame_header head = wire_get_frame(message->frame);
-    struct received *received = new_received(node, node_self(node), &head, message);
+    const struct certified_sender self = certified_sender_of(node, trust_own(node), node_self(node));
+    struct received *received = new_received(node, node_self(node), &head, message, &self);
     if (received == NULL) {
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RETRY_US);
         return;

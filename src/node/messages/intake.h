@@ -5,6 +5,7 @@
 
 #include <stddef.h>
 
+#include "node/members/certified_sender.h"
 #include "node/messages/peers.h"
 #include "node/messages/wire.h"
 
@@ -22,7 +23,8 @@ struct received {
     enum frame_kind kind;
     uint32_t number;
     bool is_for_all, is_handled, is_rejected;
-    bool is_retained; /* the host still uses it, so it outlives its place in the queue */
+    bool is_retained;  /* the host still uses it, so it outlives its place in the queue */
+    bool is_certified; /* a struct certified_sender follows the scratch area */
     uint8_t redeliveries;
     uint32_t size; /* of name, zero and payload, excluding the final zero */
     uint32_t filled, capacity;
@@ -32,7 +34,13 @@ struct received {
 
 /* Creates an empty message, which is charged with its full size at once. Returns NULL if out of memory. */
 struct received *intake_make_message(selkie_node *node, const struct selkie_inet *sender,
-                                     const struct frame_header *head);
+                                     const struct frame_header *head, const struct certified_sender *certified);
+
+/* Returns who sent a message. It has no name if the message came under a shared key. */
+const struct certified_sender *intake_sender(const selkie_node *node, const struct received *received);
+
+/* The rest of a message has arrived from this sender, whose certificate may have been reissued meanwhile. */
+void intake_set_sender(const selkie_node *node, struct received *received, const struct certified_sender *certified);
 
 /* Frees a message that is not in the queue. */
 void intake_free_message(selkie_node *node, struct received *received);
@@ -48,6 +56,9 @@ void intake_add(selkie_node *node, struct received *received);
 
 /* Removes a message from the queue, and frees it unless it is retained. */
 void intake_remove(selkie_node *node, struct received *received);
+
+/* Removes a message that the host has not seen, and that is in no inbox. */
+void intake_drop_undelivered(selkie_node *node, struct received *received);
 
 /* Stops retaining a message or a request. */
 void intake_release(selkie_node *node, struct received *received);

@@ -81,6 +81,9 @@ int messages_validate(const selkie_node *node, const struct selkie_node_message 
     if (copy->payload_size > capacity || strlen(copy->name) > capacity - copy->payload_size) {
         return SELKIE_NODE_E_MESSAGE_TOO_LARGE;
     }
+    if (trust_is_revoked(node)) {
+        return SELKIE_NODE_E_REVOKED;
+    }
     return node_is_leaving(node) ? SELKIE_NODE_E_LEAVING : 0;
 }
 
@@ -393,6 +396,7 @@ static void deliver_received(selkie_node *node, struct received *received) {
     delivered.number = received->number;
     delivered.is_for_all = received->is_for_all;
     delivered.sender = received->sender;
+    delivered.certified_name = certified_sender_name(intake_sender(node, received));
     delivered.id = received->id;
     delivered.redeliveries = received->redeliveries;
     delivered.scratch = node->messages.scratch_size > 0 ? received->scratch : NULL;

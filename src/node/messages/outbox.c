@@ -2,6 +2,7 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/members/certified_sender.h"
 #include "node/messages/delivery.h"
 #include "node/messages/pacer.h"
 #include "node/transport/envelope.h"
@@ -483,7 +484,8 @@ void outbox_receive_ack(selkie_node *node, const struct selkie_inet *from, const
     struct selkie_reader reader = {payload, size, false};
     struct ack ack;
     struct outbox *outbox = wire_get_ack(&reader, &ack) ? find_channel(node, ack.channel) : NULL;
-    if (outbox == NULL || (ack.up_to < outbox->flight.acked && !ack.is_reset)) {
+    if (outbox == NULL || is_from_other_peer(node, &outbox->to) ||
+        (ack.up_to < outbox->flight.acked && !ack.is_reset)) {
         return;
     }
     if (ack.is_reset) {

@@ -3,12 +3,14 @@
 #include "base/minmax.h"
 #include "node/core/codec.h"
 #include "node/core/state.h"
+#include "node/members/signed_data.h"
 #include "node/messages/outbox.h"
 #include "node/transport/envelope.h"
 
 #define BACKOFF_FIRST SELKIE_MS(200)
 #define BACKOFF_MAX SELKIE_MS(800)
-#define ANSWER_INTERVAL_US UINT64_C(250) /* between answers at the asker: over ten times what each costs it */
+#define ANSWER_INTERVAL_US UINT64_C(250)     /* between answers at the asker: over ten times what each costs it */
+#define HANDSHAKE_INTERVAL_US UINT64_C(1000) /* the same if each answer may need a handshake */
 
 /* ---- Incoming queries ---- */
 
@@ -52,6 +54,16 @@ struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const s
     node->queries.incoming_count++;
     node_lower_deadline(node, DEADLINE_QUERY, ends_at);
     return query;
+}
+
+/* P42.12. Acknowledged answers stay in the table until their timer runs. */
+bool answers_is_within_share(selkie_node *node, const struct certified_sender *signer) {
+    unsigned count = 0;
+    answers_retransmit(node);
+    LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
+        count += strcmp(query->signer.certificate_name, signer->certificate_name) == 0;
+    }
+    return count < INCOMING_QUERIES_MAX / 2;
 }
 
 /* ---- How an asker accepts answers (P32.31) ---- */
@@ -113,7 +125,7 @@ static void send_datagram(selkie_node *node, const struct incoming_query *query)
 
 void answers_receive_receipt(selkie_node *node, uint64_t id) {
     struct incoming_query *query = find_query(node, id);
-    if (query != NULL && query->answer != NULL) {
+    if (query != NULL && query->answer != NULL && !is_from_other_peer(node, &query->asker)) {
         answers_remove_query(node, query);
     }
 }
@@ -152,14 +164,29 @@ static void send_in_channel(selkie_node *node, const struct incoming_query *quer
 
 /* ---- Sending and retransmission ---- */
 
+/* P42.10: a query can name any address. The transport sends only to a peer with the name in that member's data. */
+static bool is_asker_certified(const selkie_node *node, const struct incoming_query *query) {
+    struct signed_data data;
+    if (certified_sender_name(&query->signer) == NULL || !signed_data_find(node, &query->asker, &data)) {
+        return trust_accepts_unsigned(node);
+    }
+    return strcmp(data.certificate.name, query->signer.certificate_name) == 0;
+}
+
 /* A long answer to a new member waits for the member's data, which says whether the answer must be truncated. */
-static void send_answer(selkie_node *node, struct incoming_query *query) {
+static void transmit_answer(selkie_node *node, const struct incoming_query *query) {
     enum answer_transport kind = transport_for(node, &query->asker);
     if (kind == VIA_CHANNEL) {
         send_in_channel(node, query);
     } else if ((kind == VIA_DATAGRAM || answer_size(query->answer) <= datagram_capacity(node)) &&
                may_send_datagram(node, query)) {
         send_datagram(node, query);
+    }
+}
+
+static void send_answer(selkie_node *node, struct incoming_query *query) {
+    if (is_asker_certified(node, query)) {
+        transmit_answer(node, query);
     }
     query->transmit_at = node->now + query->backoff_us;
     query->backoff_us = min_u64(2 * query->backoff_us, BACKOFF_MAX);
@@ -171,7 +198,9 @@ static uint64_t draw_delay(const selkie_node *node, const struct incoming_query 
     if (query->target_count <= ANSWERS_AT_ONCE || query->ends_at <= node->now) {
         return 0;
     }
-    uint64_t spread_us = (query->target_count - ANSWERS_AT_ONCE) * ANSWER_INTERVAL_US;
+    const bool has_sessions = trust_own(node) != NULL && certified_sender_name(&query->signer) != NULL;
+    uint64_t spread_us = has_sessions ? query->target_count * HANDSHAKE_INTERVAL_US /* P42.10 */
+                                      : (query->target_count - ANSWERS_AT_ONCE) * ANSWER_INTERVAL_US;
     uint64_t limit_us = (query->ends_at - node->now) / 2, random;
     node_random(node, &random, sizeof random);
     return random % (1 + min_u64(spread_us, limit_us));

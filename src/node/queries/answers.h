@@ -11,6 +11,7 @@
 #define SELKIE_NODE_QUERIES_ANSWERS_H
 
 #include "base/list.h"
+#include "node/members/certified_sender.h"
 #include "selkie/node.h"
 
 enum {
@@ -27,6 +28,7 @@ struct incoming_query {
     struct list_link link;
     uint64_t id, ends_at;
     struct selkie_inet asker;
+    struct certified_sender signer;
     uint32_t target_count;            /* how many members answer; exact only above ANSWERS_AT_ONCE */
     struct message *answer;           /* NULL: not answered yet */
     bool waits_for_reach;             /* queries/builtin/reach_query.h will supply the answer */
@@ -36,6 +38,9 @@ struct incoming_query {
 /* Records an incoming query. Returns NULL if too many are open, or if out of memory. */
 struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
                                          uint64_t ends_at);
+
+/* Returns false if this signer's queries already fill half of the table. */
+bool answers_is_within_share(selkie_node *node, const struct certified_sender *signer);
 
 /* Returns NULL if the query has ended or is already answered. */
 struct incoming_query *answers_find_open(const selkie_node *node, uint64_t id);

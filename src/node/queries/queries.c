@@ -1,5 +1,6 @@
 #include "node/queries/queries.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "base/minmax.h"
@@ -135,10 +136,18 @@ static struct query *new_query(const selkie_node *node, const struct query_text 
     return smaller;
 }
 
-/* P32.33: reserved queries are never delivered to the host. */
-static bool is_reserved(const char *name) {
-    static const char prefix[] = "selkie:";
-    return strncmp(name, prefix, sizeof prefix - 1) == 0;
+/* P42.10: the ID of a signed query depends on its signer, so that nobody else can send a query with that ID. */
+static uint64_t id_of_query(uint64_t field, const struct certificate *certificate) {
+    unsigned char input[8 + CERTIFIED_NAME_MAX], hash[crypto_generichash_BYTES_MIN];
+    struct selkie_writer writer = {input, sizeof input, false};
+    uint64_t id = field;
+    if (certificate != NULL && certificate->bytes != NULL) {
+        selkie_put_u64(&writer, field);
+        selkie_put(&writer, certificate->name, strlen(certificate->name));
+        crypto_generichash(hash, sizeof hash, input, sizeof input - writer.left, NULL, 0);
+        selkie_get_u64(&(struct selkie_reader){hash, sizeof hash, false}, &id);
+    }
+    return id;
 }
 
 static int send_query(selkie_node *node, const struct query_text *query, uint64_t lifetime_us) {
@@ -161,8 +170,8 @@ static int start_query(selkie_node *node, struct query_text *text, uint64_t life
         return SELKIE_NODE_E_NO_MEMORY;
     }
     query->ends_at = node->now + lifetime_us;
-    node_random(node, &query->id, sizeof query->id);
-    text->id = query->id;
+    node_random(node, &text->id, sizeof text->id);
+    query->id = id_of_query(text->id, trust_own(node));
     text->lifetime_ms = (uint32_t)(lifetime_us / 1000);
     int error = query->pending > 0 ? send_query(node, text, lifetime_us) : 0;
     if (error != 0) {
@@ -184,13 +193,17 @@ static bool is_builtin(const char *name) {
 }
 
 static bool is_valid_name(const char *name) {
-    return name != NULL && name[0] != '\0' && tags_is_name(name) && (!is_reserved(name) || is_builtin(name));
+    return name != NULL && name[0] != '\0' && tags_is_name(name) && (!query_is_reserved(name) || is_builtin(name));
 }
 
 int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
     struct selkie_node_query given;
     if (!versioned_take(&given, sizeof given, query, VERSIONED_ANY) || !is_valid_name(given.name)) {
         return SELKIE_NODE_E_INVALID;
+    }
+    const int error = event_require_right(node, EVENT_KIND_QUERY, given.name); /* even if it has no targets */
+    if (error != 0) {
+        return error;
     }
     struct query_text text = {.name = given.name,
                               .names = given.names != NULL ? given.names : "",
@@ -402,10 +415,17 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
         !selkie_node_next(node, &cursor, &self) || !query_text_selects(&text, &self)) {
         return;
     }
+    const struct certified_sender sender = certified_sender_of(node, event_signer(head), &head->sender);
+    text.id = id_of_query(text.id, &head->certificate);
+    if (!may_send_events(event_signer(head)) && !answers_is_within_share(node, &sender)) {
+        node->stats.queries_ignored++;
+        return;
+    }
     struct incoming_query *incoming = answers_add_query(node, text.id, &head->sender, ends_at);
     if (incoming == NULL) {
         return;
     }
+    incoming->signer = sender;
     incoming->target_count = selkie_inet_same_address(&head->sender, node_self(node)) ? 0 : count_targets(node, &text);
     const struct selkie_node_incoming_query described = {.struct_size = sizeof described,
                                                          .query = text.id,
@@ -414,10 +434,11 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
                                                          .payload_size = text.payload_size,
                                                          .sender = head->sender,
                                                          .timeout_us = ends_at - node->now,
-                                                         .time = head->time};
+                                                         .time = head->time,
+                                                         .certified_name = certified_sender_name(&sender)};
     if (strcmp(text.name, REACH_QUERY) == 0 && reach_start(node)) {
         incoming->waits_for_reach = true;
-    } else if (is_reserved(text.name)) {
+    } else if (query_is_reserved(text.name)) {
         answer_builtin(node, &described);
     } else if (node->host.query == NULL) {
         (void)answer_query(node, incoming, NULL, 0, false);
@@ -472,7 +493,7 @@ void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, c
     uint64_t id = 0;
     selkie_get_u8(&reader, &flags);
     selkie_get_u64(&reader, &id);
-    if (!codec_get_identity(&reader, &member, (flags & ANSWER_V6) != 0)) {
+    if (!codec_get_identity(&reader, &member, (flags & ANSWER_V6) != 0) || is_from_other_peer(node, &member)) {
         return;
     }
     selkie_put_u8(&writer, PAYLOAD_RECEIPT);
@@ -488,6 +509,14 @@ void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, 
     (void)from;
     if (selkie_get_u64(&reader, &id)) {
         answers_receive_receipt(node, id);
+    }
+}
+
+void queries_review(selkie_node *node) {
+    LIST_EACH_SAFE (query, &node->queries.incoming, struct incoming_query, link) {
+        if (certified_sender_is_revoked(node, &query->signer)) { /* P42.11 */
+            answers_remove_query(node, query);
+        }
     }
 }
 

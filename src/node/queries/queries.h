@@ -65,6 +65,9 @@ void queries_reach(selkie_node *node);
  * to deliver. */
 bool queries_deliver(selkie_node *node);
 
+/* Forgets the queries of revoked members. */
+void queries_review(selkie_node *node);
+
 void queries_free(selkie_node *node);
 
 #endif

@@ -226,7 +226,8 @@ static void deliver_request(selkie_node *node, struct received *received) {
                                           .sender = received->sender,
                                           .id = local_id_of(node, received),
                                           .scratch = node->messages.scratch_size > 0 ? received->scratch : NULL,
-                                          .redeliveries = received->redeliveries};
+                                          .redeliveries = received->redeliveries,
+                                          .certified_name = certified_sender_name(intake_sender(node, received))};
     if (!frames_read_request(received->bytes, received->size, &request) ||
         request_table_find(&node->requests.incoming, request.id) != NULL) {
         inbox_finish(node, received);

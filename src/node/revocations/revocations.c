@@ -2,7 +2,8 @@
 
 #include "node/core/state.h"
 
-#define STORE_RETRY_INTERVAL SELKIE_S(1)
+#define STORE_BACKOFF_MIN SELKIE_S(1)
+#define STORE_BACKOFF_MAX SELKIE_S(32)
 
 static struct authority *issuer_of(const selkie_node *node, const struct revocation_line *line) {
     return trust_find_authority(node, authority_id(line->authority));
@@ -111,45 +112,62 @@ bool revocation_is_stored(const selkie_node *node, const struct held_revocation 
     return held->number <= node->revocations.stored;
 }
 
-/* Finds the next revocation that is not stored, and advances the position past it. */
-static bool next_unstored(const selkie_node *node, uint32_t *authority_index, uint32_t *index,
-                          struct selkie_revocation *described) {
-    for (; node->trust != NULL && *authority_index < node->trust->authority_count; ++*authority_index, *index = 0) {
-        const struct authority *authority = &node->trust->authorities[*authority_index];
-        while (*index < authority->revocations.count) {
-            const struct held_revocation *held = authority->revocations.items[(*index)++];
-            if (!revocation_is_stored(node, held)) {
+struct report {
+    bool has_repeats;
+    uint32_t authority_index, index; /* where to continue */
+};
+
+static bool next_to_report(selkie_node *node, struct report *report, struct selkie_revocation *described) {
+    for (; node->trust != NULL && report->authority_index < node->trust->authority_count; report->authority_index++) {
+        const struct authority *authority = &node->trust->authorities[report->authority_index];
+        while (report->index < authority->revocations.count) {
+            struct held_revocation *held = authority->revocations.items[report->index++];
+            if (!revocation_is_stored(node, held) && (report->has_repeats || !held->is_reported)) {
                 *described = authority_describe_revocation(authority, &held->revocation);
+                described->is_repeat = held->is_reported;
+                held->is_reported = true;
                 return true;
             }
         }
+        report->index = 0;
     }
     return false;
 }
 
-/* P42.5: the host may sync only after the last line, so a failure makes us report all of them again. */
+/* Returns true if the host has stored all that it was given. */
+static bool report_lines(selkie_node *node, bool has_repeats) {
+    struct report report = {.has_repeats = has_repeats};
+    struct selkie_revocation next;
+    bool are_stored = true, has_more = next_to_report(node, &report, &next);
+    while (has_more && !node->freed) {
+        struct selkie_revocation current = next;
+        current.has_more = has_more = next_to_report(node, &report, &next);
+        are_stored = node->host.revoked(node->host.ctx, &current) && are_stored;
+    }
+    return are_stored && !node->needs_review; /* otherwise the callback may have reordered the authorities */
+}
+
+/* P42.5: the host may sync only after the last line, so a failure makes us report all of them again. New lines do not
+ * wait for that. */
 bool revocations_deliver(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
+    const bool is_due = node->now >= revocations->store_after;
     if (node->host.revoked == NULL || revocations->stored == revocations->added) {
         return false;
     }
-    if (node->now < revocations->store_after) {
+    if (!is_due && revocations->reported == revocations->added) {
         node_lower_deadline(node, DEADLINE_REVOCATIONS, revocations->store_after);
         return false;
     }
-    const uint64_t added = revocations->added;
-    uint32_t authority_index = 0, index = 0;
-    struct selkie_revocation next;
-    bool are_stored = true, has_more = next_unstored(node, &authority_index, &index, &next);
-    while (has_more && !node->freed) {
-        struct selkie_revocation current = next;
-        current.has_more = has_more = next_unstored(node, &authority_index, &index, &next);
-        are_stored = node->host.revoked(node->host.ctx, &current) && are_stored;
-    }
-    if (are_stored && !node->needs_review) { /* otherwise the callback may have reordered the authorities */
-        revocations->stored = added;
-    } else {
-        revocations->store_after = node->now + STORE_RETRY_INTERVAL;
+    revocations->reported = revocations->added;
+    const bool are_stored = report_lines(node, is_due);
+    if (is_due && are_stored) {
+        revocations->stored = revocations->reported;
+        revocations->store_backoff_us = 0;
+    } else if (is_due) {
+        revocations->store_backoff_us =
+            clamp_u64(2 * revocations->store_backoff_us, STORE_BACKOFF_MIN, STORE_BACKOFF_MAX);
+        revocations->store_after = node->now + revocations->store_backoff_us;
     }
     return true;
 }

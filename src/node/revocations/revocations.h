@@ -23,9 +23,11 @@ struct revocation_batch {
 
 struct revocations {
     uint64_t added;       /* the number of the latest revocation */
+    uint64_t reported;    /* the host has seen all up to this number */
     uint64_t stored;      /* the host has stored all up to this number */
     uint64_t passed;      /* gossip is done with all up to this number */
     uint64_t store_after; /* after the host has failed to store them */
+    uint64_t store_backoff_us;
     uint64_t round_after; /* of gossip */
 
     struct revocation_batch announcement; /* from selkie_node_revoke, while it is sent to every address */

@@ -14,6 +14,7 @@ enum { MEMBERS = 12 };
 static struct disk {
     char lines[4096];
     unsigned calls, last_calls; /* of host.revoked: all, and those without has_more */
+    unsigned repeats;
     bool is_full;
 } disks[MEMBERS];
 
@@ -21,6 +22,7 @@ static bool store_line(void *ctx, const struct selkie_revocation *revocation) {
     struct disk *disk = &disks[(struct member *)ctx - network.members];
     const size_t length = strlen(disk->lines);
     disk->calls++;
+    disk->repeats += revocation->is_repeat;
     disk->last_calls += !revocation->has_more;
     if (!disk->is_full) {
         snprintf(disk->lines + length, sizeof disk->lines - length, "%s", revocation->line);
@@ -170,11 +172,14 @@ static void a_member_confirms_a_revocation_only_when_its_host_has_stored_it(void
     assert_int_equal(selkie_node_revoke(node_of(0), ledger_of(0, 0, 3)), 0);
     assert_int_equal(disks[0].calls, 3);
     assert_int_equal(disks[0].last_calls, 1);
-    network_run(&network, SELKIE_MS(2500));
+    network_run(&network, SELKIE_MS(3500));
     assert_int_equal(disks[1].last_calls, 3);
+    assert_int_equal(selkie_node_revoke(node_of(1), ledger_of(0, 3, 1)), 0);
+    assert_int_equal(disks[1].calls, 10);
+    assert_int_equal(disks[1].repeats, 6);
     assert_non_null(strstr(ask_member_1(0, "old-0 5"), " held\nrevocation held\n"));
     disks[1].is_full = false;
-    RUN_UNTIL(strlen(disks[1].lines) == strlen(disks[0].lines), SELKIE_S(1));
+    RUN_UNTIL(strlen(disks[1].lines) == strlen(disks[0].lines), SELKIE_S(4));
     assert_non_null(strstr(ask_member_1(0, "old-0 5"), " stored\nrevocation stored\n"));
     assert_non_null(strstr(ask_member_1(0, "old-0 6"), "revocation missing\n"));
     assert_non_null(strstr(ask_member_1(1, "old-0 5"), "revocation untrusted\n"));
@@ -230,6 +235,79 @@ static void members_that_trust_different_authorities_fall_silent(void **state) {
     assert_int_equal(held_by(2), 0);
 }
 
+/* P42.3, P42.4 */
+static void sessions_repair_the_revocations_of_every_trusted_authority(void **state) {
+    (void)state;
+    init(4, false);
+    for (unsigned i = 0; i < 4; i++) {
+        signers_issue(i, i < 3 ? 0 : 1, "all");
+        signers_trust(i, i < 3 ? 1 : 0);
+        signers_trust(i, 2);
+    }
+    signers_start();
+    network.loss_percent = 10;
+    for (unsigned authority = 0; authority < 3; authority++) {
+        assert_int_equal(selkie_node_revoke(node_of(authority), ledger_of(authority, 0, 30)), 0);
+    }
+    RUN_UNTIL(all_hold(90), SELKIE_S(10));
+    restart_with(2, NULL);
+    RUN_UNTIL(all_hold(90), SELKIE_S(10));
+}
+
+static void a_revocation_survives_passes_1_and_2(void **state) {
+    (void)state;
+    init(3, true);
+    for (unsigned i = 0; i < 3; i++) {
+        signers_issue(i, NO_CERTIFICATE, NULL);
+    }
+    signers_start();
+    signers_revoke(0, 2);
+    RUN_UNTIL(all_hold(1), SELKIE_S(1));
+    assert_int_equal(selkie_node_set_credential(node_of(2), authority_credential(0, "m2", "all", 1)),
+                     SELKIE_NODE_E_REVOKED);
+    signers_issue(1, 1, "all");
+    signers_trust(1, 0);
+    assert_int_equal(selkie_node_set_credential(node_of(1), network.members[1].credential), 0);
+    assert_true(all_hold(1));
+}
+
+/* P42.3 */
+static void a_hostile_peer_draws_limited_replies(void **state) {
+    (void)state;
+    unsigned char sums[2 + 8 + 4 * REVOCATION_BUCKETS] = {PAYLOAD_REVOCATION_SUMS, 1};
+    init(2, false);
+    signers_start();
+    assert_int_equal(selkie_node_revoke(node_of(0), ledger_of(0, 0, 400)), 0);
+    RUN_UNTIL(all_hold(400), SELKIE_S(5));
+    selkie_put_u64(&(struct selkie_writer){sums + 2, 8, false}, trust_own(node_of(0))->authority);
+    network.members[0].sent = 0;
+    for (unsigned i = 0; i < 100; i++) {
+        envelope_send(node_of(1), &network.members[0].address, sums, sizeof sums);
+        network_run(&network, SELKIE_MS(10));
+    }
+    assert_in_range(network.members[0].sent, 32, 80);
+
+    struct revocation_batch batch = {.size = 0};
+    const struct authority *authority = &node_of(1)->trust->authorities[0];
+    struct held_revocation forged = *authority->revocations.items[0];
+    forged.revocation.bytes = forged.bytes;
+    forged.bytes[0]++;
+    while (revocation_batch_add(node_of(1), &batch, authority, &forged)) {
+    }
+    envelope_send(node_of(1), &network.members[0].address, batch.payload, batch.size);
+    network_run(&network, SELKIE_MS(100));
+    assert_int_equal(node_of(0)->stats.revocations_ignored, 1);
+    assert_int_equal(disks[0].calls, 400);
+}
+
+static void the_host_of_a_revoked_node_stores_its_revocation(void **state) {
+    (void)state;
+    init(3, false);
+    signers_start();
+    signers_revoke(0, 2);
+    RUN_UNTIL(disks[2].calls == 1, SELKIE_S(5));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(every_host_stores_a_revocation_once),
@@ -238,6 +316,10 @@ int main(void) {
         NETWORK_TEST(a_member_confirms_a_revocation_only_when_its_host_has_stored_it),
         NETWORK_TEST(a_failed_import_has_no_effect),
         NETWORK_TEST(members_that_trust_different_authorities_fall_silent),
+        NETWORK_TEST(sessions_repair_the_revocations_of_every_trusted_authority),
+        NETWORK_TEST(a_revocation_survives_passes_1_and_2),
+        NETWORK_TEST(a_hostile_peer_draws_limited_replies),
+        NETWORK_TEST(the_host_of_a_revoked_node_stores_its_revocation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

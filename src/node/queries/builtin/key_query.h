@@ -10,10 +10,9 @@
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 
+#include "node/events/head.h" /* for KEY_QUERY */
 #include "node/queries/builtin/key_request.h"
 #include "selkie/node.h"
-
-#define KEY_QUERY "selkie:keys"
 
 /* Applies the request and writes the answer. Returns the answer's size. */
 size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,

@@ -6,9 +6,8 @@
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 
+#include "node/events/head.h" /* for REACH_QUERY */
 #include "selkie/node.h"
-
-#define REACH_QUERY "selkie:reach"
 
 struct reach;
 

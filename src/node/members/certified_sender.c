@@ -1,0 +1,44 @@
+#include "node/members/certified_sender.h"
+
+#include <stdio.h>
+
+#include "node/core/state.h"
+#include "node/members/signed_data.h"
+
+static const char *member_name_of(const selkie_node *node, const struct certificate *certificate,
+                                  const struct selkie_inet *address) {
+    struct signed_data data;
+    if (selkie_inet_same_address(address, node_self(node))) {
+        const bool is_own = trust_own(node) != NULL && strcmp(trust_own(node)->name, certificate->name) == 0;
+        return is_own ? tags_read(node->tags.data, node->tags.size).name : certificate->name;
+    }
+    const bool is_its_own =
+        signed_data_find(node, address, &data) && strcmp(data.certificate.name, certificate->name) == 0;
+    return is_its_own ? data.name : certificate->name;
+}
+
+struct certified_sender certified_sender_of(const selkie_node *node, const struct certificate *certificate,
+                                            const struct selkie_inet *address) {
+    struct certified_sender sender = {0};
+    if (certificate != NULL) {
+        sender.authority = certificate->authority;
+        sender.serial = certificate->serial;
+        snprintf(sender.certificate_name, sizeof sender.certificate_name, "%s", certificate->name);
+        snprintf(sender.name, sizeof sender.name, "%s", member_name_of(node, certificate, address));
+    }
+    return sender;
+}
+
+const char *certified_sender_name(const struct certified_sender *sender) {
+    return sender->name[0] != '\0' ? sender->name : NULL;
+}
+
+bool certified_sender_is_revoked(const selkie_node *node, const struct certified_sender *sender) {
+    const struct certificate certificate = {
+        .authority = sender->authority, .serial = sender->serial, .name = sender->certificate_name};
+    return sender->name[0] != '\0' && trust_recheck(node, &certificate) == CERTIFICATE_REVOKED;
+}
+
+bool is_from_other_peer(const selkie_node *node, const struct selkie_inet *address) {
+    return node->peer != NULL && !selkie_inet_same_address(&node->peer->address, address);
+}

@@ -1,0 +1,387 @@
+/* Signed events and queries: who may send them, and what a hostile member cannot do to those of others. */
+#include "node/signers.h"
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/queries/answers.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/test.h"
+
+enum { MEMBERS = 5, HOSTILE = 4, RELAY = 3 };
+
+static struct seen {
+    char name[65]; /* the certified name of the latest event or query; "-": none */
+    char payload[16];
+    unsigned queries, answers;
+    uint64_t query;
+} seen[MEMBERS];
+
+static struct seen *note(const struct member *member, const char *certified_name, const char *payload) {
+    struct seen *own = &seen[member - network.members];
+    snprintf(own->name, sizeof own->name, "%s", certified_name != NULL ? certified_name : "-");
+    snprintf(own->payload, sizeof own->payload, "%s", payload);
+    return own;
+}
+
+static void note_event(struct member *member, const struct selkie_node_event *event) {
+    note(member, event->certified_name, event->payload);
+}
+
+static void note_query(struct member *member, const struct selkie_node_incoming_query *query) {
+    struct seen *own = note(member, query->certified_name, query->payload);
+    own->queries++;
+    own->query = query->query;
+}
+
+static void note_reply(struct member *member, const struct selkie_node_reply *reply) {
+    seen[member - network.members].answers += reply->kind == SELKIE_REPLY_ANSWER;
+}
+
+static void init(bool has_key, const char *hostile_rights) {
+    memset(seen, 0, sizeof seen);
+    signers_init(MEMBERS, 1, has_key);
+    signers_issue(HOSTILE, 0, hostile_rights);
+    network.on_event = note_event;
+    network.on_question = note_query;
+    network.on_reply = note_reply;
+}
+
+static void form(const char *hostile_rights) {
+    init(false, hostile_rights);
+    signers_start();
+}
+
+static int send_event(unsigned member, const char *name) {
+    return selkie_node_send_event(node_of(member), name, "now", 3);
+}
+
+static int send_query(unsigned member, const char *name) {
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = name};
+    uint64_t number;
+    return selkie_node_send_query(node_of(member), &query, &number);
+}
+
+static bool all_have(unsigned events) {
+    for (unsigned i = 0; i < HOSTILE; i++) {
+        if (network.members[i].events != events) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct crafted {
+    unsigned char bytes[EVENT_MAX];
+    size_t size;
+};
+
+/* Signs an event that names the address of `sender`, without any check. A query has the ID field `id`. */
+static struct crafted craft(unsigned signer, unsigned sender, uint8_t kind, const char *name, uint64_t time,
+                            uint64_t id) {
+    unsigned char text[100];
+    struct selkie_writer writer = {text, sizeof text, false};
+    struct crafted event;
+    query_text_put(&writer, &(struct query_text){name, "", "", id, 3600000, "", 0});
+    struct event_header head = {.kind = kind,
+                                .time = time,
+                                .sender = *node_self(node_of(sender)),
+                                .text = text,
+                                .text_size = sizeof text - writer.left};
+    event.size = event_encode(node_of(signer), event.bytes, &head);
+    return event;
+}
+
+static void send_payload(unsigned from, unsigned to, const unsigned char *payload, size_t size) {
+    envelope_send(node_of(from), &network.members[to].address, payload, size);
+    selkie_node_wake(node_of(from));
+    network_run(&network, SELKIE_MS(20));
+}
+
+static void relay(unsigned from, unsigned to, const struct crafted *event) {
+    unsigned char payload[PAYLOAD_MAX];
+    struct selkie_writer writer = {payload, sizeof payload, false};
+    selkie_put_u8(&writer, PAYLOAD_EVENTS);
+    selkie_put_u16(&writer, (uint16_t)event->size);
+    selkie_put(&writer, event->bytes, event->size);
+    send_payload(from, to, payload, sizeof payload - writer.left);
+}
+
+static void send_known(unsigned to, uint64_t clock, uint64_t base) {
+    unsigned char payload[2 + 3 * 8] = {PAYLOAD_KNOWN, 1};
+    struct selkie_writer writer = {payload + 2, sizeof payload - 2, false};
+    selkie_put_u64(&writer, clock);
+    selkie_put_u64(&writer, base);
+    send_payload(HOSTILE, to, payload, sizeof payload);
+}
+
+/* P42.7, P42.10 */
+static void events_and_queries_arrive_with_the_certified_name(void **state) {
+    (void)state;
+    init(false, "none");
+    snprintf(network.members[1].credential, sizeof network.members[1].credential, "%s",
+             authority_credential(0, "*.web", "event:deploy-*", 1));
+    network.options.name = "a.web";
+    network_start(&network, 1, "10.0.0.1");
+    signers_start();
+    assert_int_equal(send_event(1, "deploy-2"), 0);
+    RUN_UNTIL(all_have(1), SELKIE_S(1));
+    assert_string_equal(seen[0].name, "a.web");
+    assert_string_equal(seen[1].name, "a.web");
+    assert_string_equal(seen[0].payload, "now");
+    assert_int_equal(send_query(2, "load"), 0);
+    RUN_UNTIL(seen[HOSTILE].queries == 1, SELKIE_S(1));
+    assert_string_equal(seen[HOSTILE].name, "m2");
+    assert_int_equal(selkie_node_answer(node_of(HOSTILE), seen[HOSTILE].query, "1", 1), 0);
+    RUN_UNTIL(seen[2].answers == 1, SELKIE_S(1));
+
+    const struct crafted as_other = craft(1, 2, EVENT_KIND_PLAIN, "deploy-3", 3, 0);
+    relay(1, 0, &as_other);
+    assert_string_equal(seen[0].name, "*.web");
+
+    static const char large[1024];
+    assert_int_equal(selkie_node_send_event(node_of(0), "e", large, 900), SELKIE_NODE_E_EVENT_TOO_LARGE);
+    assert_int_equal(selkie_node_send_event(node_of(0), "e", large, 820), 0);
+}
+
+/* P42.9 */
+static void calls_name_the_missing_right(void **state) {
+    (void)state;
+    form("event:deploy");
+    assert_int_equal(send_event(HOSTILE, "reboot"), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "event:reboot");
+    assert_int_equal(send_query(HOSTILE, "selkie:reach"), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "operate");
+    assert_int_equal(send_query(HOSTILE, "selkie:keys"), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "event:selkie:keys");
+    assert_int_equal(send_query(0, "selkie:keys"), SELKIE_NODE_E_INVALID);
+    signers_revoke(HOSTILE, HOSTILE);
+    assert_int_equal(send_event(HOSTILE, "deploy"), SELKIE_NODE_E_REVOKED);
+    assert_int_equal(send_query(HOSTILE, "selkie:version"), SELKIE_NODE_E_REVOKED);
+}
+
+static void a_member_without_rights_takes_part_in_markers_repair_and_read_only_queries(void **state) {
+    (void)state;
+    init(false, "none");
+    network.options.propagation_every_us = SELKIE_S(1);
+    network_start(&network, HOSTILE, "10.0.0.1");
+    network.options.propagation_every_us = 0;
+    signers_start();
+    RUN_UNTIL(node_of(0)->propagation.histogram.latest_count > 0, SELKIE_S(10));
+    assert_int_equal(send_query(HOSTILE, "selkie:version"), 0);
+    RUN_UNTIL(seen[HOSTILE].answers == MEMBERS, SELKIE_S(2));
+    const struct crafted event = craft(0, 0, EVENT_KIND_PLAIN, "deploy", 9, 0);
+    relay(0, HOSTILE, &event); /* repair does not gossip what it gets */
+    RUN_UNTIL(all_have(1), SELKIE_S(20));
+}
+
+/* P42.9 */
+static void what_is_not_allowed_is_refused_whoever_relays_it(void **state) {
+    (void)state;
+    form("event:deploy");
+    signers_disable_own_checks(HOSTILE);
+    assert_int_equal(send_event(HOSTILE, "reboot"), 0);
+    assert_int_equal(send_query(HOSTILE, "load"), 0);
+    assert_int_equal(send_query(HOSTILE, "selkie:reach"), 0);
+    const struct crafted refused[] = {craft(HOSTILE, 1, EVENT_KIND_PLAIN, "reboot", 1, 0),
+                                      craft(HOSTILE, 1, EVENT_KIND_PLAIN, "selkie:version", 1, 0),
+                                      craft(1, 1, EVENT_KIND_QUERY, "selkie:keys", 1, 0)};
+    for (unsigned i = 0; i < sizeof refused / sizeof *refused; i++) {
+        relay(RELAY, 0, &refused[i]);
+    }
+    network_run(&network, SELKIE_S(3));
+    for (unsigned i = 0; i < HOSTILE; i++) {
+        assert_int_equal(node_of(i)->events.log.count, 0);
+    }
+    assert_true(network_logged(&network, 0, "m4 lacks the right event:reboot") > 0);
+}
+
+/* P42.8 */
+static void a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event(void **state) {
+    (void)state;
+    form("none");
+    const struct crafted event = craft(1, 1, EVENT_KIND_PLAIN, "deploy", 1, 0);
+    for (size_t i = 0; i < event.size; i++) {
+        struct crafted changed = event;
+        changed.bytes[i] ^= i == 0 ? 2 : 1;
+        relay(HOSTILE, 0, &changed);
+    }
+    struct crafted plain;
+    struct selkie_writer writer = {plain.bytes, sizeof plain.bytes, false};
+    event_head_put(&writer, EVENT_KIND_PLAIN, 1, node_self(node_of(1)));
+    selkie_put(&writer, "deploy", 7);
+    plain.size = sizeof plain.bytes - writer.left;
+    relay(HOSTILE, 0, &plain);
+    assert_int_equal(node_of(0)->events.log.count, 0);
+
+    const struct crafted same_header = craft(HOSTILE, 1, EVENT_KIND_EMPTY, "", 1, 0);
+    relay(HOSTILE, 0, &same_header);
+    relay(HOSTILE, 0, &event);
+    relay(HOSTILE, 0, &event);
+    assert_int_equal(network.members[0].events, 1);
+}
+
+/* P42.11 */
+static void the_undelivered_events_of_a_revoked_member_are_dropped(void **state) {
+    (void)state;
+    form("all");
+    assert_int_equal(send_query(HOSTILE, "load"), 0);
+    RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
+    const struct crafted after_gap = craft(HOSTILE, HOSTILE, EVENT_KIND_PLAIN, "deploy", 9, 0);
+    const struct crafted later = craft(HOSTILE, HOSTILE, EVENT_KIND_PLAIN, "deploy", 2, 0);
+    relay(HOSTILE, 0, &after_gap);
+    assert_int_equal(node_of(0)->events.log.undelivered, 1);
+    signers_revoke(0, HOSTILE);
+    relay(RELAY, 0, &later);
+    assert_int_equal(selkie_node_answer(node_of(0), seen[0].query, "1", 1), SELKIE_NODE_E_UNKNOWN_QUERY);
+    network_run(&network, SELKIE_S(5));
+    assert_true(all_have(0));
+}
+
+/* P42.10 */
+static void nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere(void **state) {
+    (void)state;
+    form("event:load");
+    assert_int_equal(send_query(1, "load"), 0);
+    RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
+    const uint64_t id = seen[0].query;
+    const struct event *logged = node_of(0)->events.log.events[0];
+    struct event_header head;
+    struct query_header fields;
+    assert_true(event_head_read(logged->bytes, logged->size, &head));
+    assert_true(event_head_read_query(head.text, head.text_size, &fields));
+    const struct crafted copy = craft(HOSTILE, 2, EVENT_KIND_QUERY, "load", 2, fields.id);
+    relay(HOSTILE, 0, &copy);
+    assert_true(seen[0].queries == 2 && seen[0].query != id);
+    assert_int_equal(selkie_node_answer(node_of(0), seen[0].query, "2", 1), 0);
+    assert_int_equal(selkie_node_answer(node_of(0), id, "1", 1), 0);
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(seen[1].answers, 1);
+    assert_int_equal(node_of(2)->messages.last_id, 0);
+
+    unsigned char answer[64] = {PAYLOAD_ANSWER};
+    struct selkie_writer writer = {answer + 2, sizeof answer - 2, false};
+    selkie_put_u64(&writer, id);
+    codec_put_identity(&writer, node_self(node_of(2)));
+    send_payload(HOSTILE, 1, answer, sizeof answer);
+    assert_int_equal(seen[1].answers, 1);
+    send_payload(2, 1, answer, sizeof answer);
+    assert_int_equal(seen[1].answers, 2);
+}
+
+/* P42.12 */
+static void a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries(void **state) {
+    (void)state;
+    form("none");
+    for (unsigned i = 1; i <= 600; i++) {
+        const struct crafted query = craft(HOSTILE, 2, EVENT_KIND_QUERY, "selkie:version", i, i);
+        struct event_header head;
+        assert_true(event_head_read(query.bytes, query.size, &head));
+        events_receive(node_of(0), &head, query.bytes, query.size);
+    }
+    selkie_node_wake(node_of(0));
+    assert_in_range(node_of(0)->events.log.bytes, EVENTS_BYTES / 8, EVENTS_BYTES / 8 + 400);
+    assert_int_equal(node_of(0)->queries.incoming_count, INCOMING_QUERIES_MAX / 2);
+    assert_int_equal(send_query(1, "load"), 0);
+    RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
+}
+
+/* P42.13 */
+static void earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction(void **state) {
+    (void)state;
+    form("none");
+    const struct crafted event = craft(1, 1, EVENT_KIND_PLAIN, "deploy", 1000, 0);
+    relay(1, 0, &event);
+    for (unsigned i = 1; i <= 42; i++) {
+        const struct crafted earlier = craft(HOSTILE, HOSTILE, EVENT_KIND_EMPTY, "", 1000 - 2 * i, 0);
+        relay(HOSTILE, 0, &earlier);
+        network_run(&network, SELKIE_MS(500));
+        assert_int_equal(network.members[0].events, i >= 2);
+    }
+    assert_true(event_log_make_space(node_of(0), EVENTS_MAX, 0, EVENT_RETENTION));
+}
+
+/* P42.14 */
+static void a_hostile_clock_blocks_nobody(void **state) {
+    (void)state;
+    form("none");
+    for (unsigned i = 0; i < HOSTILE; i++) {
+        send_known(i, UINT64_C(1) << (i == 1 ? 47 : 21), 0);
+        send_known(i, UINT64_MAX, 0);
+    }
+    send_known(1, (UINT64_C(1) << 60) + node_date(node_of(1), network.now) * 1000, 0);
+    assert_true(node_of(1)->events.clock > UINT64_C(1) << 60);
+    assert_int_equal(send_event(1, "deploy"), 0);
+    RUN_UNTIL(all_have(1), SELKIE_S(5));
+    assert_int_equal(send_event(2, "deploy"), 0);
+    RUN_UNTIL(all_have(2), SELKIE_S(5));
+}
+
+/* Makes member 0 wait for its base again, as when it has just joined. */
+static void rejoin(void) {
+    node_of(0)->events.knows_clock = false;
+    node_of(0)->events.joined_at = network.now;
+}
+
+/* P42.15 */
+static void a_joiner_prefers_the_base_of_a_member_with_an_event_right(void **state) {
+    (void)state;
+    form("none");
+    rejoin();
+    send_known(0, 1000, 1000);
+    assert_int_equal(node_of(0)->events.base, 0);
+}
+
+static void a_base_that_is_too_high_soon_raises_the_clocks_of_the_others(void **state) {
+    (void)state;
+    form("event:other");
+    rejoin();
+    send_known(0, 1000, UINT64_MAX);
+    assert_int_equal(node_of(0)->events.base, 1000);
+    assert_int_equal(send_event(1, "lost"), 0);
+    RUN_UNTIL(node_of(1)->events.clock == 1000, SELKIE_S(10));
+    assert_int_equal(send_event(1, "deploy"), 0);
+    RUN_UNTIL(network.members[0].events == 1, SELKIE_S(2));
+}
+
+static void members_of_a_migration_get_each_others_events(void **state) {
+    (void)state;
+    init(true, "event:deploy");
+    signers_issue(0, NO_CERTIFICATE, NULL);
+    network.members[1].credential[0] = '\0'; /* it has been rolled back */
+    signers_start();
+    assert_int_equal(send_event(HOSTILE, "deploy"), 0);
+    RUN_UNTIL(all_have(1), SELKIE_S(1));
+    assert_string_equal(seen[0].name, "m4");
+    assert_string_equal(seen[1].name, "-");
+    assert_string_equal(seen[1].payload, "now");
+    assert_int_equal(send_event(0, "reboot"), 0);
+    RUN_UNTIL(all_have(2), SELKIE_S(1));
+    assert_string_equal(seen[2].name, "-");
+    assert_int_equal(send_query(0, "selkie:version"), 0);
+    assert_int_equal(send_query(2, "selkie:version"), 0);
+    RUN_UNTIL(seen[0].answers == MEMBERS && seen[2].answers == MEMBERS, SELKIE_S(2));
+    assert_int_equal(send_query(2, "selkie:keys"), 0);
+    RUN_UNTIL(seen[2].answers == 2 * MEMBERS, SELKIE_S(2));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        NETWORK_TEST(events_and_queries_arrive_with_the_certified_name),
+        NETWORK_TEST(calls_name_the_missing_right),
+        NETWORK_TEST(a_member_without_rights_takes_part_in_markers_repair_and_read_only_queries),
+        NETWORK_TEST(what_is_not_allowed_is_refused_whoever_relays_it),
+        NETWORK_TEST(a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event),
+        NETWORK_TEST(the_undelivered_events_of_a_revoked_member_are_dropped),
+        NETWORK_TEST(nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere),
+        NETWORK_TEST(a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries),
+        NETWORK_TEST(earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction),
+        NETWORK_TEST(a_hostile_clock_blocks_nobody),
+        NETWORK_TEST(a_joiner_prefers_the_base_of_a_member_with_an_event_right),
+        NETWORK_TEST(a_base_that_is_too_high_soon_raises_the_clocks_of_the_others),
+        NETWORK_TEST(members_of_a_migration_get_each_others_events),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,145 @@
+/* Elections with credentials: who may vote, hand over and raise a term. */
+#include "node/signers.h"
+
+#include "node/core/state.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "common/test.h"
+
+enum { VOTERS = 3, OPERATOR = 3, HOSTILE = 4, MEMBERS = 5 };
+
+static int join(unsigned member, const char *name) {
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = name, .quorum = 2};
+    return selkie_node_join_election(node_of(member), &options);
+}
+
+static struct selkie_node_election seen_by(unsigned member) {
+    struct selkie_node_election election = {0};
+    (void)selkie_node_election(node_of(member), "db", &election);
+    return election;
+}
+
+static unsigned wait_for_leader(uint64_t after_term) {
+    RUN_UNTIL(seen_by(OPERATOR).term > after_term && seen_by(HOSTILE).term > after_term, SELKIE_S(20));
+    const struct selkie_node_election election = seen_by(OPERATOR);
+    return member_number(&election.leader);
+}
+
+static unsigned form(void) {
+    signers_init(MEMBERS, 1, false);
+    for (unsigned i = 0; i < VOTERS; i++) {
+        signers_issue(i, 0, "vote:db");
+    }
+    signers_issue(OPERATOR, 0, "operate");
+    signers_issue(HOSTILE, 0, "vote:web");
+    signers_start();
+    for (unsigned i = 0; i < VOTERS; i++) {
+        assert_int_equal(join(i, "DB"), 0);
+    }
+    return wait_for_leader(0);
+}
+
+static void calls_name_the_missing_right(void **state) {
+    (void)state;
+    form();
+    assert_int_equal(join(HOSTILE, "db"), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "vote:db");
+    assert_int_equal(selkie_node_set_can_lead(node_of(HOSTILE), true, 0), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "vote:*");
+    assert_int_equal(join(OPERATOR, "db"), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_int_equal(selkie_node_transfer_leader(node_of(HOSTILE), "db", NULL), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_int_equal(selkie_node_raise_election_term(node_of(HOSTILE), "db", 5), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "operate");
+}
+
+/* P42.17 */
+static void requests_without_the_right_have_no_effect(void **state) {
+    (void)state;
+    const unsigned leader = form();
+    const uint64_t term = seen_by(leader).term;
+    signers_disable_own_checks(HOSTILE);
+    assert_int_equal(selkie_node_transfer_leader(node_of(HOSTILE), "db", NULL), 0);
+    assert_int_equal(selkie_node_raise_election_term(node_of(HOSTILE), "db", term + 100), 0);
+    for (unsigned type = 0; type < REQUEST_TYPE_COUNT; type++) {
+        const struct leader_request request = {.type = type, .campaign = 1, .term = term + 100};
+        for (unsigned i = 0; i < VOTERS; i++) {
+            leader_wire_send_request(node_of(HOSTILE), &network.members[i].address, "db", &request);
+            leader_wire_send_request(node_of(OPERATOR), &network.members[i].address, "db", &request);
+        }
+    }
+    network_run(&network, SELKIE_S(6));
+    for (unsigned i = 0; i < VOTERS; i++) {
+        assert_int_equal(seen_by(i).term, term);
+        assert_int_equal(table_find(node_of(i), "db")->terms.highest, term);
+    }
+    assert_true(network_logged(&network, leader, "m4 lacks the right vote:db") > 0);
+}
+
+/* P42.17 */
+static void a_reply_counts_only_from_the_voter_itself_and_with_the_right(void **state) {
+    (void)state;
+    const unsigned leader = form(), voter = (leader + 1) % VOTERS, other = (leader + 2) % VOTERS;
+    network_crash(&network, voter);
+    network.members[other].paused_until = UINT64_MAX / 2;
+    struct round *round = &table_find(node_of(leader), "db")->round;
+    network_run(&network, SELKIE_MS(20));
+    RUN_UNTIL(round->is_open, SELKIE_S(2));
+    const unsigned senders[][2] = {{HOSTILE, HOSTILE}, {other, voter}, {other, other}};
+    for (unsigned i = 0; i < 3; i++) {
+        const struct selkie_inet *named = &network.members[senders[i][1]].address;
+        struct leader_reply reply = {.is_granted = true, .voter = *named};
+        crypto_shorthash((unsigned char *)&reply.token, (const unsigned char *)named, SELKIE_INET_ADDR_SIZE,
+                         round->secret);
+        assert_true(round->is_open && round->granted == 0);
+        leader_wire_send_reply(node_of(senders[i][0]), &network.members[leader].address, "db", &reply);
+        network_run(&network, SELKIE_MS(50));
+    }
+    assert_false(round->is_open);
+}
+
+/* P42.19 */
+static void the_log_names_the_operator(void **state) {
+    (void)state;
+    const unsigned first = form();
+    uint64_t term = seen_by(first).term;
+    assert_int_equal(selkie_node_transfer_leader(node_of(OPERATOR), "db", NULL), 0);
+    const unsigned second = wait_for_leader(term);
+    assert_int_equal(network_logged(&network, first, "m3 asked for a handover in the election db"), 1);
+    term = seen_by(second).term;
+    assert_int_equal(selkie_node_raise_election_term(node_of(OPERATOR), "db", term + 100), 0);
+    wait_for_leader(term + 100);
+    for (unsigned i = 0; i < VOTERS; i++) {
+        assert_int_equal(network_logged(&network, i, "m3 raised the term to "), 1);
+        assert_int_equal(network_logged(&network, i, "raised the term"), 1);
+        assert_int_equal(node_of(i)->stats.refused_not_allowed, 0);
+    }
+}
+
+/* P42.18 */
+static void a_revoked_leader_steps_down_at_once(void **state) {
+    (void)state;
+    const unsigned first = form();
+    const uint64_t term = seen_by(first).term;
+    char name[8];
+    signers_revoke(first, first);
+    assert_int_equal(seen_by(first).term, 0);
+    assert_int_equal(table_find(node_of(first), "db")->campaign.role, ROLE_FOLLOWER);
+    assert_int_equal(selkie_node_transfer_leader(node_of(first), "db", NULL), SELKIE_NODE_E_REVOKED);
+    assert_int_not_equal(wait_for_leader(term), first);
+    assert_int_equal(selkie_node_leave_election(node_of(first), "db"), 0);
+    snprintf(name, sizeof name, "m%u", first);
+    assert_int_equal(selkie_node_set_credential(node_of(first), authority_credential(0, name, "none", 2)), 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        NETWORK_TEST(calls_name_the_missing_right),
+        NETWORK_TEST(requests_without_the_right_have_no_effect),
+        NETWORK_TEST(a_reply_counts_only_from_the_voter_itself_and_with_the_right),
+        NETWORK_TEST(the_log_names_the_operator),
+        NETWORK_TEST(a_revoked_leader_steps_down_at_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

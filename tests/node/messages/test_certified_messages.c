@@ -1,0 +1,140 @@
+/* The certified name of messages and requests. */
+#include "node/signers.h"
+
+#include "node/core/state.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/test.h"
+
+static const struct selkie_node_message *kept[4]; /* hosts confirm their messages, so the structs stay valid */
+static unsigned kept_count, lost_count;
+static bool revokes_sender;
+static char requester[65];
+
+static void keep(struct member *member, const struct selkie_node_message *message) {
+    kept[kept_count++] = message;
+    if (revokes_sender) {
+        signers_revoke((unsigned)(member - network.members), member_number(&message->sender));
+    }
+}
+
+static void count_lost(struct member *member, const struct selkie_inet *receiver, int why,
+                       const struct selkie_node_message *message) {
+    (void)member, (void)receiver, (void)why, (void)message;
+    lost_count++;
+}
+
+static void note_request(void *ctx, const struct selkie_node_message *request) {
+    (void)ctx;
+    snprintf(requester, sizeof requester, "%s", request->certified_name);
+}
+
+static void ignore_response(void *ctx, const struct selkie_node_response *response) {
+    (void)ctx, (void)response;
+}
+
+static void accept_requests(struct member *member, struct selkie_host *host) {
+    (void)member;
+    host->request = note_request;
+    host->response = ignore_response;
+}
+
+static void init(bool has_key) {
+    signers_init(3, 1, has_key);
+    kept_count = lost_count = 0;
+    revokes_sender = false;
+    requester[0] = '\0';
+    network.on_message = keep;
+    network.on_lost = count_lost;
+    network.on_host = accept_requests;
+    network.confirms_messages = true;
+}
+
+static const struct selkie_node_message hello = {.struct_size = sizeof hello, .name = "hello"};
+
+static void send_and_wait(unsigned from, unsigned to, const struct selkie_node_message *message) {
+    const unsigned count = kept_count;
+    assert_int_equal(selkie_node_send(node_of(from), &network.members[to].address, message), 0);
+    RUN_UNTIL(kept_count > count, SELKIE_S(1));
+}
+
+/* P42.16 */
+static void messages_and_requests_have_the_name_of_their_sender(void **state) {
+    (void)state;
+    init(false);
+    snprintf(network.members[1].credential, sizeof network.members[1].credential, "%s",
+             authority_credential(0, "*.web", "none", 1));
+    network.options.name = "a.web";
+    network_start(&network, 1, "10.0.0.1");
+    signers_start();
+    send_and_wait(1, 0, &hello);
+    send_and_wait(0, 2, kept[0]);
+    send_and_wait(1, 1, &hello);
+    assert_string_equal(kept[0]->certified_name, "a.web");
+    assert_string_equal(kept[1]->certified_name, "m0");
+    assert_string_equal(kept[2]->certified_name, "a.web");
+    uint64_t id;
+    assert_int_equal(selkie_node_request(node_of(1), &network.members[2].address, &hello, SELKIE_S(1), &id), 0);
+    RUN_UNTIL(strcmp(requester, "a.web") == 0, SELKIE_S(1));
+}
+
+static void a_channel_survives_a_migration_and_a_reissue(void **state) {
+    (void)state;
+    init(true);
+    signers_issue(1, NO_CERTIFICATE, NULL);
+    signers_start();
+    send_and_wait(1, 0, &hello);
+    for (unsigned serial = 1; serial <= 2; serial++) {
+        assert_int_equal(selkie_node_set_credential(node_of(1), authority_credential(0, "m1", "none", serial)), 0);
+        network_run(&network, SELKIE_S(2));
+        if (serial == 2) {
+            signers_revoke(0, 1);
+        }
+        send_and_wait(1, 0, &hello);
+        assert_string_equal(kept[serial]->certified_name, "m1");
+    }
+    assert_null(kept[0]->certified_name);
+    assert_int_equal(lost_count, 0);
+}
+
+static void send_segment(unsigned from, unsigned named, unsigned count) {
+    unsigned char payload[200], frame[FRAME_HEAD + 1] = {0};
+    struct selkie_writer writer = {payload, sizeof payload, false};
+    wire_put_segment(&writer, &(struct segment_header){.sender = *node_self(node_of(named)),
+                                                       .channel = 7,
+                                                       .number = 1,
+                                                       .before = wire_hash_init(node_self(node_of(0))),
+                                                       .is_at_start = true});
+    wire_put_frame(frame, &(struct frame_header){.size = 1});
+    for (unsigned i = 0; i < count; i++) {
+        selkie_put(&writer, frame, sizeof frame);
+    }
+    envelope_send(node_of(from), &network.members[0].address, payload, sizeof payload - writer.left);
+    network_run(&network, SELKIE_MS(100));
+}
+
+/* P42.16, P42.11 */
+static void nothing_arrives_in_the_name_of_another_or_of_a_revoked_member(void **state) {
+    (void)state;
+    init(false);
+    signers_start();
+    send_segment(2, 1, 1);
+    assert_int_equal(kept_count, 0);
+    revokes_sender = true;
+    send_segment(1, 1, 3);
+    assert_int_equal(kept_count, 1);
+    assert_string_equal(kept[0]->certified_name, "m1");
+    signers_revoke(1, 1);
+    assert_int_equal(selkie_node_send(node_of(1), &network.members[2].address, &hello), SELKIE_NODE_E_REVOKED);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        NETWORK_TEST(messages_and_requests_have_the_name_of_their_sender),
+        NETWORK_TEST(a_channel_survives_a_migration_and_a_reissue),
+        NETWORK_TEST(nothing_arrives_in_the_name_of_another_or_of_a_revoked_member),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

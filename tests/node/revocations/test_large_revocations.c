@@ -1,0 +1,65 @@
+/* Revocations in a large cluster, and a full set of them. */
+#include "node/signers.h"
+
+#include "node/core/state.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/test.h"
+
+static uint32_t held_by(unsigned member) {
+    return node_of(member)->trust->authorities[0].revocations.count;
+}
+
+static bool all_hold(unsigned members, uint32_t count) {
+    unsigned informed = 0;
+    while (informed < members && held_by(informed) == count) {
+        informed++;
+    }
+    return informed == members;
+}
+
+static void a_revocation_reaches_a_thousand_members_within_three_seconds(void **state) {
+    (void)state;
+    signers_init(NETWORK_MEMBERS, 1, false);
+    signers_start();
+    for (unsigned round = 1; round <= 2; round++, network.loss_percent = 10) {
+        const uint64_t started_at = network.now;
+        signers_revoke(7, NETWORK_MEMBERS - round);
+        RUN_UNTIL(all_hold(NETWORK_MEMBERS - round, round), SELKIE_S(3));
+        print_message("%u %% loss: %u ms\n", network.loss_percent, (unsigned)((network.now - started_at) / 1000));
+    }
+}
+
+/* P42.3 */
+static void a_full_set_reaches_a_newcomer_in_limited_steps(void **state) {
+    (void)state;
+    char name[16];
+    signers_init(2, 1, false);
+    signers_start();
+    network.partition = 1;
+    for (unsigned i = 0; i <= REVOCATIONS_MAX; i++) {
+        snprintf(name, sizeof name, "old-%u", i);
+        assert_int_equal(selkie_node_revoke(node_of(0), authority_revocation(0, name, 5)),
+                         i < REVOCATIONS_MAX ? 0 : SELKIE_NODE_E_TOO_MANY);
+    }
+    network.partition = 0;
+    const uint64_t started_at = network.now;
+    for (uint64_t sent = network.members[0].sent; held_by(1) < REVOCATIONS_MAX; sent = network.members[0].sent) {
+        network_run(&network, SELKIE_MS(100));
+        assert_true(network.members[0].sent - sent < 80 && network.now - started_at < SELKIE_S(90));
+    }
+    print_message("%u s\n", (unsigned)((network.now - started_at) / SELKIE_S(1)));
+    assert_int_equal(selkie_node_revoke(node_of(0), authority_revocation(0, "old-7", 6)), 0);
+    RUN_UNTIL(revocation_set_find(&node_of(1)->trust->authorities[0].revocations, "old-7")->revocation.before == 6,
+              SELKIE_S(1));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        NETWORK_TEST(a_full_set_reaches_a_newcomer_in_limited_steps),
+        NETWORK_TEST(a_revocation_reaches_a_thousand_members_within_three_seconds),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
