@@ -25,8 +25,8 @@ add_custom_command(OUTPUT seeds.stamp
 add_custom_target(fuzz_seeds DEPENDS seeds.stamp)
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz_*.c)
-set(of_node credentials envelope events frames key_request kv kv_file kv_legacy messages node payloads signed_events
-    snapshot tags)
+set(of_node credentials envelope events frames key_request kv kv_file kv_legacy messages node payloads signed_data
+    signed_events snapshot tags)
 set(of_uv seed_sources)
 set(of_agent answers dns dns_tcp http_check instances kv_export program_output requests settings)
 set(names)
@@ -54,6 +54,7 @@ set(needs_messages host.c wire.c)
 set(needs_node host.c)
 set(needs_payloads host.c wire.c)
 set(needs_signed_events host.c)
+set(needs_signed_data host.c)
 set(needs_snapshot host.c)
 set(needs_requests ${PROJECT_SOURCE_DIR}/tests/agent/served.c)
 set(needs_tags host.c)
@@ -84,6 +85,7 @@ set(smoke_runs_seed_sources 50000)
 set(smoke_runs_serde 30000)
 set(smoke_runs_settings 10000)
 set(smoke_runs_signed_events 300)
+set(smoke_runs_signed_data 1000)
 set(smoke_runs_snapshot 3000)
 set(smoke_runs_tags 4000)
 

@@ -45,6 +45,7 @@ WHOLE_FILES = {
     "src/node/receive.c": "the kind of a payload",
     "src/node/join/seed_text.c": "lists of seeds",
     "src/node/members/instance_list.c": "the services and instances in member data",
+    "src/node/members/data_rights.c": "the rights that member data needs",
     "src/node/members/tags.c": "member data",
     "src/node/members/tag_strings.c": "names and tags",
     "src/uv/hosts.c": "what exec: seeds print",
@@ -78,6 +79,8 @@ WHOLE_FILES = {
 # Files that also do other work. Their parsers are the functions that PARSING finds, and those named here.
 PARTLY = {
     "src/node/members/slots.c": "",
+    "src/node/members/signed_data.c": "verify_data",
+    "src/node/join/source_check.c": "",
     "src/node/events/events.c": "is_valid",
     "src/node/queries/builtin/inspect.c": "format_rtt rtt_query_answer format_member_hash view_query_answer",
     "src/node/queries/builtin/key_query.c": "prepare_install prepare_use prepare_remove key_change_apply",

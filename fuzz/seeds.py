@@ -744,6 +744,26 @@ def snapshot() -> Seeds:
 CAN_LEAD = 16  # a flag in member data
 
 
+def signed_data() -> Seeds:
+    def election(name: bytes) -> bytes:
+        entry = name + b"\0\0" + bytes(14)
+        return b"\2" + len(entry).to_bytes(2, "little") + entry
+
+    valid = b"\1a.web\0zone=a\0weight=2\0service=web\0port=80\0\0\3web\0\0\0\x50\0" + election(b"db")
+    for choice in (0, 1, 2, 3, 6, 10, 18):
+        yield f"valid-{choice}", bytes([choice]) + valid
+    bare = b"\2\1a.web\0\0\3\0"
+    yield "other-name", b"\2\1db\0\0\3\0"
+    yield "other-tag", b"\2\1a.web\0role=db\0\0\3\0"
+    yield "other-service", b"\2\1a.web\0\0\3db\0\0\0\x50\0"
+    yield "other-election", bare + election(b"cache")
+    yield "unnamed-election", b"\2\1a.web\0\0" + bytes([CAN_LEAD | 3]) + bytes(9)
+    yield "store", bare + b"\5\1\0\0"
+    certificate = b"\1" + bytes(72) + b"*.web\0all\0" + bytes(64)
+    section = bytes(5) + certificate + bytes(64)
+    yield "untrusted", b"\1" + bare[1:] + b"\6" + len(section).to_bytes(2, "little") + section
+
+
 def tags() -> Seeds:
     yield "data", b"\1web-1\0role=web\0zone=\0\0\1"
     yield "services", b"\1web-1\0\0\3db\0\2\x15\x38web\0\1\x1f\x90\0more"
@@ -899,6 +919,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("kv_legacy", kv_seeds.legacy_links),
         ("snapshot", snapshot),
         ("tags", tags),
+        ("signed_data", signed_data),
         ("payloads", payloads),
         ("seed_sources", seed_sources),
         ("instances", instance_seeds.instances),

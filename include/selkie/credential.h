@@ -97,7 +97,7 @@ struct selkie_revocation {
  * node takes the certified name, or in a group the first label of its name and the group. BAD_CREDENTIAL:
  * selkie_credential_read tells why. REVOKED. NOT_ALLOWED: the node's tags, services or elections exceed the new rights.
  * TOO_LARGE: they no longer fit. INSECURE: the node would have neither a certificate nor a key. INVALID:
- * max_datagram_size is below 800. LEAVING, NO_MEMORY. */
+ * max_datagram_size is below 800, or the node's name gives no label for the group. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_credential(struct selkie_node *node, const char *credential) SELKIE_CHECK;
 
 /* Applies the `revocation` lines in `text`, and spreads them. Each new line takes about 0.1 ms. `text` may be a ledger:

@@ -4,6 +4,7 @@
 
 #include "base/versioned.h"
 #include "node/core/state.h"
+#include "node/members/data_review.h"
 #include "node/members/signed_data.h"
 #include "node/messages/inbox.h"
 #include "node/transport/pairwise/pairwise.h"
@@ -66,7 +67,7 @@ int credentials_set(selkie_node *node, const char *text) {
 
 void credentials_review(selkie_node *node) {
     node->needs_review = false;
-    signed_data_review(node);
+    data_review_all(node);
     candidate_cache_invalidate(node);
     pairwise_review(node);
     revocations_review(node);

@@ -10,6 +10,7 @@
 #include "node/join/absent.h"
 #include "node/kv/kv.h"
 #include "node/leader/leader.h"
+#include "node/members/data_review.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
 #include "node/transport/pairwise/pairwise.h"
@@ -77,7 +78,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
     case DEADLINE_CHANGES:
         return changes_run;
     case DEADLINE_SIGNED_DATA:
-        return signed_data_review;
+        return data_review_all;
     case DEADLINE_ABSENT:
         return absent_run;
     case DEADLINE_NAME:

@@ -7,6 +7,7 @@
 #include "node/events/repair.h"
 #include "node/join/absent.h"
 #include "node/join/lan.h"
+#include "node/join/source_check.h"
 #include "node/kv/topology.h"
 #include "node/kv/waits.h"
 #include "node/leader/leader.h"
@@ -86,13 +87,15 @@ static void dispatch(selkie_node *node, const struct selkie_inet *from, const st
 }
 
 /* The handler of Me calls the host, which may call the node and so close the session. It needs no peer. */
-static void dispatch_with_peer(selkie_node *node, const struct opened *opened) {
+static void dispatch_with_peer(selkie_node *node, const struct selkie_inet *origin, const struct opened *opened) {
     node->peer = opened->peer;
     revocations_note_digest(node, opened->digest);
     if (opened->payload[0] == PAYLOAD_ME) {
         node->peer = NULL;
     }
-    dispatch(node, &opened->sender, opened);
+    if (source_check_admit(node, origin, opened->payload, opened->size)) {
+        dispatch(node, &opened->sender, opened);
+    }
     node->peer = NULL;
 }
 
@@ -111,7 +114,7 @@ static void receive_datagram(selkie_node *node, const struct selkie_inet *from, 
         }
         break;
     case OPENED_IN_SESSION:
-        dispatch_with_peer(node, &opened);
+        dispatch_with_peer(node, from, &opened);
         break;
     case OPENED_DISCOVERY:
         lan_receive(node, from, &opened);

@@ -21,7 +21,7 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
     X(OWNER,      "owner",      PATTERN_NONE,     "messages/owners.c") \
     X(JOB,        "job:",       PATTERN_WHOLE,    "messages/owners.c") \
     X(STORE,      "store:",     PATTERN_PREFIX,   "") \
-    X(STORE_READ, "store-read", PATTERN_NONE,     "members/data_rights.c")
+    X(STORE_READ, "store-read", PATTERN_NONE,     "members/data_rights.c members/tags.c")
 /* clang-format on */
 
 enum pattern_kind {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/core/state.h"
+#include "node/members/data_review.h"
 #include "node/snapshot/snapshot.h"
 
 #define CONNECTED_US SELKIE_S(30)       /* grace period after the first member is found */
@@ -106,7 +107,7 @@ static bool mark_failed(selkie_node *node, const struct remembered *absent) {
                     absent->data_size);
     name_index_update(node, &member);
     if (node->trust != NULL) {
-        signed_data_review_member(node, &member); /* P41.8 */
+        data_review_member(node, &member); /* P41.8 */
     }
     if (!signed_data_is_missing(node, &member)) {
         changes_add_absent(node, &member, is_unreported);

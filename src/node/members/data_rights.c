@@ -38,7 +38,7 @@ static bool allow_instances(const char *rights, const char *list, struct needed_
     return true;
 }
 
-static const char *take_string(struct selkie_reader *reader) {
+static const char *read_entry_string(struct selkie_reader *reader) {
     const unsigned char *end = reader->left > 0 ? memchr(reader->next, '\0', reader->left) : NULL;
     return end != NULL ? (const char *)reader_take(reader, (size_t)(end - reader->next) + 1) : NULL;
 }
@@ -46,8 +46,9 @@ static const char *take_string(struct selkie_reader *reader) {
 /* This covers all entries that entry_next reads, and also those that it rejects for their contents. */
 static bool allow_elections(const char *rights, struct selkie_reader section, struct needed_right *needed) {
     for (;;) {
-        const char *election = take_string(&section);
-        if (election == NULL || take_string(&section) == NULL || reader_take(&section, ELECTION_NUMBERS_SIZE) == NULL) {
+        const char *election = read_entry_string(&section);
+        if (election == NULL || read_entry_string(&section) == NULL ||
+            reader_take(&section, ELECTION_NUMBERS_SIZE) == NULL) {
             return true;
         }
         if (!has_right(rights, RIGHT_VOTE, election, needed)) {

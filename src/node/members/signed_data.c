@@ -7,10 +7,9 @@
 #include "node/members/data_rights.h"
 #include "selkie/data_hooks.h"
 
-#define RETRY_US SELKIE_MS(100)               /* after a lack of memory */
 #define GENERATION_MARGIN (UINT64_C(1) << 47) /* half of all generations */
 
-enum { TRUSTS_KEY = 1, VERSION_SIZE = 4, SIGNED_MAX = sizeof(struct selkie_inet) + SELKIE_DATA_MAX };
+enum { SIGNED_MAX = sizeof(struct selkie_inet) + SELKIE_DATA_MAX };
 
 /* ---- The section (P41.1) ---- */
 
@@ -20,20 +19,11 @@ struct signature_section {
     struct certificate certificate;
 };
 
-void signed_data_put_section(struct selkie_writer *writer, const struct certificate *certificate, bool trusts_key) {
-    static const unsigned char no_signature[SIGNATURE_SIZE];
-    selkie_put_u8(writer, SECTION_SIGNATURE);
-    selkie_put_u16(writer, (uint16_t)(VERSION_SIZE + 1 + certificate->size + SIGNATURE_SIZE));
-    selkie_put_u32(writer, 0);
-    selkie_put_u8(writer, trusts_key ? TRUSTS_KEY : 0);
-    selkie_put(writer, certificate->bytes, certificate->size);
-    selkie_put(writer, no_signature, sizeof no_signature);
-}
-
 /* Returns the offset of the section's contents, or 0 if the data does not end with such a section. */
 static size_t find_signature_section(const unsigned char *data, size_t size) {
     const struct selkie_reader contents = tags_read_section(data, size, SECTION_SIGNATURE);
-    const bool is_last = contents.left > VERSION_SIZE + SIGNATURE_SIZE && contents.next + contents.left == data + size;
+    const bool is_last =
+        contents.left > DATA_VERSION_SIZE + SIGNATURE_SIZE && contents.next + contents.left == data + size;
     return is_last ? (size_t)(contents.next - data) : 0;
 }
 
@@ -59,7 +49,7 @@ static void sign_data(void *ctx, const void *identity, uint32_t version, void *b
     unsigned char *data = bytes, covered[SIGNED_MAX];
     const size_t offset = find_signature_section(data, size);
     if (offset != 0 && trust_own(node) != NULL) {
-        selkie_put_u32(&(struct selkie_writer){data + offset, VERSION_SIZE, false}, version);
+        selkie_put_u32(&(struct selkie_writer){data + offset, DATA_VERSION_SIZE, false}, version);
         const size_t covered_size = write_signed_bytes(covered, identity, data, size);
         trust_sign(node, data + size - SIGNATURE_SIZE, CONTEXT_MEMBER_DATA, covered, covered_size);
     }
@@ -67,10 +57,8 @@ static void sign_data(void *ctx, const void *identity, uint32_t version, void *b
 
 /* ---- Verifying (P41.2) ---- */
 
-enum verdict { DATA_VALID, DATA_UNSIGNED, DATA_REVOKED, DATA_FORGED, DATA_OTHER_NAME, DATA_NOT_ALLOWED };
-
-static enum verdict verify_data(selkie_node *node, const void *identity, const unsigned char *data, size_t size,
-                                struct signature_section *section) {
+static enum data_verdict verify_data(selkie_node *node, const void *identity, const unsigned char *data, size_t size,
+                                     struct signature_section *section) {
     unsigned char covered[SIGNED_MAX];
     struct needed_right needed;
     struct certificate *certificate = &section->certificate;
@@ -96,7 +84,7 @@ static enum verdict verify_data(selkie_node *node, const void *identity, const u
     return validity == CERTIFICATE_REVOKED ? DATA_REVOKED : DATA_VALID;
 }
 
-static void report_refusal(selkie_node *node, const struct selkie_inet *identity, enum verdict verdict) {
+static void report_refusal(selkie_node *node, const struct selkie_inet *identity, enum data_verdict verdict) {
     static const char *const reasons[] = {[DATA_UNSIGNED] = "is not signed under a trusted authority",
                                           [DATA_REVOKED] = "is revoked",
                                           [DATA_FORGED] = "has a signature that is not valid",
@@ -129,7 +117,7 @@ static bool check_data(void *ctx, const void *identity, uint32_t version, const 
     if (selkie_find(node->engine, identity, &member) && slots_reserve(node, member.slot) == NULL) {
         return false; /* the engine asks for the data again */
     }
-    enum verdict verdict = verify_data(node, identity, data, size, &section);
+    enum data_verdict verdict = verify_data(node, identity, data, size, &section);
     if (verdict == DATA_VALID && section.version != version) {
         verdict = DATA_FORGED;
     }
@@ -145,17 +133,16 @@ static bool check_data(void *ctx, const void *identity, uint32_t version, const 
 
 /* ---- Generations (P41.7) ---- */
 
-bool signed_data_is_plausible(const selkie_node *node, const struct selkie_inet *identity) {
-    struct selkie_member member;
-    if (selkie_inet_generation(identity) <= GENERATION_MARGIN + node_date(node, node->now)) {
-        return true;
-    }
-    return node_same_identity(identity, node_self(node)) ||
-           (selkie_find(node->engine, identity, &member) && node_same_identity(member.identity, identity));
+bool signed_data_can_outbid(const selkie_node *node, const struct selkie_inet *identity) {
+    return selkie_inet_generation(identity) <= GENERATION_MARGIN + node_date(node, node->now);
 }
 
+/* An identity that has sent its own packets must still be able to fail and to leave. */
 static bool check_update(void *ctx, const void *identity) {
-    return signed_data_is_plausible(ctx, identity);
+    const selkie_node *node = ctx;
+    struct selkie_member member;
+    return signed_data_can_outbid(node, identity) || node_same_identity(identity, node_self(node)) ||
+           (selkie_find(node->engine, identity, &member) && node_same_identity(member.identity, identity));
 }
 
 void signed_data_set_hooks(selkie_node *node) {
@@ -209,7 +196,7 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
         return false;
     }
     if (selkie_inet_same_address(address, node_self(node))) {
-        *found = (struct signed_data){node->trust->own, node->tags.data + 1, trust_accepts_unsigned(node)};
+        *found = (struct signed_data){node->trust->own, node->tags.data + 1, trust_accepts_unsigned(node), 0};
         return trust_own(node) != NULL;
     }
     const unsigned char *data =
@@ -217,7 +204,8 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
     if (data == NULL || !read_signature_section(data, size, signer_of(node, member.slot)->section_at, &section)) {
         return false;
     }
-    *found = (struct signed_data){section.certificate, (const char *)data + 1, (section.flags & TRUSTS_KEY) != 0};
+    *found = (struct signed_data){section.certificate, (const char *)data + 1, (section.flags & DATA_TRUSTS_KEY) != 0,
+                                  section.version};
     found->certificate.authority = signer_of(node, member.slot)->authority;
     return true;
 }
@@ -257,7 +245,20 @@ static void note_signer(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-static void drop_remembered_data(selkie_node *node, const struct selkie_member *member) {
+enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie_member *member) {
+    const struct selkie_inet identity = node_identity_of(member);
+    struct signature_section section;
+    size_t size;
+    const void *data = history_data(node, member, &size);
+    const enum data_verdict verdict = verify_data(node, &identity, data, size, &section);
+    slots_find(node, member->slot)->signer.section_at = 0;
+    if (verdict == DATA_VALID || verdict == DATA_REVOKED) {
+        note_signer(node, member);
+    }
+    return verdict;
+}
+
+void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
     slots_find(node, member->slot)->signer.section_at = 0;
     history_drop_data(node, member->slot);
     name_index_remove(node, member->slot);
@@ -273,91 +274,6 @@ void signed_data_notify(selkie_node *node, const struct selkie_notification *not
         history_drop_data(node, member->slot); /* it is not verified, and would stand in for empty data */
         note_signer(node, member);
     } else if (notification->kind == SELKIE_NOTIFY_RENAME && signer != NULL && !signer->is_revoked) {
-        drop_remembered_data(node, member); /* it was signed for the former identity */
-    }
-}
-
-/* ---- Changes of trust (P41.8) ---- */
-
-/* Irrefutably marks an identity as left, which makes this node renew its own. Each member does that for itself, so the
- * update is not spread. Returns false if there is no memory. */
-static bool mark_as_left(selkie_node *node, struct selkie_inet identity) {
-    const struct selkie_member update = {.struct_size = sizeof update,
-                                         .identity = &identity,
-                                         .incarnation = UINT16_MAX,
-                                         .state = SELKIE_DOWN,
-                                         .flags = SELKIE_LEFT};
-    const int error = selkie_apply_many(node->engine, &update, 1, false);
-    node_check(node, error);
-    if (error == SELKIE_E_NO_MEMORY) {
-        node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
-    }
-    return error != SELKIE_E_NO_MEMORY;
-}
-
-/* Verifies data that has counted as unsigned so far, or whose authority is no longer trusted. */
-static void verify_held_data(selkie_node *node, const struct selkie_member *member) {
-    const struct selkie_inet identity = node_identity_of(member);
-    struct data_signer *signer = &slots_find(node, member->slot)->signer;
-    struct signature_section section;
-    size_t size;
-    const void *data = history_data(node, member, &size);
-    const enum verdict verdict = verify_data(node, &identity, data, size, &section);
-    const bool was_signed = signer->section_at != 0;
-    const bool stays_unsigned = verdict == DATA_UNSIGNED && trust_accepts_unsigned(node);
-    signer->section_at = 0;
-    if (verdict == DATA_VALID || verdict == DATA_REVOKED) {
-        note_signer(node, member);
-    } else if (!stays_unsigned && size > 0) {
-        changes_withdraw(node, member); /* while it still has its name */
-        drop_remembered_data(node, member);
-    }
-    const bool has_changed = was_signed || !stays_unsigned;
-    if (has_changed && verdict != DATA_REVOKED && selkie_member_data(node->engine, &identity, &size) != NULL) {
-        (void)selkie_check_data(node->engine, &identity); /* which drops refused data, and notifies all modules */
-    }
-    changes_review(node, member);
-}
-
-/* P41.9 */
-static void expel_if_revoked(selkie_node *node, const struct selkie_member *member) {
-    struct data_signer *signer = &slots_find(node, member->slot)->signer;
-    struct signature_section section;
-    size_t size;
-    const unsigned char *data = history_data(node, member, &size);
-    if (signer->is_expelled || !read_signature_section(data, size, signer->section_at, &section)) {
-        return;
-    }
-    section.certificate.authority = signer->authority;
-    signer->is_revoked = trust_recheck(node, &section.certificate) == CERTIFICATE_REVOKED;
-    if (signer->is_revoked) {
-        const bool is_expelled = mark_as_left(node, node_identity_of(member));
-        slots_find(node, member->slot)->signer.is_expelled = is_expelled;
-    }
-}
-
-void signed_data_review_member(selkie_node *node, const struct selkie_member *member) {
-    const struct data_signer *signer = signer_of(node, member->slot);
-    if (signer == NULL || trust_find_authority(node, signer->authority) == NULL) {
-        verify_held_data(node, member);
-    }
-    expel_if_revoked(node, member);
-}
-
-void signed_data_review(selkie_node *node) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_member member;
-    if (tags_sign_again(node) != 0) {
-        node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
-    }
-    if (node_same_identity(&node->signing.disputed, node_self(node))) {
-        (void)mark_as_left(node, *node_self(node));
-    }
-    while (selkie_next(node->engine, &cursor, &member)) {
-        if (slots_reserve(node, member.slot) == NULL) {
-            node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
-        } else if (!selkie_inet_same_address(member.identity, node_self(node))) {
-            signed_data_review_member(node, &member);
-        }
+        signed_data_forget(node, member); /* it was signed for the former identity */
     }
 }

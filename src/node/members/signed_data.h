@@ -1,5 +1,5 @@
 /* Signed member data: section 41 of docs/protocol.md. Its last section is: version 4, flags 1, certificate,
- * signature 64. The signature covers the member's identity and all bytes before it.
+ * signature 64. The signature covers the member's identity and all bytes before it. tags.c writes the section.
  *
  * The engine passes all data to this file before it holds any. So held data with a trusted certificate is verified.
  * While this node accepts unsigned data, data from an authority that it does not trust counts as unsigned. */
@@ -11,10 +11,15 @@
 
 #define SIGNED_DATA_WAIT_US SELKIE_S(10) /* P41.5 */
 
+enum { DATA_VERSION_SIZE = 4, DATA_TRUSTS_KEY = 1 }; /* a field of the section, and a flag */
+
+enum data_verdict { DATA_VALID, DATA_UNSIGNED, DATA_REVOKED, DATA_FORGED, DATA_OTHER_NAME, DATA_NOT_ALLOWED };
+
 struct signed_data {
     struct certificate certificate; /* with its authority. It points into the data */
     const char *name;               /* of the member */
     bool trusts_key;
+    uint32_t version; /* of another member's data */
 };
 
 /* Who signed the data that we hold of a member. */
@@ -29,7 +34,6 @@ struct data_signer {
 
 struct signing {
     struct selkie_inet disputed; /* an identity of ours that has data under another certified name */
-    uint64_t answer_after;       /* when the next packet under another name is answered */
 };
 
 /* ---- Held data ---- */
@@ -53,23 +57,18 @@ bool signed_data_is_revoked(const selkie_node *node, uint32_t slot);
 /* Follows the engine, before the other files of this module do. */
 void signed_data_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* ---- Changes of trust ---- */
+/* Verifies the held data of a member, whose slot is reserved, and records its signer if it is valid or revoked. */
+enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie_member *member);
+
+/* Drops the data that is remembered of a member. The engine's data stays. */
+void signed_data_forget(selkie_node *node, const struct selkie_member *member);
+
+/* ---- The engine's hooks ---- */
 
 /* Gives the engine its hooks, or removes them if this node has no credential. */
 void signed_data_set_hooks(selkie_node *node);
 
-/* Signs our data again, and checks all held data again. Also handles DEADLINE_SIGNED_DATA. */
-void signed_data_review(selkie_node *node);
-
-/* The same for one other member, whose slot is reserved. */
-void signed_data_review_member(selkie_node *node, const struct selkie_member *member);
-
-/* ---- Our own data, and generations ---- */
-
-/* Appends the section. The engine's hook fills in the version and the signature. */
-void signed_data_put_section(struct selkie_writer *writer, const struct certificate *certificate, bool trusts_key);
-
-/* Returns true if a member could outbid this generation, or if we hold this very identity already. */
-bool signed_data_is_plausible(const selkie_node *node, const struct selkie_inet *identity);
+/* Returns true if this generation leaves so many higher ones that a member can always outbid it. */
+bool signed_data_can_outbid(const selkie_node *node, const struct selkie_inet *identity);
 
 #endif

@@ -177,20 +177,37 @@ static void put_plain_services(struct selkie_writer *writer, const char *list) {
     selkie_put_u8(writer, 0);
 }
 
+/* P41.1: the engine's hook fills in the version and the signature. */
+static void put_signature_section(struct selkie_writer *writer, const struct certificate *certificate,
+                                  bool trusts_key) {
+    static const unsigned char no_signature[SIGNATURE_SIZE];
+    selkie_put_u8(writer, SECTION_SIGNATURE);
+    selkie_put_u16(writer, (uint16_t)(DATA_VERSION_SIZE + 1 + certificate->size + SIGNATURE_SIZE));
+    selkie_put_u32(writer, 0);
+    selkie_put_u8(writer, trusts_key ? DATA_TRUSTS_KEY : 0);
+    selkie_put(writer, certificate->bytes, certificate->size);
+    selkie_put(writer, no_signature, sizeof no_signature);
+}
+
+/* P41.3: a store cannot be turned off while the node runs, so it must not block a credential without this right. */
+static bool may_announce_store(const struct data_tail *tail) {
+    return tail->certificate == NULL || rights_allow(tail->certificate->rights, RIGHT_STORE_READ, NULL);
+}
+
 static void put_data_sections(struct selkie_writer *writer, const struct data_tail *tail) {
     if (!instance_list_is_plain(tail->services)) {
         selkie_put(writer, tail->services, instance_list_size(tail->services));
     }
     for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
         const struct selkie_reader *contents = &tail->sections[kind];
-        if (contents->left > 0) {
+        if (contents->left > 0 && (kind != SECTION_KV || may_announce_store(tail))) {
             selkie_put_u8(writer, (uint8_t)kind);
             selkie_put_u16(writer, (uint16_t)contents->left);
             selkie_put(writer, contents->next, contents->left);
         }
     }
     if (tail->certificate != NULL) {
-        signed_data_put_section(writer, tail->certificate, tail->trusts_key);
+        put_signature_section(writer, tail->certificate, tail->trusts_key);
     }
 }
 

@@ -1,0 +1,90 @@
+#include "node/join/source_check.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+#define DISPUTE_INTERVAL_US SELKIE_S(1)
+
+static bool read_source(const unsigned char *payload, size_t size, struct selkie_inet *source) {
+    struct selkie_reader reader = {payload, size, false};
+    struct selkie_header header = {.struct_size = sizeof header};
+    struct selkie_inet destination, third_party;
+    struct selkie_codec codec;
+    codec_fill(&codec);
+    return codec.decode_header(&codec, &reader, &header, source, &destination, &third_party) == 0;
+}
+
+/* Sends a member the data that we hold of its identity, as the engine sends a change (P18.4, P18.5). */
+static void send_held_data(selkie_node *node, const struct selkie_member *member, uint32_t version) {
+    static const unsigned char no_updates_and_changes[] = {0, 0, 3};
+    const struct selkie_inet to = node_identity_of(member);
+    const struct selkie_header header = {.struct_size = sizeof header,
+                                         .source = node_self(node),
+                                         .destination = &to,
+                                         .source_incarnation = selkie_incarnation(node->engine),
+                                         .message = SELKIE_MEMBER_DATA};
+    const struct selkie_member owner = {.struct_size = sizeof owner, .identity = &to};
+    unsigned char payload[PAYLOAD_MAX];
+    struct selkie_writer writer = {payload, sizeof payload, false};
+    struct selkie_codec codec;
+    size_t size;
+    const void *data = history_data(node, member, &size);
+    codec_fill(&codec);
+    if (codec.encode_header(&codec, &writer, &header) &&
+        selkie_put(&writer, no_updates_and_changes, sizeof no_updates_and_changes) &&
+        codec.encode_member(&codec, &writer, &owner) && selkie_put_u32(&writer, version) &&
+        selkie_put_u16(&writer, (uint16_t)size) && selkie_put(&writer, data, size)) {
+        envelope_send(node, &to, payload, sizeof payload - writer.left);
+    }
+}
+
+/* P41.6: either the peer impersonates this member, or somebody else has occupied the peer's identity. */
+static bool has_name_of_peer(selkie_node *node, const struct selkie_member *member) {
+    const char *name = signed_data_certified_name(node, member);
+    const struct selkie_inet identity = node_identity_of(member);
+    struct signed_data data;
+    if (name == NULL || strcmp(name, node->peer->certificate.name) == 0) {
+        return true;
+    }
+    char details[2 * CERTIFIED_NAME_MAX + 48];
+    snprintf(details, sizeof details, "%s sent a packet with the identity of %s", node->peer->certificate.name, name);
+    problem_report(node, PROBLEM_UNAUTHENTIC, NULL, details);
+    if (node->now >= node->peer->dispute_after && signed_data_find(node, &identity, &data)) {
+        node->peer->dispute_after = node->now + DISPUTE_INTERVAL_US;
+        send_held_data(node, member, data.version);
+    }
+    return false;
+}
+
+/* P41.7: nobody can outbid such a generation, so it would block its address for as long as it is remembered. */
+static void forget_if_implausible(selkie_node *node, const struct selkie_member *member) {
+    const struct selkie_inet identity = node_identity_of(member);
+    if (member->state == SELKIE_DOWN && !signed_data_can_outbid(node, &identity)) {
+        node_check(node, selkie_forget(node->engine, &identity));
+    }
+}
+
+bool source_check_admit(selkie_node *node, const struct selkie_inet *origin, const unsigned char *payload,
+                        size_t size) {
+    struct selkie_inet source;
+    struct selkie_member held;
+    if (payload[0] >= SELKIE_MESSAGE_COUNT || !read_source(payload, size, &source)) {
+        return true;
+    }
+    const bool is_known = selkie_find(node->engine, &source, &held);
+    if (is_known && node_same_identity(held.identity, &source)) {
+        const bool is_final = held.state == SELKIE_DOWN && held.incarnation == UINT16_MAX; /* the engine tells it so */
+        return is_final || trust_accepts_unsigned(node) || has_name_of_peer(node, &held);
+    }
+    if (!selkie_inet_same_address(origin, &source)) {
+        return signed_data_can_outbid(node, &source); /* P41.7 */
+    }
+    if (is_known) {
+        forget_if_implausible(node, &held);
+    }
+    return true;
+}

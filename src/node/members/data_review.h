@@ -1,0 +1,13 @@
+/* What a change of the credential, the revocations or the use of a shared key does to member data (P41.8). */
+#ifndef SELKIE_NODE_MEMBERS_DATA_REVIEW_H
+#define SELKIE_NODE_MEMBERS_DATA_REVIEW_H
+
+#include "selkie/node.h"
+
+/* Signs our data again, renews a disputed identity, and checks all held data. Also handles DEADLINE_SIGNED_DATA. */
+void data_review_all(selkie_node *node);
+
+/* Checks the data of one other member, whose slot is reserved. */
+void data_review_member(selkie_node *node, const struct selkie_member *member);
+
+#endif
