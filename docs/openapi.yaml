@@ -503,6 +503,66 @@ paths:
                 type: object
                 properties: {maintenance: {type: [string, 'null']}, warning: {type: [string, 'null']}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/credentials:
+    get:
+      summary: List the certificates of the members
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  unendorsed_records: {type: [integer, 'null']}
+                  clock: {type: integer}
+                  trusted: {type: array, items: {type: string}}
+                  members:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name: {type: string}
+                        address: {type: string}
+                        status: {type: string}
+                        self: {type: boolean}
+                        free_bytes: {type: [integer, 'null']}
+                        certificate:
+                          type: [object, 'null']
+                          properties:
+                            name: {type: string}
+                            serial: {type: integer}
+                            rights: {type: string}
+                            authority: {type: string}
+                            revoked: {type: boolean}
+                            trusts_key: {type: boolean}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/revoke:
+    post:
+      summary: Apply revocations, and spread them
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [text], properties: {text: {type: string}}}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/revocations:
+    get:
+      summary: List the revocations
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  revocations:
+                    type: array
+                    items:
+                      type: object
+                      properties: {name: {type: string}, before: {type: integer}, authority: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/reload:
     post:
       summary: Reload the settings

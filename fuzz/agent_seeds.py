@@ -176,12 +176,13 @@ def requests() -> Seeds:
         head = f"{method} /v1/{path} HTTP/1.1\r\nHost: agent\r\n"
         return (head + (f"Content-Length: {len(body.encode())}\r\n" if body else "") + "\r\n" + body).encode()
 
-    for path in ("agent", "members?status=alive", "stats", "metrics", "reachability", "nothing"):
+    for path in ("agent", "members?status=alive", "stats", "metrics", "reachability", "credentials", "nothing"):
         yield "get-" + path.partition("?")[0], request("GET", path)
     elections = ("elections", "leader?election=db", "leader?x=1", "leader?election=")
     yield "get-elections", b"---\n".join(request("GET", path) for path in elections)
     bodies = {
         "join": '{"seeds": ["10.0.0.9", "seed.example:7946"]}',
+        "revoke": '{"text": "revocation db-1 1 00 00"}',
         "force-leave": '{"address": "10.0.0.9:7946"}',
         "event": '{"name": "deploy", "payload": "v42\\u0000\\u00e4"}',
         "query": '{"name": "load", "payload": "?", "names": ["node"], "tags": ["role=web"], "timeout_s": 1.5}',
@@ -353,7 +354,19 @@ def answers() -> Seeds:
     yield "keys-error", b'\3{"error": "it cannot store keys"}'
 
 
+# ---- authority: the file of an authority, a ledger, or a path ----
+
+
+def authority() -> Seeds:
+    key = "0f" * 32
+    yield "authority", f"# comment\n\nauthority-secret {key * 2}\n".encode()
+    yield "short", f"authority-secret {key}".encode()
+    yield "empty", b"# comment\n"
+    yield "credential", f"authority {key} {key}\n".encode()
+    yield "ledger", f"certificate db-1 7 all {key * 4}\nrevocation *.web 8 {key} {key * 2}\nrevocation db-1 x".encode()
+
+
 CORPORA = [
     (seeds.__name__, seeds)
-    for seeds in (settings, requests, dns, dns_tcp, http_check, program_output, answers, kv_export)
+    for seeds in (settings, requests, dns, dns_tcp, http_check, program_output, answers, kv_export, authority)
 ]

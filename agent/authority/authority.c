@@ -29,13 +29,13 @@ static bool contains_key(const char *text) {
     return *text != '\0';
 }
 
-static bool check_is_path(const char *path, struct error *error) {
+bool secret_file_check_path(const char *path, struct error *error) {
     return !contains_key(path) || access(path, F_OK) == 0 ||
            error_set(error, "there is no such file. The path of a file is expected, not its contents");
 }
 
 char *secret_file_read(const char *path, struct error *error) {
-    return check_is_path(path, error) ? text_file_read(path, error) : NULL;
+    return secret_file_check_path(path, error) ? text_file_read(path, error) : NULL;
 }
 
 const char *authority_path(const char *given, struct error *error) {
@@ -44,7 +44,7 @@ const char *authority_path(const char *given, struct error *error) {
         error_set(error, "the authority's file is expected: set SELKIE_AUTHORITY, or see `selkie help authority`");
         return NULL;
     }
-    return check_is_path(path, error) ? path : NULL;
+    return secret_file_check_path(path, error) ? path : NULL;
 }
 
 /* ---- Reading ---- */

@@ -36,7 +36,10 @@ bool authority_parse(struct authority_file *authority, const char *text, struct 
 bool authority_choose_name(char certified[AUTHORITY_NAME_SIZE], const char *name, const char *group,
                            struct error *error);
 
-/* Like text_file_read, but the error does not repeat a secret that was given instead of a path. */
+/* Refuses a secret that was given instead of a path, before an error message can repeat it. */
+bool secret_file_check_path(const char *path, struct error *error);
+
+/* Like text_file_read, with that check. */
 char *secret_file_read(const char *path, struct error *error);
 
 #endif

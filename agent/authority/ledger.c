@@ -17,7 +17,7 @@
 
 #define HEADING "# The ledger of a selkie authority: its certificates and revocations. It has no secrets.\n"
 
-enum { CERTIFICATE_DIGITS = 256, SIGNATURE_DIGITS = 128, HEAD_SIZE = 1024 };
+enum { CERTIFICATE_DIGITS = 256, SIGNATURE_DIGITS = 128, RIGHTS_MAX = 400, HEAD_SIZE = 1024 };
 
 /* ---- The file ---- */
 
@@ -122,16 +122,28 @@ bool ledger_append(struct ledger *ledger, const char *text, struct error *error)
 
 /* ---- Lines ---- */
 
+/* The library computes fingerprints only for `authority` lines. The gate key does not matter. */
+static bool find_fingerprint(char fingerprint[SELKIE_FINGERPRINT_SIZE], const char *key) {
+    struct selkie_credential_info info;
+    char line[SELKIE_CREDENTIAL_SIZE];
+    snprintf(line, sizeof line, "authority %s %s", key, key);
+    const bool is_valid = selkie_credential_read(&info, line, NULL) == NULL;
+    memcpy(fingerprint, info.trusted[0], SELKIE_FINGERPRINT_SIZE);
+    return is_valid;
+}
+
+/* The fourth word is the rights of a certificate, or the authority of a revocation. */
 static void parse_line(struct ledger_line *line, const char *text) {
-    char keyword[16] = "", number[21] = "", last[CERTIFICATE_DIGITS + 2] = "", extra;
-    const int count = sscanf(text, "%15s %64s %20s %*s %257s %c", keyword, line->name, number, last, &extra);
+    char keyword[16] = "", number[21] = "", fourth[RIGHTS_MAX + 1] = "", last[CERTIFICATE_DIGITS + 2] = "", extra;
+    const int count = sscanf(text, "%15s %64s %20s %400s %257s %c", keyword, line->name, number, fourth, last, &extra);
     const bool has_number = strspn(number, "0123456789") == strlen(number);
     line->number = has_number ? strtoull(number, NULL, 10) : 0;
     if (text[0] == '\0' || text[0] == '#') {
         line->kind = LEDGER_COMMENT;
-    } else if (count == 4 && has_number && strcmp(keyword, "certificate") == 0 && strlen(last) == CERTIFICATE_DIGITS) {
+    } else if (count == 5 && has_number && strcmp(keyword, "certificate") == 0 && strlen(last) == CERTIFICATE_DIGITS) {
         line->kind = LEDGER_CERTIFICATE;
-    } else if (count == 4 && has_number && strcmp(keyword, "revocation") == 0 && strlen(last) == SIGNATURE_DIGITS) {
+    } else if (count == 5 && has_number && strcmp(keyword, "revocation") == 0 && strlen(last) == SIGNATURE_DIGITS &&
+               find_fingerprint(line->authority, fourth)) {
         line->kind = LEDGER_REVOCATION;
     } else {
         line->kind = LEDGER_DAMAGED;

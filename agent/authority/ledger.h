@@ -21,9 +21,10 @@ struct ledger {
 struct ledger_line {
     enum { LEDGER_COMMENT, LEDGER_CERTIFICATE, LEDGER_REVOCATION, LEDGER_DAMAGED } kind;
     const char *text;
-    size_t length;                  /* without the newline */
-    char name[AUTHORITY_NAME_SIZE]; /* these two also of a damaged line, as far as it has them */
-    uint64_t number;                /* the serial, or `before` */
+    size_t length;                           /* without the newline */
+    char name[AUTHORITY_NAME_SIZE];          /* these two also of a damaged line, as far as it has them */
+    uint64_t number;                         /* the serial, or `before` */
+    char authority[SELKIE_FINGERPRINT_SIZE]; /* of a revocation */
 };
 
 /* Fails if the ledger exists. Also syncs the directory. */
@@ -39,7 +40,7 @@ bool ledger_append(struct ledger *ledger, const char *text, struct error *error)
 /* Reads a line and advances *text, without checking signatures. Returns false at the end. */
 bool ledger_next_line(const char **text, struct ledger_line *line);
 
-/* `view` is a response to GET /v1/credentials, or NULL. Warns of damaged lines. */
+/* `view` is as in client/credential_view.h, or NULL. Warns of damaged lines. */
 struct name_history name_history_find(const char *name, const struct ledger *ledger, const json_t *view,
                                       const char *fingerprint);
 

@@ -1,6 +1,7 @@
 /* `selkie credential`: its actions, and issuing. */
 #include "agent/authority/ledger.h"
-#include "agent/client/client.h"
+#include "agent/client/credential_install.h"
+#include "agent/client/credential_view.h"
 #include "agent/commands.h"
 #include "cli/output_file.h"
 #include "cli/suggestion.h"
@@ -10,23 +11,14 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { SECRET_SIZE = 64, AGENT_WAIT_S = 2 };
+enum { SECRET_SIZE = 64 };
 
 struct credential_options {
     struct client_options common;
-    char allow[1024], group[256], authority[AUTHORITY_PATH_SIZE];
+    char allow[1024], group[256], authority[AUTHORITY_PATH_SIZE], file[AUTHORITY_PATH_SIZE];
 };
 
 /* ---- Issuing ---- */
-
-/* An authority usually works offline, so it is no error if no agent responds. */
-static json_t *try_agent_view(const struct credential_options *options) {
-    struct client_options quick = options->common;
-    struct error ignored;
-    int code;
-    quick.wait_s = AGENT_WAIT_S;
-    return client_request(&quick, "GET", "/v1/credentials", NULL, &code, &ignored);
-}
 
 static bool sign_credential(char *text, const struct authority_file *authority, const struct name_history *history,
                             const char *rights, struct error *error) {
@@ -42,7 +34,7 @@ static bool sign_credential(char *text, const struct authority_file *authority, 
 static bool issue(char *text, const struct credential_options *options, const struct authority_file *authority,
                   const char *name, struct error *error) {
     struct ledger ledger;
-    json_t *view = try_agent_view(options);
+    json_t *view = credential_view_try(&options->common);
     bool good = ledger_open(&ledger, authority->path, error);
     if (good) {
         const struct name_history history = name_history_find(name, &ledger, view, authority->fingerprint);
@@ -89,23 +81,45 @@ static bool add_rights(void *values, const struct setting *setting, const char *
 
 #define TEXT_FIELD(field) SETTING_FIELD(struct credential_options, field, SETTING_TEXT, 0, 1)
 
+/* The help of each flag begins with its action. */
 static const struct setting credential_flags[] = {
     {"allow", "RIGHTS", "new: the rights, separated by commas, or all, or none; required and repeatable",
      SETTING_READ(SETTING_FUNCTION, add_rights, 0)},
     {"group", "GROUP", "new: instead of NAME, issue one credential for all members that are called LABEL.GROUP",
      TEXT_FIELD(group)},
     {"authority", "FILE", "new: the file from `selkie authority new` (SELKIE_AUTHORITY)", TEXT_FIELD(authority)},
+    {"file", "FILE",
+     "install: the file to replace (SELKIE_CREDENTIAL, or the running agent's, or " PACKAGED_CREDENTIAL ")",
+     TEXT_FIELD(file)},
     SETTING_END};
 
-static int run_action(void *options, const struct arguments *arguments, struct error *error) {
-    static const char *const actions[] = {"new", NULL};
+static bool check_flags(const struct arguments *arguments, const char *action, struct error *error) {
+    for (size_t i = 0; i < arguments->flag_count; i++) {
+        const struct found_setting flag = arguments->flags[i].found;
+        if (flag.group->settings == credential_flags && strncmp(flag.setting->text, action, strlen(action)) != 0) {
+            return error_set(error, "--%s does not apply to %s: see `selkie help credential`", flag.setting->name,
+                             action);
+        }
+    }
+    return true;
+}
+
+static int run_action(void *values, const struct arguments *arguments, struct error *error) {
+    static const char *const actions[] = {"new", "install", NULL};
+    const struct credential_options *options = values;
     const char *action = arguments->words[0].text, *word = arguments->word_count > 1 ? arguments->words[1].text : "";
     if (arguments->word_count > 2) { /* not quoted, since the words may be the contents of a credential */
         error_set(error, "too many arguments: see `selkie help credential`");
         return EXIT_USAGE;
     }
     if (strcmp(action, "new") == 0) {
-        return print_new_credential(options, word, error);
+        return check_flags(arguments, action, error) ? print_new_credential(options, word, error) : EXIT_USAGE;
+    }
+    if (strcmp(action, "install") == 0) {
+        const char *source = word[0] != '\0' ? word : "-";
+        return check_flags(arguments, action, error)
+                   ? credential_install(&options->common, source, options->file, error)
+                   : EXIT_USAGE;
     }
     suggestion_refuse("action", action, actions, error);
     return EXIT_USAGE;
@@ -116,9 +130,11 @@ const struct command credential_command = {
     .summary = "issue or install the credential of a member",
     .main = client_main,
     .words = "ACTION",
-    .description = "A credential has a member's secret keys, its name and its rights. Reissuing does not revoke.\n\n"
-                   "Actions\n"
-                   "  new NAME                    print a new credential, and record it in the authority's ledger\n",
+    .description =
+        "A credential has a member's secret keys, its name and its rights. Reissuing does not revoke.\n\n"
+        "Actions\n"
+        "  new NAME                    print a new credential, and record it in the authority's ledger\n"
+        "  install [FILE]              install a credential or an `authority` line from FILE or standard input\n",
     .flags = {.title = "Flags of actions", .settings = credential_flags},
     .least_words = 1,
     .most_words = SIZE_MAX,

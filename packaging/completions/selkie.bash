@@ -7,7 +7,7 @@ _selkie() {
         choices=$(selkie help | sed -n 's/^  \([a-z-]*\) .*/\1/p')
     elif [ "${word#-}" != "$word" ]; then
         choices=$(selkie help "$command" 2>/dev/null | sed -n 's/^  \(--[a-z-]*\).*/\1/p')
-    elif [ "$COMP_CWORD" -eq 2 ] && [[ $command =~ ^(tags|keys|kv)$ ]]; then
+    elif [ "$COMP_CWORD" -eq 2 ] && [[ $command =~ ^(tags|keys|kv|authority|credential)$ ]]; then
         choices=$(selkie help "$command" | sed -n 's/^  \([a-z]*\) .*/\1/p')
     fi
     # shellcheck disable=SC2207 # no choice has spaces

@@ -19,5 +19,5 @@ end
 
 complete -c selkie -n __fish_is_first_arg -f -a '(__selkie_commands)'
 complete -c selkie -n '__fish_seen_subcommand_from help' -f -a '(__selkie_topics)'
-complete -c selkie -n '__fish_seen_subcommand_from tags keys kv' -f -a '(__selkie_actions)'
+complete -c selkie -n '__fish_seen_subcommand_from tags keys kv authority credential' -f -a '(__selkie_actions)'
 complete -c selkie -n 'not __fish_is_first_arg; and string match -q -- "-*" (commandline -ct)' -f -a '(__selkie_flags)'

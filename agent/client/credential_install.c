@@ -1,0 +1,348 @@
+/* Replaces the agent's credential file, reloads the agent, and restores the file if the agent refuses. The command
+ * writes the file itself: the secret must not pass through the API, and the agent may be unable to write there. */
+#include "agent/client/credential_install.h"
+
+#include "agent/authority/ledger.h"
+#include "agent/client/credential_view.h"
+#include "cli/memory.h"
+#include "cli/plain_text.h"
+#include "cli/text_file.h"
+#include "selkie/file.h"
+#include "selkie/schedule.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <libgen.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PACKAGED_USER "selkie"
+#define PACKAGED_SETTINGS "/etc/selkie/"
+#define FUTURE_US SELKIE_S(60)
+
+struct installation {
+    const struct client_options *options;
+    json_t *agent; /* the response to GET /v1/agent; NULL: no agent is running */
+    const char *path;
+    bool is_path_from_agent;
+    char *directory;
+    char *old_text; /* NULL: there was no file */
+    char *text;
+    struct selkie_credential_info info; /* of `text` */
+    bool is_in_place;
+};
+
+static void warn(const char *text) {
+    fprintf(stderr, "selkie credential: warning: %s\n", text);
+}
+
+/* ---- The new text ---- */
+
+/* Appends the lines of `from` that begin with this word, unless *text has them. Returns true if there are any. */
+static bool copy_lines(char **text, const char *from, const char *keyword) {
+    bool has_any = false;
+    while (*from != '\0') {
+        const size_t length = strcspn(from, "\n");
+        char *line = plain_trimmed(from, length);
+        if (strcspn(line, " \t") == strlen(keyword) && strncmp(line, keyword, strlen(keyword)) == 0) {
+            has_any = true;
+            memory_append(&line, "", "\n");
+            memory_append(text, "", strstr(*text, line) == NULL ? line : "");
+        }
+        free(line);
+        from += length + (from[length] == '\n');
+    }
+    return has_any;
+}
+
+static bool has_line(const char *text, const char *keyword) {
+    char *lines = memory_copy("");
+    const bool has_any = copy_lines(&lines, text, keyword);
+    free(lines);
+    return has_any;
+}
+
+static char *read_source(const char *source, struct error *error) {
+    struct selkie_credential_info info;
+    const char *title = strcmp(source, "-") == 0 ? "standard input" : source;
+    char *text = secret_file_read(source, error);
+    const char *failure = text != NULL ? selkie_credential_read(&info, text, NULL) : NULL;
+    if (failure == NULL) {
+        return text;
+    }
+    if (text[plain_blanks(text)] == '\0') {
+        error_set(error, "%s is empty: the output of `selkie credential new` is expected", title);
+    } else if (has_line(text, AUTHORITY_KEYWORD)) {
+        error_set(error,
+                  "%s is an authority, which must stay off the members: the output of `selkie credential new` "
+                  "or `selkie authority public` is expected",
+                  title);
+    } else if (info.line > 0) {
+        error_set(error, "%s:%u: %s", title, (unsigned)info.line, failure);
+    } else {
+        error_set(error, "%s: %s", title, failure);
+    }
+    free(text);
+    return NULL;
+}
+
+/* A source with `authority` lines alone keeps the member's certificate. New authorities go last. */
+static bool merge_texts(struct installation *install, const char *source, struct error *error) {
+    const char *old = install->old_text != NULL ? install->old_text : "";
+    const char *identity = has_line(source, "certificate") ? source : old;
+    install->text = memory_copy("");
+    (void)copy_lines(&install->text, identity, "secret");
+    (void)copy_lines(&install->text, identity, "certificate");
+    (void)copy_lines(&install->text, old, "authority");
+    (void)copy_lines(&install->text, source, "authority");
+    const char *failure = selkie_credential_read(&install->info, install->text, NULL);
+    return failure == NULL || error_set(error, "cannot keep the lines of %s: %s", install->path, failure);
+}
+
+/* ---- Revocations ---- */
+
+static bool is_revoked_in(const char *path, const char *credential) {
+    struct selkie_credential_info info;
+    struct error ignored;
+    struct stat about;
+    char *lines = stat(path, &about) == 0 && S_ISREG(about.st_mode) ? text_file_read(path, &ignored) : NULL;
+    const bool is_revoked =
+        lines != NULL && selkie_credential_read(&info, credential, lines) == NULL && info.is_revoked;
+    free(lines);
+    return is_revoked;
+}
+
+/* A stopped agent cannot name its file of revocations. It is usually in the directory of the credential. */
+static bool is_revoked(const struct installation *install) {
+    const char *named = json_text_of(json_object_get(install->agent, "credential"), "revocations_file");
+    bool is_found = is_revoked_in(named, install->text);
+    DIR *directory = opendir(install->directory);
+    for (const struct dirent *entry; directory != NULL && !is_found && (entry = readdir(directory)) != NULL;) {
+        const char *suffix = strrchr(entry->d_name, '.');
+        char *path = memory_copy(install->directory);
+        memory_append(&path, "/", entry->d_name);
+        is_found = suffix != NULL && strcmp(suffix, ".revocations") == 0 && is_revoked_in(path, install->text);
+        free(path);
+    }
+    if (directory != NULL) {
+        closedir(directory);
+    }
+    return is_found;
+}
+
+/* ---- The file ---- */
+
+static bool find_agent(struct installation *install, int *code, struct error *error) {
+    struct error failure;
+    install->agent = client_request(install->options, "GET", "/v1/agent", NULL, code, &failure);
+    return install->agent != NULL || *code == EXIT_NO_AGENT || error_set(error, "%s", failure.text);
+}
+
+static bool choose_path(struct installation *install, const char *target, struct error *error) {
+    const char *variable = getenv("SELKIE_CREDENTIAL");
+    const char *used = json_text_of(json_object_get(install->agent, "credential"), "file");
+    const char *given = target[0] != '\0' || variable == NULL ? target : variable;
+    install->is_path_from_agent = given[0] == '\0' && used[0] != '\0';
+    install->path = given[0] != '\0' ? given : used[0] != '\0' ? used : PACKAGED_CREDENTIAL;
+    if (!secret_file_check_path(install->path, error)) {
+        return false;
+    }
+    char *copy = memory_copy(install->path);
+    install->directory = memory_copy(dirname(copy));
+    free(copy);
+    return access(install->directory, F_OK) == 0 ||
+           error_set(error, "%s: %s: name the agent's credential file with --file", install->directory,
+                     strerror(errno));
+}
+
+/* Neither a mistyped path nor a compromised agent may make root overwrite or create another kind of file. */
+static bool read_old_file(struct installation *install, struct error *error) {
+    struct stat about;
+    if (stat(install->path, &about) != 0) {
+        return (errno == ENOENT && !install->is_path_from_agent) ||
+               error_set(error, "%s: %s: check --file, or run as root", install->path, strerror(errno));
+    }
+    if (!S_ISREG(about.st_mode)) {
+        return error_set(error, "%s: a regular file is expected", install->path);
+    }
+    const char *text = install->old_text = text_file_read(install->path, error);
+    if (text == NULL) {
+        return false;
+    }
+    const bool is_empty = text[plain_blanks(text)] == '\0' && !install->is_path_from_agent;
+    return is_empty || has_line(text, "authority") || has_line(text, "secret") ||
+           error_set(error, "%s is not a credential, so it is not replaced: check --file", install->path);
+}
+
+/* Returns the user who must be able to read a new file, or 0. */
+static uid_t find_agent_user(const struct installation *install) {
+    struct error ignored;
+    bool no_agent;
+    uid_t uid = 0;
+    const int agent = control_socket_connect(install->options->socket, &no_agent, &ignored);
+    if (agent >= 0) {
+        uid = control_socket_peer_uid(agent, &uid) ? uid : 0;
+        close(agent);
+    } else if (strncmp(install->path, PACKAGED_SETTINGS, strlen(PACKAGED_SETTINGS)) == 0) {
+        const struct passwd *user = getpwnam(PACKAGED_USER);
+        uid = user != NULL ? user->pw_uid : 0;
+    }
+    return uid;
+}
+
+/* Returns 0 or an errno. `text` NULL removes the file. */
+static int write_file(struct installation *install, const char *text) {
+    struct stat about;
+    if (text == NULL) {
+        return unlink(install->path) == 0 ? 0 : errno;
+    }
+    if (stat(install->path, &about) == 0 && (about.st_mode & S_IRWXO) != 0 &&
+        chmod(install->path, about.st_mode & (S_IRWXU | S_IRWXG)) != 0) {
+        return errno;
+    }
+    return -selkie_file_save(install->path, text, strlen(text), &install->is_in_place);
+}
+
+/* In another user's directory, root acts as that user. So the agent can read a new file, and cannot redirect the write
+ * with a symbolic link. */
+static int write_as_owner(struct installation *install, const char *text) {
+    struct stat directory, file;
+    const bool exists = lstat(install->path, &file) == 0;
+    if (geteuid() != 0 || stat(install->directory, &directory) != 0 || (exists && file.st_uid == 0)) {
+        return write_file(install, text);
+    }
+    if (directory.st_uid == 0) {
+        const int failed = write_file(install, text);
+        return failed == 0 && !exists && lchown(install->path, find_agent_user(install), (gid_t)-1) != 0 ? errno
+                                                                                                         : failed;
+    }
+    const gid_t group = getegid();
+    const bool has_switched = setegid(exists ? file.st_gid : directory.st_gid) == 0 && seteuid(directory.st_uid) == 0;
+    const int failed = has_switched ? write_file(install, text) : errno;
+    return seteuid(0) == 0 && setegid(group) == 0 ? failed : errno;
+}
+
+/* Returns the response to the reload, JSON null if no agent is running, or NULL after an error. */
+static json_t *replace_and_reload(struct installation *install, struct error *error) {
+    struct error refusal;
+    int code, failed = write_as_owner(install, install->text);
+    if (failed != 0) {
+        error_set(error, "cannot write %s: %s", install->path, strerror(failed));
+        return NULL;
+    }
+    json_t *response = client_request(install->options, "POST", "/v1/reload", NULL, &code, &refusal);
+    if (response != NULL || code == EXIT_NO_AGENT) {
+        return response != NULL ? response : json_null();
+    }
+    failed = write_as_owner(install, install->old_text);
+    if (failed != 0) {
+        error_set(error, "cannot restore %s (%s) after the reload failed: %s", install->path, strerror(failed),
+                  refusal.text);
+    } else {
+        error_set(error, "nothing was installed, because the reload failed: %s", refusal.text);
+    }
+    return NULL;
+}
+
+/* A lost ssh connection or Ctrl-C must not leave a refused file behind. */
+static json_t *replace_without_signals(struct installation *install, struct error *error) {
+    sigset_t all, before;
+    sigfillset(&all);
+    (void)sigprocmask(SIG_BLOCK, &all, &before);
+    json_t *response = replace_and_reload(install, error);
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    return response;
+}
+
+/* ---- The report ---- */
+
+static bool is_in_use(const struct installation *install) {
+    struct stat used, written;
+    json_t *agent = client_try_agent_info(install->options);
+    const bool is_same = stat(json_text_of(json_object_get(agent, "credential"), "file"), &used) == 0 &&
+                         stat(install->path, &written) == 0 && used.st_dev == written.st_dev &&
+                         used.st_ino == written.st_ino;
+    json_decref(agent);
+    return is_same;
+}
+
+static void print_warnings(const struct installation *install, const json_t *reload) {
+    struct error text;
+    char issued[SERIAL_TEXT_SIZE];
+    const json_t *warnings = json_object_get(reload, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        warn(json_string_value(json_array_get(warnings, i)));
+    }
+    if (install->info.serial > ledger_clock_us() + FUTURE_US) {
+        error_set(&text, "the credential is dated %s, in the future: check the clocks here and at the authority",
+                  serial_format(issued, install->info.serial));
+        warn(text.text);
+    }
+    if (install->is_in_place) {
+        warn("the file could not be replaced atomically, and was written in place");
+    }
+}
+
+static void print_report(const struct installation *install, const json_t *reload) {
+    const bool is_running = !json_is_null(reload), is_used = is_running && is_in_use(install);
+    const char *name = install->info.name;
+    print_warnings(install, reload);
+    if (install->options->json) {
+        json_t *report = json_object();
+        json_put(report, "file", json_text(install->path));
+        json_put(report, "name", json_text_or_null(name[0] != '\0' ? name : NULL));
+        json_put(report, "in_use", json_boolean(is_used));
+        json_print(stdout, report);
+        return;
+    }
+    printf("%s has %s%s, and trusts %u %s\n", install->path, name[0] != '\0' ? "the credential of " : "no certificate",
+           name, (unsigned)install->info.trusted_count, install->info.trusted_count == 1 ? "authority" : "authorities");
+    if (is_used) {
+        printf("the agent has reloaded it\n");
+    } else {
+        printf("%s: it needs the setting `credential %s`, and then %s\n",
+               is_running ? "the agent does not use it yet" : "no agent is running", install->path,
+               is_running ? "`selkie reload`" : "`selkie validate` checks it");
+    }
+}
+
+/* ---- The action ---- */
+
+static int install_text(struct installation *install, const char *source, const char *target, struct error *error) {
+    int code;
+    if (!find_agent(install, &code, error)) {
+        return code;
+    }
+    if (!choose_path(install, target, error) || !read_old_file(install, error) ||
+        !merge_texts(install, source, error)) {
+        return EXIT_FAILURE;
+    }
+    if (has_line(source, "certificate") && is_revoked(install)) {
+        error_set(error, "this credential of %s is revoked: issue a new one", install->info.name);
+        return EXIT_FAILURE;
+    }
+    json_t *reload = replace_without_signals(install, error);
+    if (reload == NULL) {
+        return EXIT_FAILURE;
+    }
+    print_report(install, reload);
+    json_decref(reload);
+    return EXIT_SUCCESS;
+}
+
+int credential_install(const struct client_options *options, const char *source, const char *target,
+                       struct error *error) {
+    struct installation install = {.options = options};
+    char *text = read_source(source, error);
+    const int code = text != NULL ? install_text(&install, text, target, error) : EXIT_USAGE;
+    free(text);
+    free(install.text);
+    free(install.old_text);
+    free(install.directory);
+    json_decref(install.agent);
+    return code;
+}

@@ -1,0 +1,164 @@
+"""`selkie credential install`, with and without a running agent."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import unittest
+
+from _agents import DEADLINE, _selkie, until
+from _certified import Authority, CertifiedCase, install, write_secret
+
+USER = 54321  # of an agent that does not run as root
+
+
+class Install(CertifiedCase):
+    def setUp(self):
+        super().setUp()
+        self.path = self.folder / "db-1.credential"
+
+    def install_offline(self, text, path=None, **options):
+        return _selkie.run("credential", "install", "--file", path or self.path, input=text, **options)
+
+    def test_the_first_credential_needs_no_agent(self):
+        text = self.authority.text("db-1")
+        self.assertIn("no agent is running", self.succeed(self.install_offline(text, umask=0)))
+        self.assertEqual((self.path.read_text(), self.path.stat().st_mode & 0o777), (text, 0o600))
+        self.assertEqual(self.start("db-1").json("info")["credential"]["name"], "db-1")
+
+    def test_a_credential_works_as_editors_save_it(self):
+        text, source = self.authority.text("db-1"), self.folder / "source"
+        for encoding in ("utf-8-sig", "utf-16"):
+            source.write_bytes(("# for db-1\n\n  " + text.strip()).replace("\n", " \r\n").encode(encoding))
+            self.succeed(_selkie.run("credential", "install", source, env={**os.environ, "SELKIE_CREDENTIAL": self.path}))
+            self.assertEqual(self.path.read_text(), text)
+
+    def test_invalid_input_changes_nothing_and_is_not_repeated(self):
+        text = self.authority.issue("db-1").read_text()
+        for wrong, message in {
+            "": "standard input is empty",
+            self.authority.path.read_text(): "must stay off the members",
+            text.replace(" all ", " owner "): "it was edited",
+            text[:100]: "standard input:1: secret",
+        }.items():
+            result = self.install_offline(wrong)
+            self.refuse(result, message, 2)
+            self.assertNotRegex(result[2], "[0-9a-f]{16}")
+            self.assertEqual(self.path.read_text(), text)
+
+    def test_other_files_are_not_replaced(self):
+        for path in (self.key_file(), self.authority.path):
+            before = path.read_text()
+            self.refuse(self.install_offline(self.authority.text("db-1"), path), "is not a credential")
+            self.assertEqual(path.read_text(), before)
+
+    def test_a_running_agent_gets_the_credential_and_keeps_its_authorities(self):
+        agent, new = self.start("db-1"), Authority(self.folder, "new")
+        first, inode = agent.json("info")["credential"], self.path.stat().st_ino
+        self.path.chmod(0o644)
+        self.assertIn("the agent has reloaded it", self.succeed(install(agent, new.public())))
+        self.assertNotEqual(self.path.stat().st_ino, inode)
+        self.assertEqual(self.path.stat().st_mode & 0o777, 0o640)
+        second = agent.json("info")["credential"]
+        self.assertEqual((second["serial"], len(second["trusted"])), (first["serial"], 2))
+        text = new.text("db-1", "store-read")
+        self.assertTrue(json.loads(self.succeed(install(agent, text, "--json")))["in_use"])
+        third = agent.json("info")["credential"]
+        self.assertEqual((third["rights"], third["trusted"]), ("store-read", second["trusted"]))
+        self.assertEqual(len(self.path.read_text().splitlines()), 4)
+        self.assertNotIn(text.split()[1][:32], agent.text())
+
+    def test_an_agent_with_a_key_gets_an_authority_and_then_a_credential(self):
+        config = self.folder / "agent.conf"
+        config.write_text(f"name db-1\nkey {self.key_file()}\n")
+        agent = self.agents.start("--config", config)
+        out = self.succeed(install(agent, self.authority.public(), "--file", self.path))
+        self.assertIn(f"does not use it yet: it needs the setting `credential {self.path}`", out)
+        config.write_text(f"{config.read_text()}credential {self.path}\n")
+        self.succeed(agent.run("reload"))
+        self.succeed(install(agent, self.authority.text("db-1")))
+        self.assertEqual(agent.json("info")["credential"]["name"], "db-1")
+
+    def test_a_refused_credential_leaves_the_old_file_or_none(self):
+        config = self.folder / "agent.conf"
+        config.write_text(f"key {self.key_file()}\nservice db:5432\n")
+        agent = self.agents.start("--config", config)
+        config.write_text(f"{config.read_text()}credential {self.path}\n")
+        self.refuse(install(agent, self.authority.text("db-1", "none"), "--file", self.path), "service:db")
+        self.assertFalse(self.path.exists())
+        self.succeed(install(agent, self.authority.text("db-1"), "--file", self.path))
+        before = self.path.read_text()
+        self.refuse(install(agent, self.authority.text("db-1", "service:web")), "service:db")
+        self.assertEqual(self.path.read_text(), before)
+
+    def test_a_hangup_does_not_leave_a_refused_file(self):
+        config = self.folder / "agent.conf"
+        config.write_text("service db:5432\n")
+        agent = self.start("db-1", "all", "--config", config)
+        before, source = self.path.read_text(), self.authority.issue("db-1", "none", file="source")
+        config.unlink()
+        os.mkfifo(config)  # holds up the reload
+        command = [_selkie.SELKIE, "credential", "install", source, "--socket", agent.socket]
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
+            until(lambda: self.path.read_text() != before)
+            process.send_signal(signal.SIGHUP)
+            config.write_text("service db:5432\n")
+            process.wait(DEADLINE)
+        self.assertEqual(self.path.read_text(), before)
+
+    def test_a_revoked_credential_is_refused_with_and_without_an_agent(self):
+        old, agent = self.authority.text("db-1"), self.start("db-1", "all", "--kv", "off")
+        self.succeed(self.authority.revoke(agent, "db-1", "--keep", self.path))
+        before = self.path.read_text()
+        self.refuse(install(agent, old), "is revoked: issue a new one")
+        self.succeed(agent.run("leave"))
+        agent.exit_code()
+        self.refuse(self.install_offline(old), "is revoked: issue a new one")
+        self.assertEqual(self.path.read_text(), before)
+
+    def test_a_date_in_the_future_draws_a_warning(self):
+        self.assertEqual(self.install_offline(self.authority.text("db-1"))[2], "")
+        self.ledger.write_text(f"certificate db-1 {4102444800 * 10**6} all {'0' * 256}\n")
+        self.refuse(self.install_offline(self.authority.text("db-1")), "dated 2100-01-01T00:00:00Z, in the future", 0)
+
+    def make_state_directory(self):
+        """As systemd makes it for the packaged unit."""
+        if os.geteuid() != 0:
+            self.skipTest("only root can install for another user")
+        self.folder.chmod(0o755)
+        directory = self.folder / "state"
+        directory.mkdir(0o700)
+        os.chown(directory, USER, USER)
+        return directory
+
+    def test_root_creates_the_file_for_the_owner_of_the_directory(self):
+        path = self.make_state_directory() / "credential"
+        for _ in range(2):
+            self.succeed(self.install_offline(self.authority.text("db-1"), path))
+            self.assertEqual((path.stat().st_uid, path.stat().st_gid, path.stat().st_mode & 0o777), (USER, USER, 0o600))
+
+    def test_root_follows_no_link_of_that_user_to_a_file_of_root(self):
+        path = self.make_state_directory() / "credential"
+        path.symlink_to(self.path)
+        os.lchown(path, USER, USER)
+        self.refuse(self.install_offline(self.authority.text("db-1"), path), "Permission denied")
+        self.assertFalse(self.path.exists())
+
+    def test_in_a_directory_of_root_the_file_belongs_to_the_user_of_the_agent(self):
+        state, config = self.make_state_directory(), self.folder / "agent.conf"
+        config.write_text("")
+        config.chmod(0o644)
+        program = shutil.copy(_selkie.SELKIE, self.folder)
+        flags = ("--socket", state / "sock", "--bind", "127.0.0.1:0", "--config", config)
+        agent = self.enterContext(subprocess.Popen([program, "agent", *flags], user=USER, stdout=subprocess.DEVNULL))
+        self.addCleanup(agent.kill)
+        until(lambda: _selkie.run("info", *flags[:2])[0] == 0)
+        write_secret(config, f"credential {self.path}\n").chmod(0o644)
+        result = _selkie.run("credential", "install", *flags[:2], "--file", self.path, input=self.authority.text("db-1"))
+        self.assertIn("the agent has reloaded it", self.succeed(result))
+        self.assertEqual((self.path.stat().st_uid, self.path.stat().st_mode & 0o777), (USER, 0o600))
+
+
+if __name__ == "__main__":
+    unittest.main()

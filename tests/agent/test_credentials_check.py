@@ -1,0 +1,86 @@
+"""`selkie credentials --check` follows a migration, from a shared key and from an old authority."""
+
+import json
+import re
+import signal
+import unittest
+
+from _agents import until
+from _certified import Authority, CertifiedCase, install, until_joined
+
+
+class Check(CertifiedCase):
+    def start_with_key(self, name, *flags, join=None):
+        config = self.folder / f"{name}.conf"
+        config.write_text(f"key {self.folder}/cluster.key\n")
+        return self.agents.start("--config", config, "--name", name, *flags, name=name, join=join)
+
+    def trust_authority(self, agent):
+        path, config = agent.log.with_suffix(".credential"), agent.log.with_suffix(".conf")
+        config.write_text(f"{config.read_text()}credential {path}\n")
+        self.succeed(install(agent, self.authority.public(), "--file", path))
+
+    def expect(self, agent, status, pattern):
+        def check():
+            code, out, _ = agent.run("credentials", "--check")
+            return code == status and re.search(pattern, out)
+
+        return until(check, agent)
+
+    def test_it_names_what_blocks_each_pass_from_a_key(self):
+        self.key_file()
+        ops = self.start_with_key("ops-1")
+        db = self.start_with_key("db-1", join=ops)
+        until_joined(ops, db)
+        self.succeed(ops.run("kv", "set", "flag", "on"))
+        self.expect(ops, 0, "^ready for pass 1")
+        self.trust_authority(ops)
+        self.expect(ops, 1, "not ready for pass 2.*\n  db-1 does not trust the new authority\n$")
+        self.trust_authority(db)
+        self.expect(ops, 0, "\nready for pass 2.*\n$")
+        self.succeed(install(ops, self.authority.text("ops-1")))
+        self.expect(ops, 1, "not ready for pass 3.*\n  db-1 has no credential from the new authority\n")
+        self.succeed(install(db, self.authority.text("db-1")))
+        self.expect(ops, 1, "not ready for pass 3.*\n  records .* unsigned .*: 1: run `selkie kv endorse`")
+        self.succeed(ops.run("kv", "endorse"))
+        self.expect(db, 0, "\nready for pass 3(.|\n)*note: ops-1 still trusts the shared key")
+        for agent in (ops, db):
+            agent.log.with_suffix(".conf").write_text(f"credential {agent.log.with_suffix('.credential')}\n")
+            self.succeed(agent.run("reload"))
+        self.expect(ops, 0, "^the migration is complete")
+
+    def test_it_follows_the_replacement_of_an_authority(self):
+        ops, new = self.start("ops-1"), Authority(self.folder, "new")
+        self.succeed(ops.run("kv", "set", "flag", "on"))
+        self.assertIsNone(ops.json("credentials", "--check")["next_pass"])
+        self.succeed(install(ops, new.public()))
+        self.expect(ops, 0, "\nready for pass 2")
+        self.succeed(install(ops, new.text("ops-1")))
+        self.expect(ops, 1, "from another authority: 1:")
+
+    def test_it_lists_names_that_change_and_members_that_have_failed(self):
+        self.key_file()
+        ops = self.start_with_key("ops-1")
+        others = [self.start_with_key(name, join=ops) for name in ("DB_1", "a.web", "gone-1")]
+        until_joined(ops, *others)
+        others[2].signal(signal.SIGKILL)
+        self.expect(ops, 1, "gone-1 has failed")
+        report = json.loads(ops.run("credentials", "--check", "--json")[1])
+        self.assertEqual(sorted(line.split(":")[0] for line in report["blockers"]), ["DB_1 will change its name", "gone-1 has failed"])
+        self.assertEqual(report["notes"], ["a.web keeps its name only with a credential for --group web"])
+
+    def test_it_knows_to_the_byte_how_much_member_data_fits(self):
+        self.key_file()
+        ops = self.start_with_key("ops-1", *(word for key in "abcd" for word in ("--tag", f"{key}={'x' * 180}")))
+        self.trust_authority(ops)
+        self.succeed(ops.run("tags", "set", "e=" + "x" * 100))
+        excess = int(self.expect(ops, 1, r"remove at least (\d+) bytes")[1])
+        self.succeed(ops.run("tags", "set", "e=" + "x" * (101 - excess)))
+        self.refuse(install(ops, self.authority.text("ops-1")), "bytes")
+        self.succeed(ops.run("tags", "set", "e=" + "x" * (100 - excess)))
+        self.expect(ops, 0, "note: ops-1 has space for only 3 bytes of rights")
+        self.succeed(install(ops, self.authority.text("ops-1")))
+
+
+if __name__ == "__main__":
+    unittest.main()

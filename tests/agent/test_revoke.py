@@ -1,0 +1,186 @@
+"""`selkie revoke` with real agents."""
+
+import json
+import os
+import signal
+import time
+import unittest
+
+from _agents import _selkie, request, until
+from _certified import Authority, CertifiedCase, import_text, install, live_names, revoked_names, until_joined
+from _clock import HOUR, Clock
+
+
+class Revoke(CertifiedCase):
+    def setUp(self):
+        super().setUp()
+        self.ops = self.start("ops-1")
+
+    def revoke(self, *arguments, agent=None):
+        return self.authority.revoke(agent or self.ops, *arguments)
+
+    def printed(self, *arguments, authority=None):
+        return self.succeed(_selkie.run("revoke", "--print", "--authority", (authority or self.authority).path, *arguments))
+
+    def assert_needs_force(self, message, *arguments, agent=None):
+        before = self.ledger.read_text()
+        result = self.revoke(*arguments, agent=agent)
+        self.refuse(result, message)
+        self.assertIn("--force", result[2])
+        self.assertEqual((self.ledger.read_text(), revoked_names(self.ops)), (before, []))
+
+    def start_group(self, *labels):
+        text = self.authority.text("*.web", "service:web")
+        members = [self.start_in_group(label, text, join=self.ops) for label in labels]
+        until_joined(self.ops, *members)
+        return members
+
+    def test_it_returns_when_all_live_members_have_stored_the_revocation(self):
+        db, web = self.start("db-1", join=self.ops), self.start("web-1", "none", join=self.ops)
+        until_joined(self.ops, db, web)
+        began = time.monotonic()
+        self.assertEqual(self.revoke("db-1"), (0, "revoked db-1: 2 members have confirmed\n", ""))
+        self.assertLess(time.monotonic() - began, 9, "it has waited for its timeout")
+        line = self.ledger.read_text().splitlines()[-1]
+        self.assertIn(line, (self.folder / "web-1.credential.revocations").read_text())
+        self.assertEqual(live_names(web), ["ops-1", "web-1"])
+        listing = self.succeed(web.run("credentials"))
+        self.assertRegex(listing, r"\ndb-1 +revoked +db-1 +20\d\d-\S+Z +[0-9a-f]{16} +no +all\n")
+        self.assertRegex(listing, r"\nweb-1 +alive +web-1 .* none\n")
+        self.assertRegex(listing, r"trusts the authority ([0-9a-f]{16})\.\n\nREVOKED.*\ndb-1 +20\d\d-\S+Z +\1\n$")
+
+    def test_it_names_members_that_are_away_and_succeeds(self):
+        away = self.start("away-1", join=self.ops)
+        until_joined(self.ops, away)
+        self.succeed(away.run("leave"))
+        until(lambda: live_names(self.ops) == ["ops-1"])
+        self.assertIn("not confirmed by away-1 (left)", self.succeed(self.revoke("old-1", "--force")))
+
+    def test_it_fails_if_a_live_member_cannot_store_the_revocation(self):
+        db = self.start("db-1", join=self.ops)
+        (self.folder / "db-1.credential.revocations").mkdir()
+        until_joined(self.ops, db)
+        code, out, err = self.revoke("old-1", "--force", "--json")
+        self.refuse((code, out, err), "live members have not confirmed")
+        (member,) = json.loads(out)["unconfirmed"]
+        self.assertEqual((member["name"], member["reason"]), ("db-1", "it has applied the revocation, but cannot store it"))
+
+    def test_it_reaches_a_member_that_counts_as_failed(self):
+        db = self.start("db-1", join=self.ops)
+        until_joined(self.ops, db)
+        db.signal(signal.SIGSTOP)
+        self.ops.until_prints("db-1 .* failed", "members")
+        self.assertIn("not confirmed by db-1 (failed)", self.succeed(self.revoke("old-1", "--force")))
+        self.ops.signal(signal.SIGSTOP)
+        db.signal(signal.SIGCONT)
+        until(lambda: revoked_names(db) == ["old-1"], db)
+
+    def test_an_unknown_name_needs_force_unless_the_agent_knows_it(self):
+        self.assert_needs_force('knows "db-2"', "db-2")
+        until_joined(self.ops, self.start("db-1", join=self.ops))
+        self.ledger.write_text("")
+        self.succeed(self.revoke("db-1"))
+
+    def test_several_live_members_need_force(self):
+        self.start_group("a", "b")
+        self.assert_needs_force("revokes 2 live members", "--group", "web")
+        self.refuse(import_text(self.ops, self.printed("--group", "web")), "revokes 2 live members")
+        self.succeed(self.revoke("--group", "web", "--force"))
+        self.assertEqual(live_names(self.ops), ["ops-1"])
+
+    def test_the_own_agent_needs_force(self):
+        db = self.start("db-1", join=self.ops)
+        until_joined(self.ops, db)
+        self.assert_needs_force("revokes the local agent", "ops-1")
+        self.refuse(self.revoke("ops-1", "--force"), "the local agent is now revoked")
+        until(lambda: revoked_names(db) == ["ops-1"], db)
+        self.refuse(self.revoke("db-1"), "run this on another member")
+
+    def test_keep_waits_for_the_whole_group(self):
+        first, second = self.start_group("a", "b")
+        new = self.authority.issue("*.web", "service:web")
+        self.succeed(install(first, new.read_text()))
+        self.assert_needs_force("such as b.web", "--group", "web", "--keep", new)
+        self.succeed(install(second, new.read_text()))
+        self.assertEqual(self.revoke("--group", "web", "--keep", new), (0, "revoked *.web: 3 members have confirmed\n", ""))
+
+    def test_numbers_rise_above_what_only_the_agent_knows(self):
+        future = 4102444800 * 10**6
+        self.ledger.write_text(f"certificate db-1 {future} all {'0' * 256}\n")
+        until_joined(self.ops, self.start("db-1", join=self.ops))
+        self.ledger.write_text("")
+        self.succeed(self.revoke("db-1"))
+        self.assertEqual(live_names(self.ops), ["ops-1"])
+        self.ledger.write_text("")
+        flags = ("--allow", "all", "--authority", self.authority.path)
+        self.assertIn(f"certificate db-1 {future + 3} ", self.succeed(self.ops.run("credential", "new", "db-1", *flags)))
+
+    @unittest.skipUnless(_selkie.QUICK, "libfaketime does not work with sanitizers")
+    def test_a_clock_that_is_an_hour_off_needs_force(self):
+        clock = Clock(self.folder / "clock")
+        self.authority.text("db-1")
+        command = ("revoke", "db-1", "--authority", self.authority.path, "--socket", self.ops.socket)
+        environment = {**os.environ, **clock.environment}
+        for error, message in ((-2 * HOUR, "behind the agent's"), (2 * HOUR, "ahead of the agent's")):
+            clock.set_error(error)
+            self.refuse(_selkie.run(*command, env=environment), message)
+        clock.set_error(HOUR // 2)
+        self.succeed(_selkie.run(*command, env=environment))
+        clock.set_error(2 * HOUR)
+        line = self.succeed(_selkie.run(*command, "--print", env=environment))
+        self.refuse(import_text(self.ops, line), "ahead of the agent's clock")
+        self.succeed(import_text(self.ops, line, "--force"))
+
+    def test_a_foreign_authority_is_refused(self):
+        other = Authority(self.folder, "other")
+        self.refuse(other.revoke(self.ops, "db-1", "--force"), "does not trust the authority")
+        self.refuse(import_text(self.ops, self.printed("db-1", "--force", authority=other)), "does not trust the authority")
+        self.refuse(import_text(self.ops, ""), "standard input has no revocation")
+        self.assertEqual(request(self.ops, "POST", "revoke", {"text": "revocation db-1"})[0], 400)
+
+    def test_a_printed_revocation_and_a_ledger_can_be_imported(self):
+        db, web = self.start("db-1", join=self.ops), self.start("web-1", join=self.ops)
+        until_joined(self.ops, db, web)
+        self.assertEqual(import_text(self.ops, self.printed("db-1")), (0, "revoked db-1: 2 members have confirmed\n", ""))
+        self.printed("old-1", "--force")
+        copy = self.folder / "copy"
+        copy.write_bytes(self.ledger.read_text().replace("\n", "\r\n").encode("utf-16"))
+        out = self.succeed(self.ops.run("revoke", "--import", copy))
+        self.assertEqual((out, revoked_names(web)), ("imported 2 revocations: 2 members have confirmed\n", ["db-1", "old-1"]))
+
+    def test_bad_lines_are_named_and_stop_no_others(self):
+        first, second, third = (self.printed(name, "--force") for name in "abc")
+        result = import_text(self.ops, first[:-9] + "\n" + second.replace(" b ", " d ") + third)
+        self.refuse(result, "input:1: this line is damaged")
+        self.refuse(result, "input:2: a revocation is damaged")
+        self.assertEqual(revoked_names(self.ops), ["c"])
+
+    def test_an_old_revocation_that_misses_a_member_draws_a_warning(self):
+        line = self.printed("db-1", "--force")
+        until_joined(self.ops, self.start("db-1", join=self.ops))
+        self.refuse(import_text(self.ops, line), "db-1 stays a member", 0)
+
+    def test_more_than_16384_names_need_force(self):
+        """The limit is checked before the signatures are."""
+        line = self.printed("old", "--force")
+        lines = [line.replace(" old ", f" old-{number} ") for number in range(16384)]
+        self.succeed(import_text(self.ops, line))
+        self.refuse(import_text(self.ops, "".join(lines)), "move the cluster to a new authority")
+
+    def test_the_records_of_a_revoked_member_are_endorsed_and_printed(self):
+        app = self.start("app-1", "store:app/*", join=self.ops)
+        reader, web = self.start("reader-1", "store-read", join=self.ops), self.start("web-1", "none", join=self.ops)
+        until_joined(self.ops, app, reader, web)
+        self.succeed(app.run("kv", "set", "app/flag", "on"))
+        self.succeed(self.ops.run("kv", "set", "other", "on"))
+        for agent in (self.ops, reader):
+            agent.until_prints("on", "kv", "get", "app/flag")
+        self.assert_needs_force("such as store:app/flag", "app-1", agent=reader)
+        self.assert_needs_force("lacks store-read", "app-1", agent=web)
+        self.assertRegex(self.succeed(self.revoke("app-1")), "Review them:\n  app/flag\n$")
+        self.succeed(self.revoke("reader-1", agent=web))
+        self.start("new-1", join=self.ops).until_prints("on", "kv", "get", "app/flag")
+
+
+if __name__ == "__main__":
+    unittest.main()
