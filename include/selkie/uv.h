@@ -94,7 +94,7 @@ struct selkie_uv_options {
 
     /* The file that keeps revocations across restarts, instead of those in `node`. selkie_uv_start reads it if it
      * exists. New revocations are appended, and the loop waits until they are on disk. A failed write is logged once and
-     * retried every 10 s. host.revoked is called too, but its result is not used. NULL: none. */
+     * retried. host.revoked is called too, once for each, but its result is not used. NULL: none. */
     const char *revocations_path;
 };
 

@@ -309,6 +309,9 @@ static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
 
 /* The program may store it later, so only revocations_path confirms it. */
 static bool on_revoked(void *ctx, const struct selkie_revocation *revocation) {
+    if (revocation->is_repeat) {
+        return false;
+    }
     struct notification *item = format_notification(SELKIE_THREAD_NOTIFY_REVOKED, SELKIE_LOG_INFO, sizeof *revocation,
                                                     "credentials of %s are revoked", revocation->name);
     if (item != NULL) {

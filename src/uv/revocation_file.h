@@ -3,14 +3,18 @@
 #ifndef SELKIE_UV_REVOCATION_FILE_H
 #define SELKIE_UV_REVOCATION_FILE_H
 
-#include "selkie/uv.h"
+#include <sys/types.h>
+
+#include "selkie/node.h"
 
 struct selkie_uv_inner;
 
 struct revocation_file {
     char *path; /* NULL: there is no file */
-    int error;  /* the libuv error of a write since which the file lacks lines, or 0 */
-    uv_timer_t retry;
+    int error;  /* the libuv error of the last batch, or 0. A batch is the lines up to one without has_more */
+    bool is_in_batch;
+    int batch_error;
+    off_t size_before_batch;
 };
 
 /* Sets *text to the lines, which the caller frees, or to NULL if the file does not exist. Returns 0 or a libuv

@@ -23,12 +23,11 @@ int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) {
         handle->inner = NULL;
         return error;
     }
-    inner->open_handles = 5;
+    inner->open_handles = 4;
     (void)uv_timer_init(loop, &inner->timer); /* cannot fail */
     (void)uv_timer_init(loop, &inner->address_timer);
     (void)uv_timer_init(loop, &inner->retry);
-    (void)uv_timer_init(loop, &inner->revocations.retry);
-    inner->timer.data = inner->address_timer.data = inner->retry.data = inner->revocations.retry.data = inner;
+    inner->timer.data = inner->address_timer.data = inner->retry.data = inner;
     return 0;
 }
 
@@ -88,7 +87,6 @@ void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     uv_close((uv_handle_t *)&inner->timer, on_closed);
     uv_close((uv_handle_t *)&inner->address_timer, on_closed);
     uv_close((uv_handle_t *)&inner->retry, on_closed);
-    uv_close((uv_handle_t *)&inner->revocations.retry, on_closed);
     lan_close(inner, on_closed);
     if (inner->socket >= 0) {
         datagrams_uncork(&inner->outgoing); /* this may be a callback of the node */
