@@ -24,6 +24,7 @@ struct watched {
     struct list_link link;  /* in the queue */
     bool is_known;          /* the program has read a value, and has not read its deletion */
     uint64_t time;          /* the version of that value */
+    char *deleter;          /* the author of the queued deletion, or NULL */
     char key[];
 };
 
@@ -88,6 +89,7 @@ static struct watched *add_watched(selkie_kv_watch *watch, struct entry_name nam
 static void remove_watched(selkie_kv_watch *watch, struct watched *item) {
     dequeue(watch, item);
     (void)tdelete(item, &watch->entries, compare_names);
+    free(item->deleter);
     free(item);
 }
 
@@ -111,6 +113,10 @@ static void record_change(selkie_kv_watch *watch, const struct selkie_kv_entry *
     if (item != NULL && entry->value == NULL && !item->is_known) {
         remove_watched(watch, item);
     } else if (item != NULL) {
+        const bool has_deleter = entry->value == NULL && entry->author != NULL;
+        free(item->deleter);
+        item->deleter = has_deleter ? strdup(entry->author) : NULL;
+        watch->has_failed |= has_deleter && item->deleter == NULL;
         enqueue(watch, item);
     }
 }
@@ -152,6 +158,7 @@ static int dequeue_change(const selkie_node *node, selkie_kv_watch *watch, struc
     struct watched *item = LIST_FRONT(&watch->queue, struct watched, link);
     struct selkie_kv_entry entry = read_entry(node, &item->name);
     bool exists = entry.value != NULL;
+    entry.author = exists ? entry.author : item->deleter;
     bool is_same = exists == item->is_known && (!exists || item->time == entry.time);
     if (!is_same && (*change = kv_entry_copy(&entry)) == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
