@@ -27,11 +27,12 @@ from selkie._notifications import (
     Notification,
     OwnersChange,
     Request,
+    Revocation,
     StateChange,
 )
 from selkie._options import keygen
 from selkie._services import Instance
-from selkie._values import Address, Election, Leader, Member, Reply
+from selkie._values import Address, Credential, Election, Leader, Member, Reply
 
 __version__: str = _convert.text_of(_native.lib.selkie_version())
 
@@ -43,6 +44,7 @@ __all__ = [
     "Change",
     "ChangeKind",
     "Cluster",
+    "Credential",
     "Election",
     "ElectionChange",
     "Error",
@@ -66,6 +68,7 @@ __all__ = [
     "Rejected",
     "Reply",
     "Request",
+    "Revocation",
     "ServiceState",
     "State",
     "StateChange",

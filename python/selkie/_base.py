@@ -27,6 +27,7 @@ from selkie._convert import (
 )
 from selkie._deprecated import DeprecatedCalls, accepts_older_keyword
 from selkie._enums import State
+from selkie._errors import Error
 from selkie._handle import Handle, NotRunning
 from selkie._handlers import Handler, Registry
 from selkie._leadership import LeaderJob
@@ -36,7 +37,7 @@ from selkie._options import PLAINTEXT, PROFILES, Keys, Options, Seeds, Struct, c
 from selkie._pending import Call
 from selkie._services import Instance, c_instance_address, c_instance_filter, c_instance_tags, c_label, c_reason
 from selkie._session import Session
-from selkie._values import Address, Election, Member, Receiver, c_address
+from selkie._values import Address, Credential, Election, Member, Receiver, c_address
 
 Kind = TypeVar("Kind", bound=Notification)
 Result = Union[Content, None, Awaitable[Optional[Content]]]
@@ -101,6 +102,10 @@ class BaseCluster(DeprecatedCalls):
         *,
         key_file: Path = None,
         keys: Keys = None,
+        credential_file: Path = None,
+        credential: Optional[str] = None,
+        revocations_file: Path = None,
+        revocations: Optional[str] = None,
         bind: Optional[str] = None,
         advertise: Optional[str] = None,
         snapshot: Path = None,
@@ -133,13 +138,17 @@ class BaseCluster(DeprecatedCalls):
         """Checks the options, but does not start the member. Durations are in seconds.
 
         :param seeds: existing members to join: "host1,host2:7946", or a list. The first member needs none
-        :param key_file: a file from `selkie keygen`. Without a key, the member listens only on loopback
+        :param key_file: a file from `selkie keygen`. Without a key or credential, the member listens only on loopback
         :param keys: instead of key_file: a key from selkie.keygen(), or a list whose first key encrypts
+        :param credential_file: a file from `selkie credential new`, instead of a key. With both, both are accepted
+        :param credential: instead of credential_file: its text
+        :param revocations_file: a file that keeps revocations over restarts. Each member needs its own
+        :param revocations: instead of revocations_file: the lines of the selkie.Revocation notifications so far
         :param bind: the address to listen on: "10.0.0.5", "10.0.0.5:7946", or ":0" for a free port. None means port
             7946 of all addresses
         :param advertise: the address at which other members reach this one, if that is not the address it listens on
         :param snapshot: a file that stores the member's state, so that it can rejoin after a restart
-        :param name: the name that other members see
+        :param name: the name that other members see. None means the name in the credential, if there is one
         :param tags: the tags that other members see: {"role": "cache"}
         :param cluster: the cluster's name. Clusters with different names ignore each other
         :param trusted_network: allow members on other machines without a key
@@ -167,10 +176,16 @@ class BaseCluster(DeprecatedCalls):
         """
         if keys is not None and key_file is not None:
             raise ValueError("keys and key_file exclude each other")
+        if credential is not None and credential_file is not None:
+            raise ValueError("credential and credential_file exclude each other")
+        if revocations is not None and revocations_file is not None:
+            raise ValueError("revocations and revocations_file exclude each other")
         key_bytes = c_keys(keys)
         thread = {
             "seeds": c_seeds(seeds),
             "key_file": c_path("key_file", key_file),
+            "credential_file": c_path("credential_file", credential_file),
+            "revocations_path": c_path("revocations_file", revocations_file),
             "bind": c_text("bind", bind),
             "advertise": c_text("advertise", advertise),
             "snapshot_path": c_path("snapshot", snapshot),
@@ -184,6 +199,8 @@ class BaseCluster(DeprecatedCalls):
             "cluster": c_text("cluster", cluster),
             "keys": key_bytes or ffi.NULL,
             "key_count": len(key_bytes) // lib.SELKIE_KEY_SIZE,
+            "credential": c_text("credential", credential),
+            "revocations": c_text("revocations", revocations),
             "plaintext": choose("plaintext", plaintext, PLAINTEXT),
             "trusted_network": c_flag("trusted_network", trusted_network),
             "failed_after_us": optional_duration("failed_after", failed_after),
@@ -368,6 +385,29 @@ class BaseCluster(DeprecatedCalls):
         """Marks another member as left on all members, for a machine that is gone for good. A failed member then no
         longer counts as failed. A member that is still running comes back as restarted."""
         self._handle.run(lib.selkie_thread_force_leave, c_address(member))
+
+    # ---- Credentials ----
+
+    def find_credential(self, member: Optional[Receiver] = None) -> Optional[Credential]:
+        """Returns the credential of a member, by default of this one. None if it has none, or is not known yet."""
+        info, address = ffi.new("struct selkie_credential_info *"), ffi.NULL if member is None else c_address(member)
+        is_found = self._handle.call(lib.selkie_thread_find_credential_, address, info, ffi.sizeof(info[0]))
+        return Credential._from_native(info) if is_found else None
+
+    def set_credential(self, credential: Optional[str]) -> None:
+        """Replaces the credential with this text, or removes it. The next start uses the options again."""
+        text, info = c_text("the credential", credential), ffi.new("struct selkie_credential_info *")
+        if credential is not None and (why := lib.selkie_credential_read_(info, text, ffi.NULL, ffi.sizeof(info[0]))):
+            raise Error(f"credential: {text_of(why)}", "BAD_CREDENTIAL")
+        self._handle.run(lib.selkie_thread_set_credential, text)
+
+    def revoke(self, text: str) -> None:
+        """Applies and spreads the output of `selkie revoke --print`, or the revocations in an authority's ledger."""
+        self._handle.run(lib.selkie_thread_revoke, c_required_text("the revocation", text))
+
+    def remove_key(self, key: bytes) -> None:
+        """Stops accepting a shared key, until the next start. A member with a credential may remove its last key."""
+        self._handle.run(lib.selkie_thread_remove_key, c_keys([key]))
 
     # ---- Events and queries ----
 

@@ -19,6 +19,10 @@ def text_of(pointer: Any) -> str:
     return str(ffi.string(pointer).decode(errors="replace"))
 
 
+def optional_text_of(pointer: Any) -> Optional[str]:
+    return text_of(pointer) if pointer else None
+
+
 def bytes_of(pointer: Any, size: int) -> bytes:
     return bytes(ffi.buffer(pointer, size)) if size > 0 else b""
 

@@ -24,6 +24,7 @@ from selkie._notifications import (
     Missed,
     Notification,
     Request,
+    Revocation,
     StateChange,
     attach_receipt,
     incoming_message_of,
@@ -45,7 +46,8 @@ def level_of(notification: Notification) -> int:
         return LEVELS[notification.level]
     if isinstance(notification, Missed):
         return logging.WARNING
-    return logging.INFO if isinstance(notification, (Change, ElectionChange, StateChange)) else logging.DEBUG
+    is_change = isinstance(notification, (Change, ElectionChange, Revocation, StateChange))
+    return logging.INFO if is_change else logging.DEBUG
 
 
 class Dispatcher:

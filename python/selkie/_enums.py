@@ -126,3 +126,6 @@ class ErrorCode(TextEnum):
     BAD_KV_FILE = "BAD_KV_FILE"  #: the file of the key-value store is in use, unreadable, or not valid
     KV_SUPERSEDED = "KV_SUPERSEDED"  #: the write has lost to a value from a wrong clock: repeat it
     KV_TOO_FEW_DISKS = "KV_TOO_FEW_DISKS"  #: fewer members have the write in their files than required
+    BAD_CREDENTIAL = "BAD_CREDENTIAL"  #: the credential or a revocation is not valid, or its file cannot be read
+    NOT_ALLOWED = "NOT_ALLOWED"  #: the credential of this member does not allow this: see Error.missing_right
+    REVOKED = "REVOKED"  #: the credential of this member is revoked

@@ -13,6 +13,7 @@ class Error(Exception):
     """A failed call. The codes DEADLINE and TIMEOUT are also caught by `except TimeoutError`."""
 
     code: ErrorCode  #: why the call failed
+    missing_right: str = ""  #: with NOT_ALLOWED from a running member, the right that it lacks, such as "service:db"
 
     def __init__(self, text: str, name: str = "", code: Optional[ErrorCode] = None) -> None:
         super().__init__(text)
@@ -24,6 +25,11 @@ class Error(Exception):
         text, code = text_of(lib.selkie_node_strerror(error)), code_of(error)
         if code in (ErrorCode.DEADLINE, ErrorCode.TIMEOUT):
             return Timeout(text, code.value)
+        if code == ErrorCode.NOT_ALLOWED:
+            right = text_of(lib.selkie_thread_missing_right())
+            refusal = cls(f"the credential lacks the right {right}", code.value)
+            refusal.missing_right = right
+            return refusal
         return cls(text, code.value)
 
 

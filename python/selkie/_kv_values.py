@@ -6,14 +6,20 @@ import dataclasses
 from collections.abc import Iterable
 from typing import Any, Optional
 
-from selkie._convert import bytes_of, text_of
+from selkie._convert import bytes_of, optional_text_of, text_of
 from selkie._errors import Error
 from selkie._native import ffi
 from selkie._values import Address
 
 
-def ttl_and_member_of(entry: Any) -> tuple[Optional[float], Optional[Address]]:
-    return entry.ttl_us / 1e6 or None, Address._from_native(entry.member) if entry.is_ephemeral else None
+def details_of(entry: Any) -> dict[str, Any]:
+    return {
+        "ttl": entry.ttl_us / 1e6 or None,
+        "member": Address._from_native(entry.member) if entry.is_ephemeral else None,
+        "author": optional_text_of(entry.author),
+        "endorser": optional_text_of(entry.endorser),
+        "is_orphan": bool(entry.is_orphan),
+    }
 
 
 @dataclasses.dataclass(frozen=True)
@@ -24,10 +30,13 @@ class KvEntry:
     value: bytes = dataclasses.field(repr=False)  #: bytes, also if a str was written
     ttl: Optional[float]  #: the seconds until it expires, or None
     member: Optional[Address]  #: the member of an ephemeral entry, or None for a shared entry
+    author: Optional[str] = None  #: the member that wrote it, or None if it is not signed
+    endorser: Optional[str] = None  #: the certified name that has signed it in the author's place, or None
+    is_orphan: bool = False  #: its signer is revoked or not trusted, so it is not replicated
 
     @classmethod
     def _from_native(cls, entry: Any) -> KvEntry:
-        return cls(text_of(entry.key), bytes_of(entry.value, entry.value_size), *ttl_and_member_of(entry))
+        return cls(text_of(entry.key), bytes_of(entry.value, entry.value_size), **details_of(entry))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -38,11 +47,14 @@ class KvChange:
     value: Optional[bytes] = dataclasses.field(repr=False)  #: None: it was deleted, has expired, or its member is gone
     ttl: Optional[float]  #: the seconds until it expires, or None
     member: Optional[Address]  #: the member of an ephemeral entry, or None for a shared entry
+    author: Optional[str] = None  #: the member that wrote or deleted it, or None if it is not signed
+    endorser: Optional[str] = None  #: the certified name that has signed it in the author's place, or None
+    is_orphan: bool = False  #: its signer is revoked or not trusted, so it is not replicated
 
     @classmethod
     def _from_native(cls, entry: Any) -> KvChange:
         value = bytes_of(entry.value, entry.value_size) if entry.value != ffi.NULL else None
-        return cls(text_of(entry.key), value, *ttl_and_member_of(entry))
+        return cls(text_of(entry.key), value, **details_of(entry))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -62,6 +74,9 @@ class KvStatus:
     outdated_members: int = 0  #: live members with the store of version 0.3, which do not get this member's writes
     file_aside_members: int = 0  #: other live members that have a file aside
     other_limit_links: int = 0  #: links to members that have another limit
+    orphans: int = 0  #: entries and deletes that are not replicated, because their signer is revoked or not trusted
+    unsigned_records: int = 0  #: entries and deletes without a signature, if this member has a credential
+    unendorsed_records: int = 0  #: entries and deletes that wait for `selkie kv endorse`, including the two above
 
     @classmethod
     def _from_native(cls, status: Any) -> KvStatus:

@@ -6,7 +6,7 @@ import dataclasses
 import weakref
 from typing import Any, Optional
 
-from selkie._convert import Content, bytes_of, c_bytes, text_of
+from selkie._convert import Content, bytes_of, c_bytes, optional_text_of, text_of
 from selkie._enums import ChangeKind, LogLevel, State
 from selkie._errors import Error, check
 from selkie._native import lib
@@ -44,6 +44,7 @@ class Event(Notification):
     payload: bytes  #: up to 1,024 bytes together with the name
     sender: Address  #: the address of the member that sent it
     time: int  #: the Lamport timestamp: higher than that of every event that the sender had seen
+    certified_name: Optional[str] = None  #: the sender's name or its group ("*.web"), or None if it is not signed
 
 
 class Incoming(Notification):
@@ -86,6 +87,7 @@ class IncomingQuery(Incoming):
     payload: bytes  #: the query's content
     sender: Address  #: the address of the member that sent it
     query: int  #: the query's ID, for Cluster.answer
+    certified_name: Optional[str] = None  #: as in an Event
 
 
 @dataclasses.dataclass(frozen=True)
@@ -98,6 +100,7 @@ class Message(Incoming):
     sender: Address  #: the address of the member that sent it
     is_for_all: bool  #: it was sent with send_to_all
     redeliveries: int = 0  #: earlier owners that may have received the message, and may have crashed on it
+    certified_name: Optional[str] = None  #: the name that the sender's certificate covers, or None with a shared key
 
     def acknowledge(self) -> None:
         """Tells the sender that the message was handled."""
@@ -117,6 +120,7 @@ class Request(Incoming):
     key: bytes  #: the key of request_owner, or b"" if it was sent to a member
     timeout: float  #: how many seconds the requester waits at most
     redeliveries: int = 0  #: earlier owners that may have received the request, and may have crashed on it
+    certified_name: Optional[str] = None  #: the name that the sender's certificate covers, or None with a shared key
 
     def respond(self, payload: Content = b"") -> None:
         """Sends the response, of up to 64 KiB."""
@@ -163,6 +167,16 @@ class OwnersChange(Notification):
     """Keys may have moved to other owners."""
 
 
+@dataclasses.dataclass(frozen=True)
+class Revocation(Notification):
+    """A new revocation, which may cover the local member. Without revocations_file, keep `line` for the next start."""
+
+    name: str  #: the certified name, such as "db-1" or "*.web"
+    before: int  #: it covers lower serials
+    authority: str  #: the fingerprint of the issuer
+    line: str  #: for the option `revocations`, with its newline
+
+
 LEVELS = {lib.SELKIE_LOG_ERROR: LogLevel.ERROR, lib.SELKIE_LOG_WARNING: LogLevel.WARNING}
 
 
@@ -177,6 +191,7 @@ def incoming_message_of(native: Any) -> Message:
         sender=Address._from_native(message.sender),
         is_for_all=message.is_for_all,
         redeliveries=message.redeliveries,
+        certified_name=optional_text_of(message.certified_name),
     )
     return result
 
@@ -188,7 +203,8 @@ def message_of(text: str, native: Any) -> Notification:
         return Lost(*content, Address._from_native(native.receiver[0]), Error._from_native(native.error))
     sender = Address._from_native(message.sender)
     key = bytes_of(message.key, message.key_size)
-    return Request(*content, sender, key, message.timeout_us / 1e6, message.redeliveries)
+    certified_name = optional_text_of(message.certified_name)
+    return Request(*content, sender, key, message.timeout_us / 1e6, message.redeliveries, certified_name)
 
 
 def notification_of(native: Any) -> Notification:
@@ -212,9 +228,14 @@ def notification_of(native: Any) -> Notification:
     if kind == lib.SELKIE_THREAD_NOTIFY_EVENT:
         event = native.event
         payload = bytes_of(event.payload, event.payload_size)
-        return Event(text, text_of(event.name), payload, Address._from_native(event.sender), event.time)
+        sender, certified_name = Address._from_native(event.sender), optional_text_of(event.certified_name)
+        return Event(text, text_of(event.name), payload, sender, event.time, certified_name)
     if kind == lib.SELKIE_THREAD_NOTIFY_QUERY:
         query = native.query
         payload = bytes_of(query.payload, query.payload_size)
-        return IncomingQuery(text, text_of(query.name), payload, Address._from_native(query.sender), query.query)
+        sender, certified_name = Address._from_native(query.sender), optional_text_of(query.certified_name)
+        return IncomingQuery(text, text_of(query.name), payload, sender, query.query, certified_name)
+    if kind == lib.SELKIE_THREAD_NOTIFY_REVOKED:
+        found = native.revocation
+        return Revocation(text, text_of(found.name), found.before, text_of(found.authority), text_of(found.line))
     return Notification(text)

@@ -6,7 +6,7 @@ import dataclasses
 import math
 from typing import Any, Optional, Union
 
-from selkie._convert import FOREVER_US, bytes_of, c_number, c_text, text_of, wrong_type
+from selkie._convert import FOREVER_US, bytes_of, c_number, c_text, optional_text_of, text_of, wrong_type
 from selkie._enums import Candidacy, Status
 from selkie._native import ffi, lib
 from selkie._services import Instance, instances_of
@@ -82,6 +82,7 @@ class Member:
     round_trip: float = dataclasses.field(compare=False)  #: the RTT of probes in seconds, or 0 if not measured yet
     instances: tuple[Instance, ...] = ()  #: the instances of the services that it offers
     maintenance: Optional[str] = None  #: the reason for its maintenance, which may be "", or None if there is none
+    certified_name: Optional[str] = None  #: the name in its certificate, such as "db-1" or "*.web", or None without one
 
     @classmethod
     def _from_native(cls, member: Any) -> Member:
@@ -102,10 +103,28 @@ class Member:
             round_trip=member.round_trip_us / 1e6,
             instances=instances_of(member),
             maintenance=None if reason == ffi.NULL else text_of(reason),
+            certified_name=optional_text_of(member.certified_name),
         )
 
 
 Receiver = Union[Address, Member]
+
+
+@dataclasses.dataclass(frozen=True)
+class Credential:
+    """The public parts of a member's credential."""
+
+    name: str  #: the certified name, such as "db-1" or "*.web". "": the member only trusts an authority so far
+    rights: str  #: as they were issued, such as "service:web,store-read"
+    serial: int  #: the time of issue, in microseconds since 1970
+    authority: str  #: the fingerprint of the issuer
+    is_revoked: bool  #: a known revocation covers it
+    trusts_key: bool  #: the member also accepts a shared key
+
+    @classmethod
+    def _from_native(cls, info: Any) -> Credential:
+        name, rights, authority = text_of(info.name), text_of(info.rights), text_of(info.authority)
+        return cls(name, rights, info.serial, authority, info.is_revoked, info.trusts_key)
 
 
 @dataclasses.dataclass(frozen=True)
