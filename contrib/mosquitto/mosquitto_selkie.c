@@ -119,14 +119,18 @@ static bool read_settings(struct selkie_thread_options *member, const struct mos
     } known[] = {{"bind", &member->bind},
                  {"advertise", &member->advertise},
                  {"seeds", &member->seeds},
-                 {"key_file", &member->key_file}};
+                 {"key_file", &member->key_file},
+                 {"credential_file", &member->credential_file},
+                 {"revocations_file", &member->revocations_path}};
     for (int i = 0; i < count; i++) {
         size_t at = 0;
         while (at < sizeof known / sizeof *known && strcmp(settings[i].key, known[at].key) != 0) {
             at++;
         }
         if (at == sizeof known / sizeof *known) {
-            mosquitto_log_printf(MOSQ_LOG_ERR, "selkie: plugin_opt_%s: bind, advertise, seeds or key_file is expected",
+            mosquitto_log_printf(MOSQ_LOG_ERR,
+                                 "selkie: plugin_opt_%s: bind, advertise, seeds, key_file, credential_file or "
+                                 "revocations_file is expected",
                                  settings[i].key);
             return false;
         }

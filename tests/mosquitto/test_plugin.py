@@ -175,7 +175,9 @@ class Plugin(unittest.TestCase):
 
     def test_a_wrong_setting_is_named(self):
         for setting, complaint in (
-            ("plugin_opt_seed x", "plugin_opt_seed: bind, advertise, seeds or key_file is expected"),
+            ("plugin_opt_seed x", "plugin_opt_seed: bind, advertise, seeds, key_file, credential_file or revocations"),
+            ("plugin_opt_credential_file /dev/null", "credential_file: /dev/null: there is no authority line"),
+            ("plugin_opt_revocations_file /", "revocations /: "),
             ("plugin_opt_key_file /nowhere", "key_file: /nowhere"),
         ):
             with self.subTest(setting=setting):
