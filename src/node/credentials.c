@@ -4,6 +4,7 @@
 
 #include "base/versioned.h"
 #include "node/core/state.h"
+#include "node/kv/kv.h"
 #include "node/members/data_review.h"
 #include "node/members/signed_data.h"
 #include "node/messages/inbox.h"
@@ -74,6 +75,7 @@ void credentials_review(selkie_node *node) {
     events_review(node);
     queries_review(node);
     inbox_review(node);
+    kv_review(node);
 }
 
 /* ---- Inspection ---- */

@@ -14,6 +14,7 @@
 #include "node/keys/keys.h"
 #include "node/kv/access.h"
 #include "node/kv/file_loader.h"
+#include "node/kv/orphans.h"
 #include "node/kv/store.h"
 #include "node/leader/leader.h"
 #include "node/leader/settings.h"
@@ -249,6 +250,10 @@ int selkie_node_kv_delete(selkie_node *node, const char *key, bool is_ephemeral)
 
 int selkie_node_kv_delete_reserved(selkie_node *node, const char *key, bool is_ephemeral) {
     return call_end(node, kv_delete_entry(call_begin(node), key, is_ephemeral, true));
+}
+
+int selkie_node_kv_endorse(selkie_node *node, const char *key) {
+    return call_end(node, kv_endorse(call_begin(node), key));
 }
 
 int selkie_node_kv_wait(selkie_node *node, uint64_t timeout_us, uint64_t *id) {

@@ -7,11 +7,31 @@ static size_t entry_content_size(size_t key_size, size_t value_size, bool is_eph
     return key_size + 1 + value_size + 1 + (is_ephemeral ? sizeof(struct kv_entry_tail) : 0);
 }
 
+static size_t signature_size(const struct kv_signature *signature) {
+    return sizeof(struct kv_entry_head) + strlen(signature->author) + 1;
+}
+
+static struct kv_entry *allocate_entry(selkie_node *node, const struct kv_signature *signature, size_t content_size) {
+    const size_t size = sizeof(struct kv_entry) + content_size;
+    if (signature->bytes == NULL) {
+        return node_allocate(node, size);
+    }
+    struct kv_entry_head *head = node_allocate(node, size + signature_size(signature));
+    if (head == NULL) {
+        return NULL;
+    }
+    *head = (struct kv_entry_head){.signature = *signature};
+    head->signature.bytes = memcpy(head->signature_bytes, signature->bytes, SIGNATURE_SIZE);
+    head->signature.author = memcpy((char *)(head + 1) + size, signature->author, strlen(signature->author) + 1);
+    signature->signer->references++;
+    return (struct kv_entry *)(head + 1);
+}
+
 struct kv_entry *kv_entry_new(selkie_node *node, const struct kv_update *update) {
     SELKIE_ASSERT(update->key_size <= SELKIE_KV_KEY_MAX && update->value_size <= SELKIE_KV_VALUE_MAX);
     SELKIE_ASSERT(!update->is_tombstone || update->ttl_us != 0);
     const size_t size = entry_content_size(update->key_size, update->value_size, update->is_ephemeral);
-    struct kv_entry *entry = node_allocate(node, sizeof *entry + size);
+    struct kv_entry *entry = allocate_entry(node, &update->signature, size);
     if (entry == NULL) {
         return NULL;
     }
@@ -20,6 +40,8 @@ struct kv_entry *kv_entry_new(selkie_node *node, const struct kv_update *update)
                                .expires_at = update->ttl_us != 0 ? node->now + update->ttl_us : NEVER,
                                .value_size = (uint16_t)update->value_size,
                                .key_size = (uint8_t)update->key_size,
+                               .endorsements = update->signature.endorsements,
+                               .is_signed = update->signature.bytes != NULL,
                                .is_ephemeral = update->is_ephemeral,
                                .is_tombstone = update->is_tombstone,
                                .is_lasting = update->is_lasting,
@@ -46,14 +68,28 @@ void kv_entry_set_hidden_until(struct kv_entry *entry, uint64_t time) {
 
 void kv_entry_free(selkie_node *node, struct kv_entry *entry) {
     const size_t size = entry_content_size(entry->key_size, entry->value_size, entry->is_ephemeral);
-    node_release(node, entry, sizeof *entry + size);
+    struct kv_signer *signer = kv_entry_signer(entry);
+    if (signer == NULL) {
+        node_release(node, entry, sizeof *entry + size);
+        return;
+    }
+    struct kv_entry_head *head = kv_entry_head(entry);
+    node_release(node, head, sizeof *entry + size + signature_size(&head->signature));
+    signer->references--;
+    kv_signer_free_if_unused(node, signer);
+}
+
+uint64_t kv_tombstone_lifetime(const selkie_node *node, const struct kv_update *update) {
+    return update->is_lasting ? node->kv->tombstones.lasting_us : node->kv->tombstones.brief_us;
 }
 
 void kv_update_make_tombstone(const selkie_node *node, struct kv_update *update) {
-    const struct kv_tombstones *tombstones = &node->kv->tombstones;
+    if (update->signature.bytes != NULL && !update->is_tombstone) { /* P43.1: it remains verifiable */
+        kv_update_hash_value(update, update->signature.value_hash);
+    }
     update->is_tombstone = true;
     update->value_size = 0;
-    update->ttl_us = update->is_lasting ? tombstones->lasting_us : tombstones->brief_us;
+    update->ttl_us = kv_tombstone_lifetime(node, update);
 }
 
 /* It is at least 1 for an entry with a TTL, because 0 means that there is none. */
@@ -79,18 +115,22 @@ struct kv_update kv_entry_to_update(const selkie_node *node, const struct kv_ent
     if (entry->is_ephemeral) {
         update.member = *kv_entry_member(entry);
     }
+    if (entry->is_signed) {
+        update.signature = kv_entry_head(entry)->signature;
+    }
     if (!entry->is_tombstone && entry->expires_at <= node->now) {
         kv_update_make_tombstone(node, &update);
     }
     return update;
 }
 
-struct selkie_kv_entry kv_entry_describe(const struct kv_entry *entry, uint64_t now) {
+struct selkie_kv_entry kv_entry_describe(const selkie_node *node, const struct kv_entry *entry, uint64_t now) {
     struct selkie_kv_entry described = {.struct_size = sizeof described,
                                         .key = entry->bytes,
                                         .is_ephemeral = entry->is_ephemeral,
                                         .time = entry->time,
-                                        .writer = 1};
+                                        .writer = 1,
+                                        .is_orphan = kv_entry_is_orphan(node, entry)};
     if (entry->is_ephemeral) {
         described.member = *kv_entry_member(entry);
     }
@@ -98,6 +138,10 @@ struct selkie_kv_entry kv_entry_describe(const struct kv_entry *entry, uint64_t 
         described.value = kv_entry_value(entry);
         described.value_size = entry->value_size;
         described.ttl_us = entry_ttl_us(entry, now);
+    }
+    if (entry->is_signed && (kv_entry_is_visible(entry) || kv_entry_head(entry)->signature.is_delete)) {
+        described.author = kv_entry_author(entry);
+        described.endorser = entry->endorsements > 0 ? kv_entry_signer(entry)->certificate.name : NULL;
     }
     return described;
 }

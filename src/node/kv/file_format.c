@@ -117,7 +117,8 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
     bool has_updates = false;
     while (next_in_block(reader->is_legacy, &records, &record)) {
         const bool is_shared_update = record.type == KV_UPDATE && !record.update.is_ephemeral;
-        if (!is_shared_update && record.type != KV_LEGACY_LIST && record.type != KV_LEGACY_DELTA_END) {
+        const bool is_legacy = record.type == KV_LEGACY_LIST || record.type == KV_LEGACY_DELTA_END;
+        if (!is_shared_update && !is_legacy && record.type != KV_CERTIFICATE) {
             return false;
         }
         has_updates = has_updates || is_shared_update;
@@ -184,15 +185,30 @@ bool kv_file_reader_next(struct kv_file_reader *reader, struct kv_record *record
 
 /* ---- Fingerprints ---- */
 
-/* Binds a file to its cluster (P39.23). The file has a salted fingerprint of the cluster's name with each of our keys,
- * and of the name alone if we accept plaintext. So a file matches if its member could have talked to us. */
+/* Binds a file to its cluster (P39.23). The file has a salted fingerprint of the cluster's name with each of our keys
+ * and authorities, and of the name alone if we accept plaintext. So a file matches if its member could have talked to
+ * us. */
+
+static uint32_t authority_count(const selkie_node *node) {
+    return node->trust != NULL ? node->trust->authority_count : 0;
+}
 
 uint32_t kv_fingerprints_count(const selkie_node *node) {
     const bool accepts_plaintext = node->keys.count == 0 || node->plaintext != SELKIE_PLAINTEXT_REFUSE;
-    return node->keys.count + accepts_plaintext;
+    return node->keys.count + authority_count(node) + (accepts_plaintext && trust_accepts_unsigned(node));
 }
 
-/* BLAKE2b, keyed with the cluster key. The index after the last key stands for plaintext. */
+_Static_assert(SELKIE_KEY_SIZE == PUBLIC_KEY_SIZE, "both are keys of fingerprints");
+
+/* The keys come first, then the authorities (P43.13). Returns NULL for plaintext. */
+static const unsigned char *fingerprint_key(const selkie_node *node, uint32_t index) {
+    if (index < node->keys.count) {
+        return node->keys.secret[index];
+    }
+    index -= node->keys.count;
+    return index < authority_count(node) ? node->trust->authorities[index].keys->key : NULL;
+}
+
 static uint64_t cluster_fingerprint(const selkie_node *node, uint64_t salt, uint32_t index) {
     static const char purpose[] = "selkie kv file";
     unsigned char message[sizeof purpose + sizeof salt + sizeof node->cluster];
@@ -201,7 +217,7 @@ static uint64_t cluster_fingerprint(const selkie_node *node, uint64_t salt, uint
     selkie_put_u64(&out, salt);
     selkie_put(&out, node->cluster, sizeof node->cluster); /* P39.23 */
 
-    const unsigned char *key = index < node->keys.count ? node->keys.secret[index] : NULL;
+    const unsigned char *key = fingerprint_key(node, index);
     unsigned char hash[crypto_generichash_BYTES_MIN];
     crypto_generichash(hash, sizeof hash, message, sizeof message, key, key != NULL ? SELKIE_KEY_SIZE : 0);
     uint64_t fingerprint = 0;

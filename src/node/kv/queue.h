@@ -28,6 +28,10 @@ void kv_queue_remove(selkie_node *node, struct kv_entry *entry);
 /* Returns false if nothing is due for the receiver. */
 bool kv_queue_may_have(const selkie_node *node, unsigned receiver);
 
+/* Writes an entry, after its certificate if the receiver lacks that. */
+void kv_queue_write_entry(const selkie_node *node, unsigned receiver, const struct kv_entry *entry,
+                          struct selkie_writer *out);
+
 /* Writes the entries that are due for a receiver. Returns false if `out` is full before that is done. */
 bool kv_queue_write(selkie_node *node, unsigned receiver, struct selkie_writer *out);
 

@@ -3,223 +3,13 @@
 #include <inttypes.h>
 
 #include "base/panic.h"
+#include "node/core/codec.h"
 #include "node/kv/legacy.h"
 #include "node/kv/link.h"
+#include "node/kv/reconcile.h"
+#include "node/kv/signing.h"
 #include "node/kv/store.h"
 #include "node/messages/link_channel.h"
-
-/* ---- Reconciliation ---- */
-
-/* Finds what a neighbour lacked at the start of a session (P39.15). Both ends do the same; this is one direction:
- *
- *     A                                                   B
- *     |---- Sums of its buckets ------------------------->|  notes the buckets that differ
- *     |<--- Lists of its hashes in those, ListsEnd -------|
- *     |---- Updates that are not listed, Checked -------->|
- *
- * A List only asks for entries. If the openings show that the stores are equal, only Checked is sent. */
-
-enum {
-    KV_ENTRIES_PER_SUM = 32,     /* balances the bytes of sums and lists, for a member that has missed 100 writes */
-    KV_ENTRIES_PER_TURN = 4096,  /* that lists make a member go through before its host has a turn */
-    KV_HASHES_PER_LIST_MAX = 256 /* they are collected on the stack */
-};
-
-/* Returns the fewest bits, up to `bits_max`, that divide `count` entries into parts of about `per_part` or less. */
-static unsigned bits_for(uint64_t count, uint64_t per_part, unsigned bits_max) {
-    unsigned bits = 0;
-    while (bits < bits_max && count >> bits > per_part) {
-        bits++;
-    }
-    return bits;
-}
-
-static uint32_t bucket_count(const struct kv_reconciliation *state) {
-    return UINT32_C(1) << state->bucket_bits;
-}
-
-/* Call this when the neighbour's opening has arrived.
- * Both ends know both openings, so they decide alike. */
-static void kv_reconcile_start(struct kv_link *link) {
-    struct kv_session *session = &link->session;
-    struct kv_reconciliation *state = &session->reconciliation;
-    if (session->own.sum == session->peer.sum) {
-        state->sums_sent = state->sums_received = bucket_count(state);
-        session->sent_types |= kv_type_bit(KV_LISTS_END);
-        session->received_types |= kv_type_bit(KV_LISTS_END);
-        return;
-    }
-    const uint64_t count = min_u64(session->own.count, session->peer.count);
-    const unsigned bits_max = (unsigned)min_u64(session->own.bucket_bits, session->peer.bucket_bits);
-    state->bucket_bits = bits_for(count, KV_ENTRIES_PER_SUM, bits_max);
-}
-
-/* ---- Sums ---- */
-
-/* A bucket of the session consists of one or more buckets of the store. */
-static uint64_t sum_of_bucket(const selkie_node *node, const struct kv_reconciliation *state, uint32_t bucket) {
-    const struct kv_entries *entries = &node->kv->entries;
-    SELKIE_ASSERT(state->bucket_bits <= entries->bucket_bits && bucket < bucket_count(state));
-    const unsigned shift = entries->bucket_bits - state->bucket_bits;
-    uint64_t sum = 0;
-    for (uint32_t i = bucket << shift; i < (bucket + 1) << shift; i++) {
-        sum += entries->bucket_sums[i];
-    }
-    return sum;
-}
-
-static void write_sums(const selkie_node *node, struct kv_reconciliation *state, struct selkie_writer *out) {
-    const size_t count = (size_t)min_u64(bucket_count(state) - state->sums_sent, KV_HASHES_MAX);
-    kv_record_write(out, &(struct kv_record){.type = KV_SUMS}, count);
-    for (size_t i = 0; i < count; i++) {
-        selkie_put_u64(out, sum_of_bucket(node, state, state->sums_sent++));
-    }
-}
-
-/* Returns false if there are more sums than buckets. */
-static bool kv_reconcile_receive_sums(const selkie_node *node, struct kv_link *link, struct selkie_reader sums) {
-    struct kv_reconciliation *state = &link->session.reconciliation;
-    uint64_t sum;
-    while (selkie_get_u64(&sums, &sum)) {
-        if (state->sums_received == bucket_count(state)) {
-            return false;
-        }
-        const uint32_t bucket = state->sums_received++;
-        const bool is_empty = sum == 0; /* so there is nothing to ask for */
-        if (!is_empty && sum != sum_of_bucket(node, state, bucket)) {
-            link->differing_buckets[bucket / 8] |= (uint8_t)(1u << bucket % 8);
-        }
-    }
-    return true;
-}
-
-/* ---- Sending lists ---- */
-
-static bool does_bucket_differ(const struct kv_link *link, uint32_t bucket) {
-    return (link->differing_buckets[bucket / 8] >> bucket % 8 & 1) != 0;
-}
-
-/* Lists the start of a range, and returns the last hash that the List covers. */
-static uint64_t write_list(const selkie_node *node, struct kv_range range, struct selkie_writer *out) {
-    uint64_t hashes[KV_HASHES_PER_LIST_MAX];
-    size_t count = 0;
-    struct kv_cursor cursor = {range.first, 0};
-    const struct kv_entry *entry;
-    while (count < KV_HASHES_PER_LIST_MAX && (entry = kv_entries_next_by_hash(node, &cursor, range.last)) != NULL) {
-        if (!kv_entry_is_hidden(entry)) {
-            hashes[count++] = cursor.hash;
-        }
-    }
-    if (count == KV_HASHES_PER_LIST_MAX) {
-        range.last = cursor.hash;
-    }
-    kv_record_write(out, &(struct kv_record){.type = KV_LIST, .range = range}, count);
-    for (size_t i = 0; i < count; i++) {
-        selkie_put_u64(out, hashes[i]);
-    }
-    return range.last;
-}
-
-/* The neighbour goes through all its entries in the range of a List, however short the List is. So the Lists of one
- * frame cover only a part of the hashes if the neighbour's store is large. */
-static bool write_lists(const selkie_node *node, struct kv_link *link, struct selkie_writer *out) {
-    struct kv_reconciliation *state = &link->session.reconciliation;
-    const unsigned part_bits = bits_for(link->session.peer.count, KV_ENTRIES_PER_TURN, KV_BUCKET_BITS_MAX);
-    const uint64_t part_size = UINT64_MAX >> part_bits;
-    uint64_t covered = 0;
-    while (!kv_is_full(out) && covered < part_size) {
-        const uint64_t first = state->next_hash;
-        uint64_t last = first | UINT64_MAX >> state->bucket_bits;
-        if (does_bucket_differ(link, kv_bucket_of(first, state->bucket_bits))) {
-            last = write_list(node, (struct kv_range){first, min_u64(last, first | part_size)}, out);
-            covered += last - first;
-        }
-        if (last == UINT64_MAX) {
-            kv_record_write(out, &(struct kv_record){.type = KV_LISTS_END}, 0);
-            link->session.sent_types |= kv_type_bit(KV_LISTS_END);
-            return true;
-        }
-        state->next_hash = last + 1;
-    }
-    return false;
-}
-
-/* Writes our Sums, and then our Lists and ListsEnd once the neighbour's Sums have arrived. Returns false if the frame
- * has to end before all that can be sent now is written. */
-static bool kv_reconcile_write(const selkie_node *node, struct kv_link *link, struct selkie_writer *out) {
-    struct kv_reconciliation *state = &link->session.reconciliation;
-    while (state->sums_sent < bucket_count(state)) {
-        if (kv_is_full(out)) {
-            return false;
-        }
-        write_sums(node, state, out);
-    }
-    if (state->sums_received < bucket_count(state) || kv_link_has_sent(link, KV_LISTS_END)) {
-        return true;
-    }
-    return write_lists(node, link, out);
-}
-
-/* ---- Receiving lists ---- */
-
-/* P39.16, which infers a delete from what a neighbour lacks. Our own clock has to say that our file is older than
- * tombstones last, and a synced neighbour has to say that it has collected later tombstones. No single fault supplies
- * both, and in doubt we keep the entry. */
-static bool has_missed_delete(const selkie_node *node, const struct kv_link *link, const struct kv_entry *entry) {
-    const struct kv_file *file = &node->kv->file;
-    const struct kv_opening *peer = &link->session.peer;
-    if (kv_is_synced(node) || entry->source != KV_SOURCE_FILE || entry->is_tombstone) {
-        return false;
-    }
-    return file->was_stale && peer->is_synced && peer->horizon > file->latest_loaded_time;
-}
-
-/* Skips the lower hashes, since a List is sorted. */
-static bool is_listed(struct selkie_reader *hashes, uint64_t hash) {
-    struct selkie_reader rest = *hashes;
-    uint64_t listed;
-    while (selkie_get_u64(&rest, &listed)) {
-        if (listed >= hash) {
-            return listed == hash;
-        }
-        *hashes = rest;
-    }
-    return false;
-}
-
-static void kv_reconcile_receive_list(selkie_node *node, struct kv_link *link, struct kv_range range,
-                                      struct selkie_reader hashes) {
-    struct kv_cursor cursor = {range.first, 0};
-    uint64_t count = 0;
-    struct kv_entry *entry;
-    while ((entry = kv_entries_next_by_hash(node, &cursor, range.last)) != NULL) {
-        count++;
-        if (kv_entry_is_hidden(entry) || is_listed(&hashes, cursor.hash)) {
-            continue;
-        }
-        if (has_missed_delete(node, link, entry)) {
-            kv_entries_remove(node, entry);
-            link->session.reconciliation.dropped_count++;
-            node->stats.kv_entries_repaired++;
-        } else {
-            kv_queue_offer(node, entry, kv_link_bit(link));
-        }
-    }
-    if (count > KV_ENTRIES_PER_TURN / 4) {
-        node->kv->links.is_yielding = true;
-    }
-}
-
-static void kv_reconcile_receive_lists_end(const selkie_node *node, struct kv_link *link) {
-    struct kv_reconciliation *state = &link->session.reconciliation;
-    if (state->dropped_count > 0) {
-        kv_log(node, SELKIE_LOG_WARNING,
-               "the file of the key-value store was older than 30 days: dropped %" PRIu64
-               " of its entries, which the other members no longer have",
-               state->dropped_count);
-        state->dropped_count = 0;
-    }
-}
 
 /* ---- Receiving records ---- */
 
@@ -249,6 +39,10 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
     link->session.state = KV_LINK_OPEN;
     link->session.peer = *opening;
     link->is_child = opening->is_child;
+    if (!kv_is_unrestricted(node, &link->peer)) { /* P43.4 */
+        link->session.claimed_horizon = opening->horizon;
+        link->session.peer.horizon = 0;
+    }
     if (!link->is_legacy) {
         kv_reconcile_start(link);
     }
@@ -256,14 +50,26 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
     return true;
 }
 
-static void receive_update(selkie_node *node, struct kv_link *link, const struct kv_update *update) {
+static void note_lack_of_memory(selkie_node *node, struct kv_link *link) {
+    problem_report(node, PROBLEM_MEMORY, NULL, "the key-value store falls behind");
+    kv_link_break(node, link, KV_MEMORY_RETRY_US); /* P39.14 */
+}
+
+static void receive_certificate(selkie_node *node, struct kv_link *link, const struct certificate *certificate) {
+    node->kv->links.is_yielding = true;
+    if (!kv_signers_receive(node, certificate, kv_link_bit(link))) {
+        note_lack_of_memory(node, link);
+    }
+}
+
+static void receive_update(selkie_node *node, struct kv_link *link, struct kv_update update) {
     const uint64_t applied_before = node->stats.kv_writes_received;
-    const int error = kv_merge(node, *update, kv_link_bit(link));
+    (void)kv_signers_resolve(node, &update.signature);
+    const int error = kv_merge(node, update, link);
     if (error == SELKIE_NODE_E_KV_FULL) {
-        kv_stall_refuse(node, link, update);
+        kv_stall_refuse(node, link, &update);
     } else if (error == SELKIE_NODE_E_NO_MEMORY) {
-        problem_report(node, PROBLEM_MEMORY, NULL, "the key-value store falls behind");
-        kv_link_break(node, link, KV_MEMORY_RETRY_US); /* P39.14 */
+        note_lack_of_memory(node, link);
     } else if (node->stats.kv_writes_received != applied_before) {
         link->session.has_changed_store = true;
         if (kv_link_is_temporary(node, link)) {
@@ -279,7 +85,10 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
     case KV_ACCEPT:
         return receive_opening(node, link, &record->opening);
     case KV_UPDATE:
-        receive_update(node, link, &record->update);
+        receive_update(node, link, record->update);
+        return true;
+    case KV_CERTIFICATE:
+        receive_certificate(node, link, &record->certificate);
         return true;
     case KV_SUMS:
         return kv_reconcile_receive_sums(node, link, record->hashes);
@@ -311,7 +120,7 @@ static bool receive_link_record(selkie_node *node, struct kv_link *link, const s
         return false;
     }
     link->session.received_types |= kv_type_bit(record->type);
-    if (record->type != KV_UPDATE && record->type != KV_MARK) {
+    if (record->type != KV_UPDATE && record->type != KV_CERTIFICATE && record->type != KV_MARK) {
         link->session.is_urgent = true; /* the neighbour waits for our next step */
     }
     kv_synced_note_record(node, link, record->type);
@@ -341,6 +150,25 @@ static bool receive_legacy_records(selkie_node *node, struct kv_link *link, stru
 }
 
 /* ---- Receiving frames ---- */
+
+/* P43.14: a machine that was restored from a VM snapshot repeats the counts of its frames, but with other records. So
+ * in a salted session, the position of a frame is a hash of the frame before it. */
+static uint64_t frame_position(const struct kv_link *link, uint64_t count, uint64_t hash) {
+    return count > 0 && kv_link_is_salted(link) ? hash >> 1 | 1 : count;
+}
+
+static uint64_t hash_frame(const struct kv_link *link, const void *bytes, size_t size) {
+    return link->session.own.salt != 0 ? codec_hash(0, bytes, size) : 0;
+}
+
+/* P43.2. With a shared key, a link can open before we have the neighbour's data. */
+static bool may_link(const selkie_node *node, const struct selkie_inet *neighbour) {
+    if (node->trust == NULL) {
+        return true;
+    }
+    const enum kv_peer_kind kind = kv_peer_of(node, neighbour).kind;
+    return kind == KV_PEER_UNKNOWN ? trust_accepts_unsigned(node) : kind != KV_PEER_WITHOUT_STORE;
+}
 
 struct kv_frame_head {
     const struct selkie_inet *sender;
@@ -386,7 +214,8 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
         return NULL;
     }
     const bool is_accept = head->first_type == (link->is_legacy ? KV_LEGACY_ACCEPT : KV_ACCEPT);
-    if (head->number != link->session.received_count || is_accept != is_opening) { /* P39.14: a frame was lost */
+    const uint64_t position = frame_position(link, link->session.received_count, link->session.received_hash);
+    if (head->number != position || is_accept != is_opening) { /* P39.14: a frame was lost */
         kv_link_break(node, link, KV_RETRY_US);
     }
     return link->session.state != KV_LINK_BROKEN ? link : NULL;
@@ -396,7 +225,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
                       size_t size) {
     struct selkie_reader in = {bytes, size, false};
     const uint64_t number = kv_get_number(&in);
-    if (in.failed || in.left == 0 || node_has_announced_leave(node)) {
+    if (in.failed || in.left == 0 || node_has_announced_leave(node) || !may_link(node, sender)) {
         return;
     }
     struct kv_link *link = link_of_frame(node, &(struct kv_frame_head){sender, session, number, in.next[0]});
@@ -404,6 +233,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
         return;
     }
     link->session.received_count++;
+    link->session.received_hash = hash_frame(link, bytes, size);
     link->session.heard_at = node->now;
     const bool is_valid =
         link->is_legacy ? receive_legacy_records(node, link, in) : receive_link_records(node, link, in);
@@ -495,6 +325,7 @@ static void send_frame(selkie_node *node, struct kv_link *link, const struct sel
     }
     session->sent_at = node->now;
     session->sent_count++;
+    session->sent_hash = hash_frame(link, node->kv->links.buffer, size);
     session->pending_count++;
 }
 
@@ -512,7 +343,7 @@ static void send_frames(selkie_node *node, struct kv_link *link, const struct se
             return;
         }
         struct selkie_writer out = {buffer, sizeof node->kv->links.buffer, false};
-        kv_put_number(&out, session->sent_count);
+        kv_put_number(&out, frame_position(link, session->sent_count, session->sent_hash));
         const unsigned char *records = out.next;
         session->is_urgent = !fill_frame(node, link, &out);
         SELKIE_ASSERT(!out.failed);
@@ -618,6 +449,10 @@ static void run_link(selkie_node *node, struct kv_link *link) {
         return;
     }
     link->was_active = true;
+    if (!may_link(node, &link->peer) && kv_peer_of(node, &link->peer).kind != KV_PEER_UNKNOWN) {
+        kv_link_close(node, link);
+        return;
+    }
     if (!reopen_if_due(node, link) || link->session.state == KV_LINK_BROKEN) {
         return;
     }
@@ -648,6 +483,7 @@ static void run_link(selkie_node *node, struct kv_link *link) {
 
 /* Backwards, because closing a link moves the last link into its place. */
 void kv_links_run(selkie_node *node) {
+    node->kv->links.has_summed = false;
     for (unsigned i = node->kv->links.count; i-- > 0;) {
         run_link(node, node->kv->links.all[i]);
     }

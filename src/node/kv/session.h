@@ -1,5 +1,4 @@
-/* Runs the sessions of links: reconciles both ends, receives and sends frames, and ends the links that are finished or
- * silent. */
+/* Runs the sessions of links: receives and sends frames, and ends the links that are finished or silent. */
 #ifndef SELKIE_NODE_KV_SESSION_H
 #define SELKIE_NODE_KV_SESSION_H
 

@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "node/members/signed_data.h"
+
 /* ---- What the member data says about the stores of other members (P39.12) ---- */
 
 enum {
@@ -11,9 +13,21 @@ enum {
     KV_PEER_INCOMPLETE = 4
 }; /* the flags in the section's first byte */
 
+/* P43.2. Signed data only announces a store if it has the right (P41.2), and overdue data is not waited for (P41.5). */
+static bool is_excluded(const selkie_node *node, const void *identity, bool has_data) {
+    struct selkie_member member;
+    if (!trust_allows(node, RIGHT_STORE_READ, NULL)) {
+        return true;
+    }
+    return !has_data && selkie_find(node->engine, identity, &member) && signed_data_is_overdue(node, &member);
+}
+
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     size_t size;
     const void *data = selkie_member_data(node->engine, identity, &size);
+    if (node->trust != NULL && is_excluded(node, identity, data != NULL)) {
+        return (struct kv_peer){.kind = KV_PEER_WITHOUT_STORE};
+    }
     if (data == NULL) {
         return (struct kv_peer){.kind = KV_PEER_UNKNOWN};
     }
@@ -75,15 +89,16 @@ bool kv_next_alive(const selkie_node *node, struct selkie_cursor *cursor, struct
     return false;
 }
 
+const char *kv_own_name(const selkie_node *node) {
+    return tags_read(node->tags.data, node->tags.size).name;
+}
+
 int kv_compare_ages(const void *one, const void *other) {
     const int order = kv_compare(selkie_inet_generation(one), selkie_inet_generation(other));
     return order != 0 ? order : memcmp(one, other, sizeof(struct selkie_inet));
 }
 
 /* ---- Time, random numbers and the log ---- */
-
-/* The state of the key-value store, and the helpers that all its files use. Each file declares its own part of the
- * state in its header; kv.h has an overview. */
 
 /* The bound leaves later writes space above the time of any clock. */
 uint64_t kv_wall_clock(const selkie_node *node) {

@@ -3,6 +3,7 @@
 #include "node/kv/store.h"
 
 enum { KV_ENDS_PER_RUN = 4096, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
+enum { KV_SIGNERS_PER_END = 64 }; /* an eviction goes through all signers, and so counts as several ends */
 
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
@@ -12,10 +13,22 @@ void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     }
 }
 
+static uint64_t limit_horizon(const selkie_node *node, uint64_t horizon) {
+    const uint64_t lasting_us = node->kv->tombstones.lasting_us;
+    const uint64_t wall_clock = kv_wall_clock(node);
+    return wall_clock > lasting_us ? min_u64(horizon, wall_clock - lasting_us) : 0;
+}
+
+void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time) {
+    struct kv_tombstones *tombstones = &node->kv->tombstones;
+    tombstones->claimed_horizon = max_u64(tombstones->claimed_horizon, limit_horizon(node, time));
+}
+
+/* Nobody drops an entry for the horizon of a restricted member, so such a member can pass on what others claim. */
 uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
     const struct kv_tombstones *tombstones = &node->kv->tombstones;
-    const uint64_t wall_clock = kv_wall_clock(node);
-    return wall_clock > tombstones->lasting_us ? min_u64(tombstones->horizon, wall_clock - tombstones->lasting_us) : 0;
+    const bool is_restricted = !trust_accepts_unsigned(node) && !trust_allows(node, RIGHT_STORE, "");
+    return limit_horizon(node, max_u64(tombstones->horizon, is_restricted ? tombstones->claimed_horizon : 0));
 }
 
 /* ---- Values ---- */
@@ -93,7 +106,8 @@ static void end_tombstones(selkie_node *node) {
         if (kv_has_come(node, kv_entry_end(entry))) {
             end_tombstone(node, entry);
         } else if (has_too_many_tombstones(node->kv)) {
-            evict_tombstone(node, entry);
+            count += (unsigned)(node->kv->signers.count / KV_SIGNERS_PER_END);
+            evict_tombstone(node, kv_entries_tombstone_to_evict(node));
         } else {
             return;
         }

@@ -13,10 +13,14 @@
 struct kv_tombstones {
     uint64_t lasting_us, brief_us; /* as above, except in tests */
     uint64_t horizon;              /* the latest time of a lasting tombstone that was collected */
+    uint64_t claimed_horizon;      /* the highest of a neighbour without `store:*`. It only serves against replays */
 };
 
 /* Raises the horizon, but not into our future. */
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time);
+
+/* P43.4: the same for claimed_horizon, but not within the lifetime of a lasting tombstone. */
+void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time);
 
 /* Returns the horizon, but no time within the lifetime of a lasting tombstone. Evictions raise the horizon early, and
  * do not prove that a file is old (P39.16). */

@@ -1,0 +1,183 @@
+#include "node/kv/orphans.h"
+
+#include "base/versioned.h"
+#include "node/kv/kv.h"
+#include "node/kv/signing.h"
+#include "node/kv/store.h"
+
+enum { KV_REVIEW_STEPS = 4096, KV_STEPS_PER_SIGNATURE = 64 }; /* a few milliseconds in each run */
+
+/* ---- Reviews (P43.12) ---- */
+
+static struct kv_trust_state current_trust_state(const selkie_node *node) {
+    struct kv_trust_state state = {.own_id = trust_own(node) != NULL ? kv_signer_id(trust_own(node)) : 0,
+                                   .accepts_unsigned = trust_accepts_unsigned(node)};
+    for (uint32_t i = 0; node->trust != NULL && i < node->trust->authority_count; i++) {
+        state.authorities += node->trust->authorities[i].id;
+    }
+    return state;
+}
+
+void kv_review_init(selkie_node *node) {
+    node->kv->review.state = current_trust_state(node);
+}
+
+void kv_review(selkie_node *node) {
+    struct kv *kv = node->kv;
+    if (kv == NULL) {
+        return;
+    }
+    const struct kv_trust_state former = kv->review.state;
+    const struct kv_trust_state state = current_trust_state(node);
+    const bool has_trust_changed =
+        state.authorities != former.authorities || state.accepts_unsigned != former.accepts_unsigned;
+    const bool has_signer_changed = kv_signers_review(node, has_trust_changed);
+    if (!has_trust_changed && !has_signer_changed && state.own_id == former.own_id) {
+        return;
+    }
+    if (has_trust_changed) {
+        kv_file_rewrite(node); /* for its fingerprints */
+    }
+
+    /* An update that we have refused, or that lost to what is now an orphan, may count now. */
+    for (unsigned i = 0; i < kv->links.count; i++) {
+        kv_link_break(node, kv->links.all[i], 0);
+    }
+    kv->review = (struct kv_review){.state = state, .is_running = true};
+    kv->announced.kind = KV_PEER_UNKNOWN; /* our data has lacked the store if we lacked the right to it */
+    (void)kv_peers_announce(node);
+    kv_topology_review_soon(node); /* which tries again if that has failed */
+    kv_wake(node);
+}
+
+/* Our own entries outlast our revocation, for the next credential. Returns false if out of memory. */
+static bool review_own_entry(selkie_node *node, struct kv_entry *entry) {
+    const struct kv_signer *signer = kv_entry_signer(entry);
+    if ((signer != NULL ? signer->id : 0) == node->kv->review.state.own_id) {
+        return true;
+    }
+    const int error = kv_write(node, kv_entry_to_update(node, entry));
+    if (error == SELKIE_NODE_E_NOT_ALLOWED && kv_entry_is_orphan(node, entry)) {
+        kv_entries_remove(node, entry);
+    }
+    return error != SELKIE_NODE_E_NO_MEMORY;
+}
+
+static void review_other_entry(selkie_node *node, struct kv_entry *entry) {
+    if (kv_entry_is_orphan(node, entry) ||
+        kv_check_owner(node, kv_entry_member(entry), kv_entry_signer(entry)) == KV_OWNER_FORGED) {
+        kv_entries_remove(node, entry);
+    }
+}
+
+void kv_review_run(selkie_node *node) {
+    struct kv_review *review = &node->kv->review;
+    for (unsigned steps = 0; review->is_running; steps++) {
+        if (steps >= KV_REVIEW_STEPS) {
+            kv_wake(node);
+            return;
+        }
+        const struct kv_cursor former = review->cursor;
+        struct kv_entry *entry = kv_entries_next_by_hash(node, &review->cursor, UINT64_MAX);
+        review->is_running = entry != NULL;
+        if (entry == NULL || !entry->is_ephemeral) {
+            continue;
+        }
+        if (!node_same_identity(kv_entry_member(entry), &node->kv->own.identity)) {
+            review_other_entry(node, entry);
+            continue;
+        }
+        steps += KV_STEPS_PER_SIGNATURE;
+        if (!review_own_entry(node, entry)) {
+            review->cursor = former;
+            kv_wake_at(node, node->now + KV_RETRY_US);
+            return;
+        }
+    }
+}
+
+/* ---- Replacing orphans ---- */
+
+bool kv_replaces_later_orphan(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *theirs) {
+    const struct kv_signer *signer = kv_entry_signer(ours);
+    if (signer == NULL || signer->validity != CERTIFICATE_REVOKED || !kv_entry_is_orphan(node, ours)) {
+        return false;
+    }
+    if (theirs->signature.endorsements > 0 && theirs->signature.revoked_id == signer->id) { /* P43.10 */
+        return true;
+    }
+
+    /* P43.11: otherwise a time in the future would pin the key against members that lack the orphan. */
+    const struct authority *authority = trust_find_authority(node, signer->certificate.authority);
+    const struct held_revocation *held =
+        authority != NULL ? revocation_set_find(&authority->revocations, signer->certificate.name) : NULL;
+    return held != NULL && theirs->time >= held->revocation.before &&
+           ours->time > kv_wall_clock(node) + KV_CLOCK_SKEW_US;
+}
+
+/* ---- Endorsing (P43.9) ---- */
+
+/* An unsigned entry has forgotten its TTL, and whether it was deleted or has expired. */
+static struct kv_signature describe_unsigned_write(const selkie_node *node, const struct kv_update *update) {
+    struct kv_signature signature = {.author = "", .is_delete = update->is_tombstone};
+    if (!update->is_tombstone && update->ttl_us != 0) {
+        signature.ttl_us = update->ttl_us + (max_u64(kv_wall_clock(node), update->time) - update->time);
+    }
+    return signature;
+}
+
+int kv_endorse(selkie_node *node, const char *key) {
+    if (key == NULL) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (node->kv == NULL || node_is_leaving(node)) {
+        return node->kv == NULL ? SELKIE_NODE_E_NO_KV : SELKIE_NODE_E_LEAVING;
+    }
+    if (trust_own(node) == NULL) {
+        return SELKIE_NODE_E_BAD_CREDENTIAL;
+    }
+    if (node->needs_review) { /* a callback of the host has just revoked somebody */
+        kv_review(node);
+    }
+    struct kv_entry *entry = kv_entries_find(node, &(struct kv_name){key, strlen(key), NULL});
+    if (entry == NULL || !kv_signer_needs_endorsement(node, kv_entry_signer(entry))) {
+        return 0;
+    }
+    const struct kv_signer *signer = kv_entry_signer(entry);
+    struct kv_update copy = kv_entry_to_update(node, entry);
+    const int error = kv_require_write(node, &copy);
+    if (error != 0) {
+        return error;
+    }
+    if (signer == NULL) {
+        copy.signature = describe_unsigned_write(node, &copy);
+    }
+    copy.signature.endorsements = (uint8_t)min_u64(copy.signature.endorsements + UINT64_C(1), UINT8_MAX);
+    copy.signature.revoked_id = signer != NULL && signer->validity == CERTIFICATE_REVOKED ? signer->id : 0;
+    if (kv_put_signed(node, entry, copy) == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    node->kv->own.count++;
+    node->kv->own.revision = node->kv->revision;
+    return 0;
+}
+
+bool selkie_node_kv_next_record_(const selkie_node *node, const char *after, struct selkie_kv_record *record,
+                                 size_t struct_size) {
+    const struct kv_entry *entry = node->kv != NULL ? kv_entries_next_shared(node, after != NULL ? after : "") : NULL;
+    if (entry == NULL) {
+        return false;
+    }
+    const struct kv_signer *signer = kv_entry_signer(entry);
+    const struct kv_update write = {.key = entry->bytes, .key_size = entry->key_size};
+    const struct selkie_kv_record described = {.key = entry->bytes,
+                                               .author = kv_entry_author(entry),
+                                               .signer = signer != NULL ? signer->certificate.name : NULL,
+                                               .serial = signer != NULL ? signer->certificate.serial : 0,
+                                               .is_delete = entry->is_tombstone,
+                                               .is_orphan = kv_entry_is_orphan(node, entry),
+                                               .needs_endorsement = kv_signer_needs_endorsement(node, signer),
+                                               .may_endorse = trust_own(node) != NULL && kv_may_write(node, &write)};
+    versioned_give(record, struct_size, &described, sizeof described);
+    return true;
+}

@@ -1,0 +1,32 @@
+/* What a change of the credential, the keys or the revocations does to the store, and endorsing (P43.8 to P43.12).
+ * tests/kv_model checks these rules exhaustively. */
+#ifndef SELKIE_NODE_KV_ORPHANS_H
+#define SELKIE_NODE_KV_ORPHANS_H
+
+#include "node/kv/entries.h"
+
+/* What the store depends on, apart from the revocations. */
+struct kv_trust_state {
+    uint64_t authorities; /* the sum of their IDs */
+    uint64_t own_id;      /* of our certificate; 0: there is none */
+    bool accepts_unsigned;
+};
+
+struct kv_review {
+    struct kv_trust_state state; /* at the last review */
+    bool is_running;             /* it goes through the ephemeral entries */
+    struct kv_cursor cursor;
+};
+
+void kv_review_init(selkie_node *node);
+
+/* Timer. */
+void kv_review_run(selkie_node *node);
+
+/* Returns true if an update with an earlier version replaces our entry, because that is an orphan. */
+bool kv_replaces_later_orphan(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *theirs);
+
+/* See selkie_node_kv_endorse. */
+int kv_endorse(selkie_node *node, const char *key);
+
+#endif

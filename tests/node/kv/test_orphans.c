@@ -1,0 +1,378 @@
+/* The records of a revoked author, endorsements, and the migration of a store. */
+#include "node/kv/certified.h"
+
+static void expect_records(unsigned member, uint64_t orphans, uint64_t unsigned_records, uint64_t unendorsed) {
+    assert_int_equal(stores_status(member).orphans, orphans);
+    assert_int_equal(stores_status(member).unsigned_records, unsigned_records);
+    assert_int_equal(stores_status(member).unendorsed_records, unendorsed);
+}
+
+static void start_newcomer(unsigned member) {
+    stores_crash(member);
+    stores_put_file(member, NULL, 0);
+    certified_start(member, 0);
+    STORES_UNTIL(selkie_node_kv_is_synced(stores_node(member)), SELKIE_S(60));
+}
+
+/* P43.8, P43.9 */
+static void after_revoking_the_author_of_all_entries_old_and_new_members_agree(void **state) {
+    (void)state;
+    for (unsigned loss = 0; loss <= 10; loss += 10) {
+        certified_form(RIGHTS_OF("store-read", "all", "store-read", "store:*"), LIMIT);
+        stores.network.loss_percent = loss;
+        stores_set(3, "a", "1");
+        stores_set_ttl(3, "b", "2", HOURS(1));
+        stores_set_ttl(3, "c", "3", SELKIE_MS(1));
+        stores_delete(3, "d");
+        stores_set_ephemeral(3, "e", "5");
+        STORES_UNTIL(stores_status(1).tombstones == 2 && stores_status(1).entries == 3, SELKIE_S(10));
+        const struct selkie_kv_entry before = stores_entry(1, "b");
+        certified_revoke(1, 3);
+        STORES_UNTIL(stores_status(0).orphans == 4, SELKIE_S(10));
+        stores_crash(3);
+        stores_run(SELKIE_S(1));
+        assert_string_equal(stores_list(0), "a=1 b=2");
+        assert_int_equal(stores_entry(0, "a").is_orphan, 1);
+
+        start_newcomer(2);
+        assert_string_equal(stores_list(2), "");
+        const uint64_t repairs = stores_stats(2).kv_repairs;
+        stores_run(SELKIE_S(20));
+        assert_int_equal(stores_stats(2).kv_repairs, repairs); /* orphans cause no traffic */
+
+        assert_int_equal(selkie_node_kv_endorse(stores_node(0), "a"), SELKIE_NODE_E_NOT_ALLOWED);
+        assert_int_equal(certified_endorse(1), 4);
+        STORES_UNTIL(stores_status(2).tombstones == 2 && stores_status(2).entries == 2, SELKIE_S(20));
+        stores_until_equal(SELKIE_S(1));
+        stores_expect_everywhere("a=1 b=2");
+        for (unsigned i = 0; i < 3; i++) {
+            const struct selkie_kv_entry entry = stores_entry(i, "b");
+            expect_records(i, 0, 0, 0);
+            assert_string_equal(entry.author, "m3");
+            assert_string_equal(entry.endorser, "m1");
+            assert_int_equal(entry.time, before.time);
+            assert_true(entry.ttl_us < before.ttl_us - SELKIE_S(15));
+        }
+    }
+}
+
+/* P43.8 */
+static void an_accomplice_cannot_add_records_of_a_revoked_member(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store:*", "store:*"), LIMIT);
+    stores_set(0, "a", "1");
+    stores_until_equal(SELKIE_S(1));
+    stores.network.partition = 2;
+    stores_delete(2, "a");
+    certified_capture(2, "a");
+    certified_revoke(0, 2);
+    stores_run(SELKIE_S(1));
+    certified_replay(1);
+    assert_string_equal(stores_get(0, "a"), "1");
+    assert_int_equal(stores_logged(0, "by m2 is revoked"), 1);
+    certified_revoke(2, 2);
+    assert_int_equal(stores_try(2, "a", "2", 0, false), SELKIE_NODE_E_REVOKED);
+}
+
+/* Member 3 writes a=1, and then "2" with this clock, which reaches only member 2. Then it is revoked. */
+static void leave_later_orphan(int64_t clock_error_s) {
+    certified_form(RIGHTS_OF("all", "all", "store-read", "store:*"), LIMIT);
+    stores_set(3, "a", "1");
+    stores_until_equal(SELKIE_S(1));
+    stores.network.partition = 2;
+    stores.hosts[3].clock_error_s = clock_error_s;
+    stores_set(3, "a", "2");
+    certified_capture(3, "a");
+    stores_crash(3);
+    certified_replay(2);
+}
+
+static void revoke_and_heal(void) {
+    certified_revoke(0, 3);
+    certified_revoke(2, 3);
+    stores.network.partition = 0;
+    stores_run(SELKIE_S(10));
+}
+
+/* P43.10 */
+static void a_copy_replaces_later_orphans_of_its_certificate(void **state) {
+    (void)state;
+    leave_later_orphan(0);
+    revoke_and_heal();
+    assert_string_equal(stores_get(2, "a"), "2");
+    assert_int_equal(certified_endorse(1), 1);
+    stores_until_equal(SELKIE_S(1));
+    stores_expect_everywhere("a=1");
+    stores_run(SELKIE_S(1));
+    certified_restart(2);
+    assert_string_equal(stores_get(2, "a"), "1");
+}
+
+/* P43.12: a tombstone is in no digest, so only a new session brings it again. */
+static void a_copy_that_overtakes_its_revocation_arrives_again(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store-read", "store:*"), LIMIT);
+    stores_delete(2, "a");
+    stores_run(SELKIE_MS(100));
+    stores_cut(0, 2);
+    stores_set_ttl(2, "a", "1", SELKIE_MS(1));
+    stores_run(SELKIE_MS(10));
+    certified_capture(2, "a");
+    stores_crash(2);
+    struct kv_signer *signer = kv_entry_signer(kv_entries_find_for(stores_node(0), &captured.update));
+    signer->validity = CERTIFICATE_REVOKED; /* so member 1 does not know it yet */
+    certified_replay(1);
+    assert_int_equal(certified_endorse(0), 1);
+    stores_run(SELKIE_MS(100));
+    assert_int_equal(stores_update(1, "a").time, captured.update.time);
+    certified_revoke(1, 2);
+    STORES_UNTIL(stores_update(1, "a").signature.endorsements == 1, SELKIE_S(1));
+}
+
+/* P43.10 */
+static void a_copy_replaces_no_later_write_and_an_old_write_no_orphan(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all", "store:*"), LIMIT);
+    stores_set(1, "b", "old");
+    certified_capture(1, "b");
+    stores_until_equal(SELKIE_S(1));
+    stores_set(2, "a", "1");
+    stores_set(2, "b", "2");
+    stores_until_equal(SELKIE_S(1));
+    certified_revoke(0, 2);
+    stores_crash(2);
+    stores_run(SELKIE_S(1));
+    certified_replay(1);
+    assert_string_equal(stores_get(0, "b"), "2");
+
+    stores.network.partition = 1;
+    stores_set(1, "a", "new");
+    stores_run(SELKIE_S(1));
+    assert_int_equal(certified_endorse(0), 2);
+    stores_heal();
+    stores_expect_everywhere("a=new b=2");
+}
+
+/* P43.11 */
+static void an_orphan_from_the_future_pins_no_key(void **state) {
+    (void)state;
+    leave_later_orphan(YEAR_S);
+    stores_set(0, "a", "3");
+    revoke_and_heal();
+    stores_expect_everywhere("a=3");
+}
+
+/* P43.10 */
+static void a_valid_copy_replaces_the_copy_of_a_revoked_endorser(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "all", "all", "store:*"), LIMIT);
+    stores_set(3, "a", "1");
+    stores_until_equal(SELKIE_S(1));
+    certified_revoke(0, 3);
+    stores_run(SELKIE_S(1));
+    stores_crash(3);
+    stores.network.partition = 2;
+    assert_int_equal(certified_endorse(1), 1);
+    assert_int_equal(certified_endorse(2), 1);
+    stores_run(SELKIE_MS(100));
+    stores_crash(1);
+    certified_revoke(0, 1);
+    expect_records(0, 1, 0, 1);
+    stores.network.partition = 0;
+    STORES_UNTIL(stores_status(0).orphans == 0, SELKIE_S(10));
+    assert_string_equal(stores_entry(0, "a").endorser, "m2");
+}
+
+/* P43.10 */
+static void a_copy_neither_revives_nor_ends_a_value(void **state) {
+    (void)state;
+    for (unsigned has_expired = 0; has_expired < 2; has_expired++) {
+        certified_form(RIGHTS_OF("store-read", "all", "store:*"), LIMIT);
+        stores_set_ttl(2, "a", "1", SELKIE_S(3));
+        stores_until_equal(SELKIE_S(1));
+        certified_revoke(1, 2);
+        stores_run(SELKIE_S(1));
+        stores_crash(2);
+        struct kv_entry *entry = kv_entries_find(stores_node(1), &(struct kv_name){"a", 1, NULL});
+        kv_entries_set_end(stores_node(1), entry, stores.network.now + (has_expired ? 0 : HOURS(1)), NEVER);
+        stores_run(has_expired ? 0 : SELKIE_S(3));
+        assert_int_equal(certified_endorse(1), 1);
+        stores_run(SELKIE_MS(100));
+        expect_records(0, 0, 0, 0);
+        assert_string_equal(stores_get(0, "a"), has_expired ? "1" : "-");
+    }
+}
+
+/* P43.12 */
+static void a_reissued_member_keeps_its_ephemeral_entries(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store:*"), LIMIT);
+    stores_set_ephemeral(1, "kept", "1");
+    stores_set_ephemeral(1, "lost", "1");
+    certified_issue(1, 0, "store:kept", 2);
+    stores_run(SELKIE_S(2));
+    stores_expect_everywhere("kept@1=1 lost@1=1");
+    certified_revoke(0, 1);
+    stores_run(SELKIE_S(2));
+    stores_expect_everywhere("kept@1=1");
+    assert_int_equal(stores.hosts[0].removals, 1);
+}
+
+/* ---- Migration (P43.13) ---- */
+
+enum { MIGRATING = 3 };
+
+/* Lets each member write, restarts one, and checks that nothing is lost. */
+static void check_pass(unsigned pass) {
+    char value[8], expected[128];
+    snprintf(value, sizeof value, "%u", pass);
+    stores_run(SELKIE_S(2));
+    stores_set(1, "b", value);
+    assert_int_equal(stores_wait(1, 0), 0);
+    stores_run(SELKIE_MS(200));
+    certified_restart(2);
+    assert_int_equal(stores.hosts[2].loaded, SELKIE_KV_FILE_INTACT);
+    assert_string_equal(stores_get(2, "b"), value);
+    stores_until_equal(SELKIE_S(20));
+    snprintf(expected, sizeof expected, "a=1 b=%u e@1=1 t=1", pass);
+    stores_expect_everywhere(expected);
+    assert_int_equal(stores.hosts[0].removals, 0);
+}
+
+static void write_first_entries(void) {
+    stores_set(0, "a", "1");
+    stores_set_ttl(0, "t", "1", HOURS(1));
+    stores_delete(0, "gone");
+    stores_set_ephemeral(1, "e", "1");
+    check_pass(0);
+}
+
+static void a_store_survives_the_migration_and_its_rollback(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("", "", ""), LIMIT);
+    certified_set_key(true);
+    for (unsigned i = 0; i < MIGRATING; i++) {
+        certified_start(i, 0);
+    }
+    stores_until_equal(SELKIE_S(20));
+    write_first_entries();
+    assert_int_equal(selkie_node_kv_endorse(stores_node(0), "a"), SELKIE_NODE_E_BAD_CREDENTIAL);
+    for (unsigned i = 0; i < MIGRATING; i++) {
+        certified_set_credential(i, authority_line(0));
+    }
+    check_pass(1);
+    for (unsigned i = 0; i < MIGRATING; i++) {
+        certified_issue(i, 0, i == 0 ? "all" : "store:b,store:e", 1);
+        check_pass(2 + i);
+    }
+    expect_records(2, 0, 3, 3);
+    assert_int_equal(certified_endorse(0), 3);
+    check_pass(5);
+    expect_records(2, 0, 0, 0);
+    certified_set_key(false);
+    check_pass(6);
+    start_newcomer(2);
+    check_pass(7);
+    assert_null(stores_entry(2, "t").author);
+    assert_in_range(stores_entry(2, "t").ttl_us, HOURS(1) - SELKIE_S(120), HOURS(1) - SELKIE_S(10));
+
+    certified_set_key(true);
+    check_pass(8);
+    for (unsigned i = 0; i < MIGRATING; i++) {
+        certified_set_credential(i, NULL);
+        check_pass(9 + i);
+    }
+    start_newcomer(2);
+    check_pass(12);
+}
+
+static void trust_both(unsigned member, unsigned issuer) {
+    char name[8], credential[2 * SELKIE_CREDENTIAL_SIZE];
+    snprintf(name, sizeof name, "m%u", member);
+    snprintf(credential, sizeof credential, "%s%s", authority_credential(issuer, name, "all", 1),
+             authority_line(1 - issuer));
+    certified_set_credential(member, credential);
+}
+
+static void a_store_survives_the_replacement_of_its_authority(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
+    write_first_entries();
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (unsigned i = 0; i < MIGRATING; i++) {
+            trust_both(i, pass);
+        }
+        check_pass(1 + pass);
+    }
+    expect_records(0, 0, 0, 3);
+    assert_int_equal(certified_endorse(0), 3);
+    assert_int_equal(stores_update(0, "a").signature.revoked_id, 0); /* P43.10: its author may still write */
+    check_pass(3);
+    for (unsigned i = 0; i < MIGRATING; i++) {
+        certified_issue(i, 1, "all", 1);
+    }
+    check_pass(4);
+    start_newcomer(2);
+    check_pass(5);
+}
+
+/* P43.8 */
+static void a_member_that_trusts_a_key_has_no_orphans(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
+    stores_set(2, "a", "1");
+    stores_until_equal(SELKIE_S(1));
+    stores_crash(2);
+    certified_revoke(0, 2);
+    start_newcomer(1);
+    assert_string_equal(stores_get(1, "a"), "-");
+    certified_set_key(true);
+    stores_until_equal(SELKIE_S(3));
+    expect_records(0, 0, 0, 1);
+}
+
+static void the_file_of_a_lost_authority_is_merged_and_endorsed(void **state) {
+    (void)state;
+    enum selkie_kv_file loaded;
+    certified_form(RIGHTS_OF("all", "all"), LIMIT);
+    stores_set(0, "a", "1");
+    stores_set(0, "b", "2");
+    assert_int_equal(stores_wait(0, 0), 0);
+    const struct stores_file file = stores_copy_file(0);
+    stores_crash(1);
+    stores_crash(0);
+    certified_issue(0, 1, "store:a", 1);
+    certified_start(0, 0);
+    assert_int_equal(stores.hosts[0].loaded, SELKIE_KV_FILE_OTHER_CLUSTER);
+    selkie_node_kv_set_aside(stores_node(0), true);
+    assert_int_equal(selkie_node_kv_merge(stores_node(0), file.bytes, file.size, true, &loaded),
+                     SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(stores_list(0), "a=1");
+    certified_issue(0, 1, "all", 2);
+    assert_int_equal(selkie_node_kv_merge(stores_node(0), file.bytes, file.size, true, &loaded), 0);
+    free(file.bytes);
+    expect_records(0, 2, 0, 2);
+    assert_int_equal(certified_endorse(0), 2);
+    certified_issue(1, 1, "all", 1);
+    start_newcomer(1);
+    stores_expect_everywhere("a=1 b=2");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        STORES_TEST(after_revoking_the_author_of_all_entries_old_and_new_members_agree),
+        STORES_TEST(an_accomplice_cannot_add_records_of_a_revoked_member),
+        STORES_TEST(a_copy_replaces_later_orphans_of_its_certificate),
+        STORES_TEST(a_copy_that_overtakes_its_revocation_arrives_again),
+        STORES_TEST(a_copy_replaces_no_later_write_and_an_old_write_no_orphan),
+        STORES_TEST(an_orphan_from_the_future_pins_no_key),
+        STORES_TEST(a_valid_copy_replaces_the_copy_of_a_revoked_endorser),
+        STORES_TEST(a_copy_neither_revives_nor_ends_a_value),
+        STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries),
+        STORES_TEST(a_store_survives_the_migration_and_its_rollback),
+        STORES_TEST(a_store_survives_the_replacement_of_its_authority),
+        STORES_TEST(a_member_that_trusts_a_key_has_no_orphans),
+        STORES_TEST(the_file_of_a_lost_authority_is_merged_and_endorsed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
