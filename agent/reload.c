@@ -167,7 +167,8 @@ static bool change_node(struct agent *agent, const struct agent_options *options
                 elections_use_settings(agent, options, error) && member_set_keys(agent, &secrets->keys, error);
     if (!good) {
         roll_back(agent, &previous);
-    } else if (strcmp(previous.secrets.credential.text, agent->credential.text) != 0) {
+    }
+    if (strcmp(previous.secrets.credential.text, agent->credential.text) != 0) {
         follow_credential(agent, options);
     }
     secret_wipe(&previous.secrets, sizeof previous.secrets);
@@ -204,9 +205,13 @@ static json_t *list_waiting(const struct agent *agent, const struct agent_option
 
 static bool check_change(const struct agent *agent, struct agent_options *options, const struct secrets *secrets,
                          bool force, enum reload_failure *failure, struct error *error) {
+    const struct kv_settings kv = options->kv;
     if (!credential_setting_apply(options, &secrets->credential.info, error)) {
         *failure = RELOAD_NOT_ALLOWED;
         return false;
+    }
+    if (agent->options.kv.is_on) { /* a running store needs no restart: it is idle while it lacks the right */
+        options->kv = kv;
     }
     if (!force && !dependents_check(agent, &secrets->credential.info, secrets->keys.count > 0, error)) {
         *failure = RELOAD_NEEDS_FORCE;

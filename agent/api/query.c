@@ -150,12 +150,10 @@ static bool send_query(struct query_request *request, const json_t *body, unsign
     if (!read_texts(names, body, "names", error) || !read_texts(tags, body, "tags", error)) {
         return false;
     }
-    if (strcmp(query.name, "selkie:keys") == 0 && request->agent->keys.count == 0 &&
-        credential_has_certificate(&request->agent->credential.info)) {
-        *status = 403;
-        return error_set(error, "this member has a credential and no shared key: see `selkie credentials`");
-    }
     int failed = selkie_node_send_query(request->agent->member.node, &query, &request->number);
+    if (failed == SELKIE_NODE_E_INVALID && strcmp(query.name, "selkie:keys") == 0) {
+        return error_set(error, "this agent has a credential and no shared key: see `selkie credentials`");
+    }
     if (failed == SELKIE_NODE_E_INVALID) {
         return error_set(error, "a query name is at most 255 bytes of text without control characters");
     }

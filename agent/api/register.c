@@ -54,7 +54,10 @@ void post_register(struct agent *agent, struct http_request *request) {
     if (!clients_admit_registration(request, &definition)) {
         return;
     }
-    if (!agent_require(agent, "service:", definition.spec.id.service, &error)) {
+    const char *service = definition.spec.id.service;
+    if (definition.is_resumed /* its command still runs, and returns with the next credential */
+            ? !rights_require(agent_rights(agent), "service:", service, &error)
+            : !agent_require(agent, "service:", service, &error)) {
         respond_error(request, 403, error.text);
         return;
     }
@@ -101,7 +104,8 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     char text[INSTANCE_ID_SIZE];
     bool was_stored;
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
-    const size_t forgotten = lost_forget(agent, id, client_socket_of(request) != NULL);
+    const bool may_forget = agent_require(agent, "service:", id->service, &error);
+    const size_t forgotten = may_forget ? lost_forget(agent, id, client_socket_of(request) != NULL) : 0;
     json_put(object, "removed", removed);
     json_put(object, "forgotten", json_count(forgotten));
     json_put(object, "warning", json_null());
@@ -110,8 +114,10 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     }
     if (json_array_size(removed) == 0 && forgotten == 0) {
         json_decref(object);
-        explain_unregistered(agent, id, &error);
-        respond_error(request, 404, error.text);
+        if (may_forget) {
+            explain_unregistered(agent, id, &error);
+        }
+        respond_error(request, may_forget ? 404 : 403, error.text);
     } else if (was_stored) {
         respond_when_stored(agent, request, object);
     } else {

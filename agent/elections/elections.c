@@ -220,6 +220,9 @@ static const char *suspension_of(const struct agent *agent, const struct electio
     if (agent->is_leaving) {
         return "leaving";
     }
+    if (agent_is_revoked(agent)) {
+        return "revoked";
+    }
     if (is_in_maintenance(agent)) {
         return "maintenance";
     }
