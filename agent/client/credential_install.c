@@ -12,6 +12,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <pwd.h>
 #include <signal.h>
@@ -31,6 +32,8 @@ struct installation {
     bool is_path_from_agent;
     char *directory;
     char *old_text; /* NULL: there was no file */
+    mode_t old_mode;
+    gid_t old_group;
     char *text;
     struct selkie_credential_info info; /* of `text` */
     bool is_in_place;
@@ -173,9 +176,14 @@ static bool read_old_file(struct installation *install, struct error *error) {
     if (text == NULL) {
         return false;
     }
-    const bool is_empty = text[plain_blanks(text)] == '\0' && !install->is_path_from_agent;
-    return is_empty || has_line(text, "authority") || has_line(text, "secret") ||
-           error_set(error, "%s is not a credential, so it is not replaced: check --file", install->path);
+    install->old_mode = about.st_mode & (S_IRWXU | S_IRWXG | S_IRWXO);
+    install->old_group = about.st_gid;
+    const bool is_empty_or_damaged =
+        text[plain_blanks(text)] == '\0' || has_line(text, "authority") || has_line(text, "secret");
+    return selkie_credential_read(&install->info, text, NULL) == NULL ||
+           (is_empty_or_damaged && !install->is_path_from_agent) ||
+           error_set(error, "%s is not a credential, so it is not replaced: name the right file with --file",
+                     install->path);
 }
 
 /* Returns the user who must be able to read a new file, or 0. */
@@ -194,42 +202,59 @@ static uid_t find_agent_user(const struct installation *install) {
     return uid;
 }
 
-/* Returns 0 or an errno. `text` NULL removes the file. */
-static int write_file(struct installation *install, const char *text) {
-    struct stat about;
-    if (text == NULL) {
-        return unlink(install->path) == 0 ? 0 : errno;
-    }
-    if (stat(install->path, &about) == 0 && (about.st_mode & S_IRWXO) != 0 &&
-        chmod(install->path, about.st_mode & (S_IRWXU | S_IRWXG)) != 0) {
+/* The functions that write return 0 or an errno. Other users lose their access before the file gets the secret. */
+static int write_new_text(struct installation *install) {
+    if ((install->old_mode & S_IRWXO) != 0 && chmod(install->path, install->old_mode & (S_IRWXU | S_IRWXG)) != 0) {
         return errno;
     }
-    return -selkie_file_save(install->path, text, strlen(text), &install->is_in_place);
+    return -selkie_file_save(install->path, install->text, strlen(install->text), &install->is_in_place);
 }
 
-/* In another user's directory, root acts as that user. So the agent can read a new file, and cannot redirect the write
- * with a symbolic link. */
-static int write_as_owner(struct installation *install, const char *text) {
-    struct stat directory, file;
-    const bool exists = lstat(install->path, &file) == 0;
-    if (geteuid() != 0 || stat(install->directory, &directory) != 0 || (exists && file.st_uid == 0)) {
-        return write_file(install, text);
+static int restore_old_text(struct installation *install) {
+    if (install->old_text == NULL) {
+        return unlink(install->path) == 0 ? 0 : errno;
+    }
+    const int failed = -selkie_file_save(install->path, install->old_text, strlen(install->old_text), NULL);
+    return failed == 0 && chmod(install->path, install->old_mode) != 0 ? errno : failed;
+}
+
+/* Changes the owner of a file that root has created, for example with `sudo tee`. */
+static int hand_over(const char *path, uid_t user) {
+    struct stat about;
+    const int file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (file < 0) {
+        return 0; /* it is missing, or a link */
+    }
+    const bool is_roots = fstat(file, &about) == 0 && about.st_uid == 0 && about.st_nlink == 1;
+    const int failed = is_roots && fchown(file, user, (gid_t)-1) != 0 ? errno : 0;
+    close(file);
+    return failed;
+}
+
+/* Root makes sure that the agent can read the file. In another user's directory it acts as that user, who then cannot
+ * redirect the write with a symbolic link. */
+static int write_for_agent(struct installation *install, int (*write_text)(struct installation *install)) {
+    struct stat directory;
+    if (geteuid() != 0 || stat(install->directory, &directory) != 0) {
+        return write_text(install);
     }
     if (directory.st_uid == 0) {
-        const int failed = write_file(install, text);
-        return failed == 0 && !exists && lchown(install->path, find_agent_user(install), (gid_t)-1) != 0 ? errno
-                                                                                                         : failed;
+        const bool was_private = install->old_text != NULL && (install->old_mode & S_IROTH) == 0;
+        const int failed = write_text(install);
+        return failed != 0 || was_private ? failed : hand_over(install->path, find_agent_user(install));
     }
-    const gid_t group = getegid();
-    const bool has_switched = setegid(exists ? file.st_gid : directory.st_gid) == 0 && seteuid(directory.st_uid) == 0;
-    const int failed = has_switched ? write_file(install, text) : errno;
-    return seteuid(0) == 0 && setegid(group) == 0 ? failed : errno;
+    const gid_t own_group = getegid(), group = install->old_text != NULL ? install->old_group : directory.st_gid;
+    int failed = hand_over(install->path, directory.st_uid);
+    if (failed == 0) {
+        failed = setegid(group) == 0 && seteuid(directory.st_uid) == 0 ? write_text(install) : errno;
+    }
+    return seteuid(0) == 0 && setegid(own_group) == 0 ? failed : errno;
 }
 
 /* Returns the response to the reload, JSON null if no agent is running, or NULL after an error. */
 static json_t *replace_and_reload(struct installation *install, struct error *error) {
     struct error refusal;
-    int code, failed = write_as_owner(install, install->text);
+    int code, failed = write_for_agent(install, write_new_text);
     if (failed != 0) {
         error_set(error, "cannot write %s: %s", install->path, strerror(failed));
         return NULL;
@@ -238,7 +263,7 @@ static json_t *replace_and_reload(struct installation *install, struct error *er
     if (response != NULL || code == EXIT_NO_AGENT) {
         return response != NULL ? response : json_null();
     }
-    failed = write_as_owner(install, install->old_text);
+    failed = write_for_agent(install, restore_old_text);
     if (failed != 0) {
         error_set(error, "cannot restore %s (%s) after the reload failed: %s", install->path, strerror(failed),
                   refusal.text);

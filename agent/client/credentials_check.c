@@ -12,7 +12,7 @@
 #include <string.h>
 
 enum {
-    SIGNATURE_SECTION_SIZE = 211, /* of member data, without the certified name and the rights */
+    SIGNATURE_SECTION_SIZE = 213, /* at most: what a signature adds to member data, without the name and the rights */
     RIGHTS_MIN = 3,               /* "all" */
     RIGHTS_MAX = 400,
     QUERY_ATTEMPTS = 3

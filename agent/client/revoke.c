@@ -71,7 +71,7 @@ static void print_report(const struct revoking *revoking) {
     const json_t *report = revoking->report, *single = revocations_single(revoking->plan);
     const size_t confirmed = (size_t)json_count_of(report, "confirmed");
     if (single != NULL) {
-        printf("revoked %s", json_text_of(single, "name"));
+        printf("revoked %s%s", revoking->has_keep ? "the older credentials of " : "", json_text_of(single, "name"));
     } else {
         printf("imported %zu revocations", json_object_size(revoking->plan));
     }
@@ -239,6 +239,7 @@ static bool revoke_name(const struct revoke_options *options, struct revoking *r
                         struct error *error) {
     struct issuing issuing = {.options = options};
     struct ledger ledger = {0};
+    revoking->has_keep = options->keep[0] != '\0';
     revoking->code = EXIT_USAGE;
     if (!authority_choose_name(issuing.name, name, options->group, error) ||
         !authority_open(&issuing.authority, options->authority, error) || !read_kept(&issuing, error)) {

@@ -9,6 +9,7 @@ struct revoking {
     json_t *view; /* from before the revocations */
     json_t *plan; /* the highest revocation by "AUTHORITY NAME", as in GET /v1/revocations */
     json_t *report;
+    bool has_keep;
     int code;
 };
 

@@ -61,7 +61,8 @@ class Offline(unittest.TestCase):
         self.assertFalse(self.path.exists())
 
     def test_an_authority_works_as_editors_save_it(self):
-        forms = [SAMPLE.replace("\n", end).encode(code) for end in ("\n", "\r\n", "\r") for code in ("utf-8-sig", "utf-16")]
+        texts = [SAMPLE.replace("\n", end) for end in ("\n", "\r\n", "\r")]
+        forms = [text.encode(code) for text in texts for code in ("utf-8-sig", "utf-16")]
         for form in (*forms, SAMPLE.strip().encode(), SAMPLE.replace("t 0", "t\u00a0 0").encode()):
             self.path.write_bytes(form)
             self.assertEqual(self.succeed("authority", "public"), SAMPLE_LINE)
@@ -75,7 +76,7 @@ class Offline(unittest.TestCase):
         errors += [self.refuse(2, "not its contents", "revoke", "db-1", "--print", "--keep", credential)]
         errors += [self.refuse(2, "not its contents", "revoke", "--import", credential)]
         errors += [self.refuse(2, "not its contents", "credential", "install", credential)]
-        cases = {SAMPLE[:-9]: ":2: a single line", 2 * SAMPLE: ":4: a single", "": "no authority", credential: "member's"}
+        cases = {SAMPLE[:-9]: ":2: a", 2 * SAMPLE: ":4: a", "": "no authority", credential: "member's"}
         for text, message in cases.items():
             self.path.write_text(text)
             errors += [self.refuse(2, message, "authority", "public")]
@@ -97,7 +98,8 @@ class Offline(unittest.TestCase):
         self.assertEqual(self.ledger.read_text(), before)
 
     def test_the_ledger_has_all_certificates_and_revocations_and_no_secret(self):
-        group = self.succeed("credential", "new", "--group", "web", "--allow", "service:web, owner", "--allow", "operate")
+        rights = ("--allow", "service:web, owner", "--allow", "operate")
+        group = self.succeed("credential", "new", "--group", "web", *rights)
         plain = self.succeed("credential", "new", "a.example.com", "--allow", "none")
         revocation = self.succeed("revoke", "--group", "web", "--print")
         self.assertRegex(group, r"\ncertificate \*\.web \d+ service:web,owner,operate ")

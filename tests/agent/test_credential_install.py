@@ -31,7 +31,8 @@ class Install(CertifiedCase):
         text, source = self.authority.text("db-1"), self.folder / "source"
         for encoding in ("utf-8-sig", "utf-16"):
             source.write_bytes(("# for db-1\n\n  " + text.strip()).replace("\n", " \r\n").encode(encoding))
-            self.succeed(_selkie.run("credential", "install", source, env={**os.environ, "SELKIE_CREDENTIAL": self.path}))
+            environment = {**os.environ, "SELKIE_CREDENTIAL": self.path}
+            self.succeed(_selkie.run("credential", "install", source, env=environment))
             self.assertEqual(self.path.read_text(), text)
 
     def test_invalid_input_changes_nothing_and_is_not_repeated(self):
@@ -89,8 +90,9 @@ class Install(CertifiedCase):
         self.assertFalse(self.path.exists())
         self.succeed(install(agent, self.authority.text("db-1"), "--file", self.path))
         before = self.path.read_text()
+        self.path.chmod(0o644)
         self.refuse(install(agent, self.authority.text("db-1", "service:web")), "service:db")
-        self.assertEqual(self.path.read_text(), before)
+        self.assertEqual((self.path.read_text(), self.path.stat().st_mode & 0o777), (before, 0o644))
 
     def test_a_hangup_does_not_leave_a_refused_file(self):
         config = self.folder / "agent.conf"
@@ -138,6 +140,11 @@ class Install(CertifiedCase):
             self.succeed(self.install_offline(self.authority.text("db-1"), path))
             self.assertEqual((path.stat().st_uid, path.stat().st_gid, path.stat().st_mode & 0o777), (USER, USER, 0o600))
 
+    def test_root_hands_over_a_file_that_it_has_created_there(self):
+        path = write_secret(self.make_state_directory() / "credential", self.authority.public())
+        self.succeed(self.install_offline(self.authority.text("db-1"), path))
+        self.assertEqual(path.stat().st_uid, USER)
+
     def test_root_follows_no_link_of_that_user_to_a_file_of_root(self):
         path = self.make_state_directory() / "credential"
         path.symlink_to(self.path)
@@ -147,7 +154,7 @@ class Install(CertifiedCase):
 
     def test_in_a_directory_of_root_the_file_belongs_to_the_user_of_the_agent(self):
         state, config = self.make_state_directory(), self.folder / "agent.conf"
-        config.write_text("")
+        config.write_text("name db-1\n")
         config.chmod(0o644)
         program = shutil.copy(_selkie.SELKIE, self.folder)
         flags = ("--socket", state / "sock", "--bind", "127.0.0.1:0", "--config", config)
@@ -155,9 +162,14 @@ class Install(CertifiedCase):
         self.addCleanup(agent.kill)
         until(lambda: _selkie.run("info", *flags[:2])[0] == 0)
         write_secret(config, f"credential {self.path}\n").chmod(0o644)
-        result = _selkie.run("credential", "install", *flags[:2], "--file", self.path, input=self.authority.text("db-1"))
+        text = self.authority.text("db-1")
+        result = _selkie.run("credential", "install", *flags[:2], "--file", self.path, input=text)
         self.assertIn("the agent has reloaded it", self.succeed(result))
         self.assertEqual((self.path.stat().st_uid, self.path.stat().st_mode & 0o777), (USER, 0o600))
+        os.chown(self.path, 0, 0)
+        self.path.chmod(0o644)  # as `sudo tee` leaves it
+        self.succeed(_selkie.run("credential", "install", *flags[:2], input=self.authority.text("db-1")))
+        self.assertEqual((self.path.stat().st_uid, self.path.stat().st_mode & 0o777), (USER, 0o640))
 
 
 if __name__ == "__main__":

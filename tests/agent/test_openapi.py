@@ -2,6 +2,7 @@
 
 An example is a line "$ COMMAND", followed by its output, in which "..." stands for what is left out."""
 
+import contextlib
 import json
 import re
 import shutil
@@ -9,10 +10,12 @@ import signal
 import subprocess
 import time
 import unittest
+import unittest.mock
 
 import _manual
 import _openapi
 from _agents import DEADLINE, Agents, _selkie, until
+from _credentials import Authority
 from _openapi import OPERATIONS
 
 PAGE = (_selkie.SOURCE / "docs/api.md").read_text()
@@ -20,6 +23,7 @@ FUNCTION = _manual.block("docs/api.md", "api() ").strip()
 EXAMPLES = re.findall(r"^\$ (.*)\n((?:(?!\$ ).+\n)*)", "".join(_manual.blocks("docs/api.md", "$ ")), re.M)
 PUBLIC = {route: operation for route, operation in OPERATIONS.items() if "x-internal" not in operation}
 STREAMS = ("application/x-ndjson", "text/event-stream")
+CREDENTIAL_ROUTES = ("GET /v1/credentials", "POST /v1/revoke", "GET /v1/revocations")
 VARIES = re.compile(r"\d{4}|\d\.\d")  # in times, addresses, hashes and versions
 
 
@@ -174,6 +178,24 @@ class Responses(unittest.TestCase):
             self.post("/v1/monitor", json.dumps(shown), events=[event], last=1)
         self.expect("api /v1/agent", '{"propagation": {"latest": {}}}')
 
+    @contextlib.contextmanager
+    def second_cluster(self):
+        """Sends the requests to a cluster whose members have credentials."""
+        authority = Authority(self.folder, "second")
+        ops = self.start("ops-1", f"credential {authority.issue('ops-1')}")
+        other = self.start("ops-2", f"credential {authority.issue('ops-2')}", join=ops)
+        (self.folder / "old-1.revocation").write_text(authority.revoke(ops, "old-1", "--print", "--force")[1])
+        with unittest.mock.patch.dict(self.real, {"/run/selkie/agent.sock": str(ops.socket)}):
+            yield other
+
+    def provoke_credential_fields(self, other):
+        self.expect("api /v1/agent", '{"credential": {"name": "ops-1"}}')
+        self.expect("api '/v1/members?name=ops-2'", '{"members": [{"certified_name": "ops-2"}]}')
+        self.post("/v1/event", "{}", name="signed")
+        self.post("/v1/monitor", '{"certified_name": "ops-1"}', events=["event:signed"], last=1)
+        other.run("leave")
+        self.expect("api '/v1/members?status=left'", '{"members": [{"reported_by": "ops-2"}]}')
+
     def check_inputs(self):
         """The error for an unknown name lists the valid names."""
         for route, operation in OPERATIONS.items():
@@ -187,7 +209,13 @@ class Responses(unittest.TestCase):
         self.check_inputs()
         self.call_internal_routes()
         self.provoke_rare_fields()
-        for command, output in sorted(EXAMPLES, key=lambda example: route_of(example[0]) == "POST /v1/leave"):
+        certified = [example for example in EXAMPLES if route_of(example[0]) in CREDENTIAL_ROUTES]
+        with self.second_cluster() as other:
+            self.provoke_credential_fields(other)
+            for command, output in certified:
+                self.expect(command, output)
+        others = [example for example in EXAMPLES if example not in certified]
+        for command, output in sorted(others, key=lambda example: route_of(example[0]) == "POST /v1/leave"):
             self.expect(command, output)
         declared = _openapi.declared_fields([operation["responses"] for operation in OPERATIONS.values()])
         # These need a member of an earlier version, a doubtful setting, and two runs that overlap.

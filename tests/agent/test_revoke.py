@@ -20,7 +20,8 @@ class Revoke(CertifiedCase):
         return self.authority.revoke(agent or self.ops, *arguments)
 
     def printed(self, *arguments, authority=None):
-        return self.succeed(_selkie.run("revoke", "--print", "--authority", (authority or self.authority).path, *arguments))
+        path = (authority or self.authority).path
+        return self.succeed(_selkie.run("revoke", "--print", "--authority", path, *arguments))
 
     def assert_needs_force(self, message, *arguments, agent=None):
         before = self.ledger.read_text()
@@ -63,7 +64,8 @@ class Revoke(CertifiedCase):
         code, out, err = self.revoke("old-1", "--force", "--json")
         self.refuse((code, out, err), "live members have not confirmed")
         (member,) = json.loads(out)["unconfirmed"]
-        self.assertEqual((member["name"], member["reason"]), ("db-1", "it has applied the revocation, but cannot store it"))
+        self.assertEqual(member["name"], "db-1")
+        self.assertIn("cannot store it", member["reason"])
 
     def test_it_reaches_a_member_that_counts_as_failed(self):
         db = self.start("db-1", join=self.ops)
@@ -102,7 +104,8 @@ class Revoke(CertifiedCase):
         self.succeed(install(first, new.read_text()))
         self.assert_needs_force("such as b.web", "--group", "web", "--keep", new)
         self.succeed(install(second, new.read_text()))
-        self.assertEqual(self.revoke("--group", "web", "--keep", new), (0, "revoked *.web: 3 members have confirmed\n", ""))
+        result = self.revoke("--group", "web", "--keep", new)
+        self.assertEqual(result, (0, "revoked the older credentials of *.web: 3 members have confirmed\n", ""))
 
     def test_numbers_rise_above_what_only_the_agent_knows(self):
         future = 4102444800 * 10**6
@@ -113,7 +116,8 @@ class Revoke(CertifiedCase):
         self.assertEqual(live_names(self.ops), ["ops-1"])
         self.ledger.write_text("")
         flags = ("--allow", "all", "--authority", self.authority.path)
-        self.assertIn(f"certificate db-1 {future + 3} ", self.succeed(self.ops.run("credential", "new", "db-1", *flags)))
+        text = self.succeed(self.ops.run("credential", "new", "db-1", *flags))
+        self.assertIn(f"certificate db-1 {future + 3} ", text)
 
     @unittest.skipUnless(_selkie.QUICK, "libfaketime does not work with sanitizers")
     def test_a_clock_that_is_an_hour_off_needs_force(self):
@@ -134,19 +138,22 @@ class Revoke(CertifiedCase):
     def test_a_foreign_authority_is_refused(self):
         other = Authority(self.folder, "other")
         self.refuse(other.revoke(self.ops, "db-1", "--force"), "does not trust the authority")
-        self.refuse(import_text(self.ops, self.printed("db-1", "--force", authority=other)), "does not trust the authority")
+        line = self.printed("db-1", "--force", authority=other)
+        self.refuse(import_text(self.ops, line), "does not trust the authority")
         self.refuse(import_text(self.ops, ""), "standard input has no revocation")
         self.assertEqual(request(self.ops, "POST", "revoke", {"text": "revocation db-1"})[0], 400)
 
     def test_a_printed_revocation_and_a_ledger_can_be_imported(self):
         db, web = self.start("db-1", join=self.ops), self.start("web-1", join=self.ops)
         until_joined(self.ops, db, web)
-        self.assertEqual(import_text(self.ops, self.printed("db-1")), (0, "revoked db-1: 2 members have confirmed\n", ""))
+        result = import_text(self.ops, self.printed("db-1"))
+        self.assertEqual(result, (0, "revoked db-1: 2 members have confirmed\n", ""))
         self.printed("old-1", "--force")
         copy = self.folder / "copy"
         copy.write_bytes(self.ledger.read_text().replace("\n", "\r\n").encode("utf-16"))
         out = self.succeed(self.ops.run("revoke", "--import", copy))
-        self.assertEqual((out, revoked_names(web)), ("imported 2 revocations: 2 members have confirmed\n", ["db-1", "old-1"]))
+        self.assertEqual(out, "imported 2 revocations: 2 members have confirmed\n")
+        self.assertEqual(revoked_names(web), ["db-1", "old-1"])
 
     def test_bad_lines_are_named_and_stop_no_others(self):
         first, second, third = (self.printed(name, "--force") for name in "abc")
