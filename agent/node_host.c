@@ -79,12 +79,14 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 }
 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
+    kv_log_change(agent_of(ctx), entry);
     lost_follow_entry(agent_of(ctx), entry);
     kv_feeds_record(agent_of(ctx), entry);
 }
 
 static void on_kv_synced(void *ctx) {
     log_write(&agent_of(ctx)->options.log, SELKIE_LOG_INFO, "the key-value store is synced");
+    agent_of(ctx)->kv.log_limit.is_synced = true;
     lost_notify_synced(agent_of(ctx));
     kv_feeds_notify_synced(agent_of(ctx));
     kv_waits_notify_synced(agent_of(ctx));

@@ -338,6 +338,32 @@ paths:
                   available: {type: integer}
                   warning: {type: string}
         default: {$ref: '#/components/responses/Error'}
+  /v1/kv/endorse:
+    post:
+      summary: Sign one page of the records that are unsigned, revoked or from another authority
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                after: {type: string}
+                dry_run: {type: boolean}
+                signer: {type: string}
+                before: {type: integer, format: int64, minimum: 1}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [records, next]
+                properties:
+                  records: {type: array, items: {$ref: '#/components/schemas/StoreRecord'}}
+                  next: {type: [string, 'null']}
+        default: {$ref: '#/components/responses/Error'}
   /v1/kv/merge:
     post:
       summary: Merge a store's file into the store
@@ -850,6 +876,20 @@ components:
         ttl_s: {type: [number, 'null']}
         ephemeral: {type: boolean}
         member: {oneOf: [{$ref: '#/components/schemas/MemberId'}, {type: 'null'}]}
+        author: {type: [string, 'null']}
+        endorser: {type: string}
+        orphan: {type: boolean}
+    StoreRecord:
+      type: object
+      required: [key, author, signer, serial, deleted, orphan, allowed]
+      properties:
+        key: {type: string}
+        author: {type: [string, 'null']}
+        signer: {type: [string, 'null']}
+        serial: {type: [integer, 'null'], format: int64}
+        deleted: {type: boolean}
+        orphan: {type: boolean}
+        allowed: {type: boolean}
     Change:
       allOf: [{$ref: '#/components/schemas/Entry'}]
       type: object
@@ -959,6 +999,7 @@ components:
         incomplete: {type: boolean}
         file_aside: {type: boolean}
         file_aside_members: {type: integer}
+        orphans: {type: integer}
         outdated_members: {type: array, items: {type: string}}
     Propagation:
       type: object

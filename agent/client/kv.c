@@ -20,6 +20,7 @@ enum {
     FLAG_REPLACE = 1 << 5,
     FLAG_DRY_RUN = 1 << 6,
     FLAG_FORCE = 1 << 7,
+    FLAG_ORPHANS = 1 << 8,
     FLAGS_FOR_PREFIXES = FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN | FLAG_FORCE
 };
 
@@ -36,12 +37,13 @@ static const struct kv_action_row {
     {"get", 0, "get", "KEY", 1, 1, FLAG_STALE, kv_action_get},
     {"delete", FLAG_PREFIX, "delete --prefix", "PREFIX", 1, 1, FLAGS_FOR_PREFIXES, kv_action_delete_prefix},
     {"delete", 0, "delete", "KEY", 1, 1, FLAG_EPHEMERAL | FLAG_WAIT, kv_action_delete},
-    {"list", 0, "list", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_list},
+    {"list", 0, "list", "[PREFIX]", 0, 1, FLAG_STALE | FLAG_ORPHANS, kv_action_list},
     {"watch", 0, "watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
     {"export", 0, "export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
     {"import", FLAG_REPLACE, "import --replace", "PREFIX FILE", 2, 2, FLAGS_FOR_PREFIXES, kv_action_replace},
     {"import", 0, "import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN, kv_action_import},
-    {"merge", 0, "merge", "FILE", 1, 1, 0, kv_action_merge}};
+    {"merge", 0, "merge", "FILE", 1, 1, 0, kv_action_merge},
+    {"endorse", 0, "endorse", "", 0, 0, FLAG_WAIT | FLAG_DRY_RUN, kv_action_endorse}};
 
 #define KV_FLAG(field, kind, least, most, id)                                                                          \
     (kind), (least), (most), offsetof(struct kv_options, field), sizeof(((struct kv_options *)0)->field), NULL, NULL,  \
@@ -62,7 +64,7 @@ static const struct setting kv_flags[] = {
     {"ephemeral", NULL, "set, delete: use this member's own entry, which exists only while the member is alive",
      KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
     {"wait", NULL,
-     "set, delete, import: wait up to 5 s until the write is on all live members, and in the files of two",
+     "set, delete, import, endorse: wait up to 5 s until the write is on all live members, and in the files of two",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
     {"disks", "N", "with --wait: fail unless the write is in the files of this many members",
      KV_FLAG(disks, SETTING_COUNT, 1, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
@@ -72,10 +74,13 @@ static const struct setting kv_flags[] = {
      KV_FLAG(prefix, SETTING_SWITCH, 0, 1, FLAG_PREFIX)},
     {"replace", NULL, "import: also delete the shared entries with the prefix that the file lacks",
      KV_FLAG(replace, SETTING_SWITCH, 0, 1, FLAG_REPLACE)},
-    {"dry-run", NULL, "delete --prefix, import: print what would change, and change nothing",
+    {"dry-run", NULL, "delete --prefix, import, endorse: print what would change, and change nothing",
      KV_FLAG(dry_run, SETTING_SWITCH, 0, 1, FLAG_DRY_RUN)},
     {"force", NULL, "delete --prefix, import --replace: accept an empty prefix, or a file without entries",
      KV_FLAG(force, SETTING_SWITCH, 0, 1, FLAG_FORCE)},
+    {"orphans", NULL,
+     "list: show only the entries that are not replicated, because no valid credential has signed them",
+     KV_FLAG(orphans, SETTING_SWITCH, 0, 1, FLAG_ORPHANS)},
     SETTING_END};
 
 static bool has_flags(const struct arguments *arguments, unsigned flags) {
@@ -95,7 +100,8 @@ static const struct kv_action_row *find_action(const struct arguments *arguments
         suggestion_add(&suggestion, kv_actions[i].name);
     }
     error_set(error, "unknown action \"%s\"", name);
-    suggestion_complete(&suggestion, "", "set, get, delete, list, watch, export, import or merge is expected", error);
+    suggestion_complete(&suggestion, "", "set, get, delete, list, watch, export, import, merge or endorse is expected",
+                        error);
     return NULL;
 }
 
@@ -103,8 +109,9 @@ static const struct kv_action_row *find_action(const struct arguments *arguments
 static bool check_usage(const struct kv_action_row *action, const struct arguments *arguments, struct error *error) {
     size_t count = arguments->word_count - 1;
     if (count < action->least_words || count > action->most_words) {
-        return error_set(error, "too %s arguments: `selkie kv %s %s` is expected",
-                         count < action->least_words ? "few" : "many", action->title, action->words);
+        return error_set(error, "too %s arguments: `selkie kv %s%s%s` is expected",
+                         count < action->least_words ? "few" : "many", action->title, action->most_words > 0 ? " " : "",
+                         action->words);
     }
     for (size_t i = 0; i < arguments->flag_count; i++) {
         const struct setting *flag = arguments->flags[i].found.setting;
@@ -163,6 +170,7 @@ const struct command kv_command = {
         "  export [PREFIX]             print the shared entries as JSON\n"
         "  import FILE                 write the entries of an export; the file - is standard input\n"
         "  merge FILE                  merge a store's file that the agent has kept aside\n"
+        "  endorse                     sign the records that are unsigned, revoked or from another authority\n"
         "\n"
         "`selkie kv delete --prefix PREFIX` deletes all shared entries with the prefix, and\n"
         "`selkie kv import --replace PREFIX FILE` makes them equal to the file.\n",

@@ -74,6 +74,20 @@ static const char *owner_of(const json_t *entry) {
     return json_text_of(member, *json_text_of(member, "name") != '\0' ? "name" : "address");
 }
 
+/* "web-1", "web-1,endorser=ops-1" or "-,orphan". The caller frees the text. */
+static char *describe_author(const json_t *entry) {
+    char *text = memory_copy(*json_text_of(entry, "author") != '\0' ? json_text_of(entry, "author") : "-");
+    if (*json_text_of(entry, "endorser") != '\0') {
+        memory_append(&text, ",endorser=", json_text_of(entry, "endorser"));
+    }
+    if (json_flag_of(entry, "orphan")) {
+        memory_append(&text, ",", "orphan");
+    }
+    char *shown = escape_word(text);
+    free(text);
+    return shown;
+}
+
 /* ---- get ---- */
 
 /* Programs get exactly the bytes that were stored. A terminal must not interpret them. */
@@ -122,20 +136,40 @@ int kv_action_get(const struct kv_options *options, const char *const *words, st
 struct listing {
     enum { AS_TABLE, AS_JSON, AS_EXPORT } format;
     size_t count; /* of the entries so far */
+    bool wants_orphans;
+    bool has_authors; /* the table has that column */
     struct table table;
 };
 
+/* An agent with a certificate gives each entry the field `author`. */
+static void add_titles(struct listing *listing, const json_t *first_entry) {
+    listing->has_authors = json_object_get(first_entry, "author") != NULL;
+    const unsigned columns = listing->has_authors ? 5 : 4;
+    table_begin(&listing->table, columns, columns);
+    table_add(&listing->table, "KEY");
+    table_add(&listing->table, "MEMBER");
+    table_add(&listing->table, "TTL");
+    if (listing->has_authors) {
+        table_add(&listing->table, "AUTHOR");
+    }
+    table_add(&listing->table, "VALUE");
+}
+
 static void add_entry_row(struct listing *listing, const json_t *entry) {
-    static const char *const titles[] = {"KEY", "MEMBER", "TTL", "VALUE"};
     const json_t *ttl = json_object_get(entry, "ttl_s");
     char time[HUMAN_TEXT_SIZE], *key = escape_word(json_text_of(entry, "key")),
                                 *value = escape_value(entry, AS_LAST_FIELD);
-    for (size_t i = 0; listing->count == 0 && i < sizeof titles / sizeof *titles; i++) {
-        table_add(&listing->table, titles[i]);
+    if (listing->count == 0) {
+        add_titles(listing, entry);
     }
     table_add(&listing->table, key);
     table_add(&listing->table, *owner_of(entry) != '\0' ? owner_of(entry) : "-");
     table_add(&listing->table, json_is_number(ttl) ? human_duration(time, json_number_value(ttl) * 1e6) : "-");
+    if (listing->has_authors) {
+        char *author = describe_author(entry);
+        table_add(&listing->table, author);
+        free(author);
+    }
     table_add(&listing->table, value);
     free(key);
     free(value);
@@ -144,12 +178,17 @@ static void add_entry_row(struct listing *listing, const json_t *entry) {
 /* An export has one entry per line, for `diff` and `grep`. */
 static void list_entry(void *context, json_t *entry) {
     struct listing *listing = context;
+    if (listing->wants_orphans && !json_flag_of(entry, "orphan")) {
+        return;
+    }
     if (listing->format == AS_EXPORT) {
         if (json_flag_of(entry, "ephemeral")) {
             return;
         }
-        (void)json_object_del(entry, "ephemeral");
-        (void)json_object_del(entry, "member");
+        static const char *const omitted[] = {"ephemeral", "member", "author", "endorser", "orphan"};
+        for (size_t i = 0; i < sizeof omitted / sizeof *omitted; i++) {
+            (void)json_object_del(entry, omitted[i]);
+        }
         if (json_is_null(json_object_get(entry, "ttl_s"))) {
             (void)json_object_del(entry, "ttl_s");
         }
@@ -177,12 +216,26 @@ static int print_listing(const struct kv_options *options, const char *prefix, s
     return is_complete ? EXIT_SUCCESS : code;
 }
 
+/* Otherwise an empty list would contradict the alert. */
+static void warn_of_orphaned_deletes(const struct kv_options *options, size_t listed) {
+    struct error ignored;
+    int code;
+    json_t *status = kv_request_status(options, &code, &ignored);
+    if (json_count_of(status, "orphans") > listed) {
+        kv_warn("some deletes are orphans too: `selkie kv endorse --dry-run` lists them");
+    }
+    json_decref(status);
+}
+
 int kv_action_list(const struct kv_options *options, const char *const *words, struct error *error) {
     const char *prefix = words[0] != NULL ? words[0] : "";
-    struct listing listing = {.format = options->common.json ? AS_JSON : AS_TABLE};
+    struct listing listing = {.format = options->common.json ? AS_JSON : AS_TABLE, .wants_orphans = options->orphans};
     const int code = print_listing(options, prefix, &listing, error);
     if (code == EXIT_SUCCESS && listing.count == 0) {
         (void)kv_warn_of_wildcard(prefix);
+    }
+    if (code == EXIT_SUCCESS && options->orphans && *prefix == '\0') {
+        warn_of_orphaned_deletes(options, listing.count);
     }
     return code;
 }
@@ -231,9 +284,15 @@ static void print_word(const char *before, const char *text) {
     free(shown);
 }
 
-/* "set ban/203.0.113.9 ssh", "delete@web-1 room/lobby/alice" or "synced" */
+/* "set ban/203.0.113.9 ssh", "delete@web-1 room/lobby/alice" or "synced". Only a terminal gets the author
+ * in front of that, so that scripts go on working when their cluster gets credentials. */
 static void print_change(const json_t *change) {
     char *value = escape_value(change, AS_LAST_FIELD);
+    if (json_object_get(change, "author") != NULL && isatty(STDOUT_FILENO)) {
+        char *author = describe_author(change);
+        printf("%s: ", author);
+        free(author);
+    }
     print_word("", json_text_of(change, "kind"));
     print_word("@", owner_of(change));
     print_word(" ", json_text_of(change, "key"));

@@ -43,6 +43,9 @@ typedef void kv_on_entry(void *context, json_t *entry);
 bool kv_request_entries(const struct kv_options *options, const char *prefix, kv_on_entry *on_entry, void *context,
                         int *code, struct error *error);
 
+/* Sends all pages of POST /v1/kv/endorse with this body, which it frees. Returns the list of records, or NULL. */
+json_t *kv_request_endorsement(const struct client_options *options, json_t *body, int *code, struct error *error);
+
 /* ---- Deleting a prefix ----
  *
  * Deletes the entries with a prefix, for `selkie kv delete --prefix` and `selkie kv import --replace`.

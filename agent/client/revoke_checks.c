@@ -1,5 +1,6 @@
 /* `selkie revoke`: which revocations need --force, and the records of revoked members. */
 #include "agent/authority/ledger.h"
+#include "agent/client/kv_request.h"
 #include "agent/client/revoke.h"
 #include "cli/human.h"
 #include "cli/memory.h"
@@ -78,27 +79,13 @@ static bool has_store(const struct revoking *revoking) {
 /* Returns the records of one revocation, or with NULL all that need an endorsement. NULL after an error. */
 static json_t *request_records(struct revoking *revoking, const json_t *revocation, bool is_dry_run,
                                struct error *error) {
-    json_t *records = json_array(), *after = NULL;
-    do {
-        json_t *body = json_object();
-        json_put(body, "dry_run", json_boolean(is_dry_run));
-        if (revocation != NULL) {
-            json_put(body, "signer", json_text(json_text_of(revocation, "name")));
-            json_put(body, "before", json_count(json_count_of(revocation, "before")));
-        }
-        if (after != NULL) {
-            json_put(body, "after", after);
-        }
-        json_t *page = client_request(revoking->options, "POST", "/v1/kv/endorse", body, &revoking->code, error);
-        if (page == NULL) {
-            json_decref(records);
-            return NULL;
-        }
-        (void)json_array_extend(records, json_object_get(page, "records"));
-        after = json_incref(json_object_get(page, "next"));
-        json_decref(page);
-    } while (json_is_string(after));
-    return records;
+    json_t *body = json_object();
+    json_put(body, "dry_run", json_boolean(is_dry_run));
+    if (revocation != NULL) {
+        json_put(body, "signer", json_text(json_text_of(revocation, "name")));
+        json_put(body, "before", json_count(json_count_of(revocation, "before")));
+    }
+    return kv_request_endorsement(revoking->options, body, &revoking->code, error);
 }
 
 /* Returns the keys of the records that the agent may, or may not, endorse. */

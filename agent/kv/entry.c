@@ -145,7 +145,8 @@ bool kv_write_read(struct kv_write *write, const json_t *object, struct error *e
 }
 
 bool kv_write_read_exported(struct kv_write *write, json_t *object, struct error *error) {
-    static const char *const fields[] = {"key", "value", "value_base64", "ttl_s", "ephemeral", "member", NULL};
+    static const char *const fields[] = {"key",    "value",  "value_base64", "ttl_s",  "ephemeral",
+                                         "member", "author", "endorser",     "orphan", NULL};
     const char *name;
     json_t *value;
     if (!json_is_object(object)) {

@@ -28,8 +28,21 @@ static struct kv_change *find_change(const struct kv_change_set *set, uint32_t h
     return NULL;
 }
 
-/* `member` is NULL for the shared entry. Returns false if there is no memory. */
-static bool kv_change_set_add(struct kv_change_set *set, const char *key, const struct selkie_inet *member) {
+static void free_change(struct kv_change *change) {
+    free(change->author);
+    free(change->endorser);
+    free(change);
+}
+
+static void replace_name(char **name, const char *text) {
+    free(*name);
+    *name = text != NULL ? memory_copy(text) : NULL;
+}
+
+/* Returns false if there is no memory. */
+static bool kv_change_set_add(struct kv_change_set *set, const struct selkie_kv_entry *entry) {
+    const char *key = entry->key;
+    const struct selkie_inet *member = entry->is_ephemeral ? &entry->member : NULL;
     uint32_t hash = fnv_add(fnv_add_string(FNV_INIT, key), member, member != NULL ? SELKIE_INET_ADDR_SIZE : 0);
     struct kv_change *change = find_change(set, hash, key, member);
     if (change == NULL) {
@@ -46,6 +59,8 @@ static bool kv_change_set_add(struct kv_change_set *set, const char *key, const 
     if (member != NULL) {
         change->member = *member;
     }
+    replace_name(&change->author, entry->value == NULL ? entry->author : NULL);
+    replace_name(&change->endorser, entry->value == NULL ? entry->endorser : NULL);
     change->number = ++set->number;
     return true;
 }
@@ -64,7 +79,7 @@ void kv_change_set_remove_first(struct kv_change_set *set) {
     SELKIE_ASSERT(change != NULL);
     hash_table_remove(&set->table, &change->hash_link, NULL);
     set->size -= change_size(change->key);
-    free(change);
+    free_change(change);
     if (list_is_empty(&set->queue)) {
         reset_set(set);
     }
@@ -85,7 +100,7 @@ struct discarded_changes {
 
 static void free_some_changes(struct list *queue) {
     for (unsigned i = 0; i < KV_CHANGES_PER_STEP && !list_is_empty(queue); i++) {
-        free(LIST_POP(queue, struct kv_change, link));
+        free_change(LIST_POP(queue, struct kv_change, link));
     }
 }
 
@@ -168,7 +183,7 @@ void kv_feeds_record(struct agent *agent, const struct selkie_kv_entry *entry) {
     LIST_EACH (feed, &agent->kv.feeds, struct kv_feed, link) {
         if (feed->state == KV_FEED_RECORDING && strncmp(entry->key, feed->prefix, strlen(feed->prefix)) == 0) {
             feed->needs_notification = true;
-            if (!kv_change_set_add(&feed->changes, entry->key, entry->is_ephemeral ? &entry->member : NULL)) {
+            if (!kv_change_set_add(&feed->changes, entry)) {
                 lose_changes(agent, feed);
             }
         }

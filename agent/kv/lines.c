@@ -70,12 +70,26 @@ static json_t *describe_owner(struct agent *agent, const struct selkie_inet *ide
     return owner;
 }
 
+/* Clusters with a shared key get none of these fields. */
+static void put_author(json_t *object, const struct agent *agent, const char *author, const char *endorser) {
+    if (author != NULL || credential_has_certificate(&agent->credential.info)) {
+        json_put(object, "author", author != NULL ? json_text(author) : json_null());
+    }
+    if (endorser != NULL) {
+        json_put(object, "endorser", json_text(endorser));
+    }
+}
+
 json_t *kv_describe_entry(struct agent *agent, const char *kind, const struct selkie_kv_entry *entry) {
     json_t *object = describe_key(kind, entry->key);
     kv_value_put(object, entry->value, entry->value_size);
     json_put(object, "ttl_s", entry->ttl_us > 0 ? json_seconds(entry->ttl_us) : json_null());
     json_put(object, "ephemeral", json_boolean(entry->is_ephemeral));
     json_put(object, "member", entry->is_ephemeral ? describe_owner(agent, &entry->member, false) : json_null());
+    put_author(object, agent, entry->author, entry->endorser);
+    if (entry->is_orphan) {
+        json_put(object, "orphan", json_true());
+    }
     return object;
 }
 
@@ -98,6 +112,7 @@ json_t *kv_describe_change(struct agent *agent, const struct kv_change *change) 
     json_t *object = describe_key("delete", change->key);
     json_put(object, "ephemeral", json_boolean(change->is_ephemeral));
     json_put(object, "member", change->is_ephemeral ? describe_owner(agent, &change->member, true) : json_null());
+    put_author(object, agent, change->author, change->endorser);
     return object;
 }
 

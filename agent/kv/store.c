@@ -1,11 +1,41 @@
 #include "agent/kv/store.h"
 
 #include "agent/agent_state.h"
+#include "agent/kv/entry.h"
+#include "agent/rights.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20 };
+
+/* A reload can take the right away from a running store. */
 bool kv_is_on(const struct agent *agent) {
-    return agent->options.kv.is_on;
+    return agent->options.kv.is_on && selkie_rights_allow(agent_rights(agent), "store-read");
+}
+
+/* Loading, catching up, presence and the agents' own records would drown the changes that people make. */
+void kv_log_change(struct agent *agent, const struct selkie_kv_entry *entry) {
+    struct kv_log_limit *limit = &agent->kv.log_limit;
+    const struct log *log = &agent->options.log;
+    if (entry->author == NULL || entry->is_ephemeral || kv_key_is_reserved(entry->key) || !limit->is_synced) {
+        return;
+    }
+    if (uv_now(&agent->loop) >= limit->period_ends_ms) {
+        if (limit->count > LOG_LINES_PER_PERIOD) {
+            log_write(log, SELKIE_LOG_INFO, "store: %" PRIu64 " further changes were not logged",
+                      limit->count - LOG_LINES_PER_PERIOD);
+        }
+        limit->period_ends_ms = uv_now(&agent->loop) + LOG_PERIOD_MS;
+        limit->count = 0;
+    }
+    if (++limit->count <= LOG_LINES_PER_PERIOD) {
+        log_write(log, SELKIE_LOG_INFO, "store: %s%s%s %s %s", entry->author,
+                  entry->endorser != NULL ? ", endorsed by " : "", entry->endorser != NULL ? entry->endorser : "",
+                  entry->value != NULL ? "set" : "deleted", entry->key);
+    } else if (limit->count == LOG_LINES_PER_PERIOD + 1) {
+        log_write(log, SELKIE_LOG_INFO, "store: too many changes to log: `selkie kv list` names their authors");
+    }
 }
 
 struct selkie_kv_status kv_status_of(const struct agent *agent) {

@@ -16,10 +16,17 @@ struct kv_readers {
     struct list handlers; /* handlers/kv_handlers.h */
     json_t *owner_names;  /* lines.c: what readers were told, by the address of the member */
     unsigned watch_count, listing_count;
+    struct kv_log_limit {
+        bool is_synced; /* host.kv_synced was called */
+        uint64_t period_ends_ms, count;
+    } log_limit;
 };
 
 bool kv_is_on(const struct agent *agent);
 struct selkie_kv_status kv_status_of(const struct agent *agent);
+
+/* Logs who has changed a shared entry, without its value. */
+void kv_log_change(struct agent *agent, const struct selkie_kv_entry *entry);
 
 /* Returns true if the key has ephemeral entries, but no shared entry. */
 bool kv_has_only_ephemeral(const selkie_node *node, const char *key);

@@ -181,7 +181,11 @@ static void print_kv(struct text *text, const selkie_node *node) {
          status.is_incomplete},
         {"kv_file_aside", "1 while a file with another cluster name or key is kept aside", status.is_file_aside},
         {"kv_outdated_members", "live members with the store of version 0.3", status.outdated_members},
-        {"kv_other_limit_links", "links of the store to members with another limit", status.other_limit_links}};
+        {"kv_other_limit_links", "links of the store to members with another limit", status.other_limit_links},
+        {"kv_orphans", "records of the store that are not replicated, because they lack a valid signer",
+         status.orphans},
+        {"kv_unendorsed_records", "records of the store that are unsigned, revoked or from another authority",
+         status.unendorsed_records}};
     for (size_t i = 0; status.limit > 0 && i < sizeof gauges / sizeof *gauges; i++) {
         print_header(text, gauges[i].name, "", gauges[i].help, "gauge");
         print(text, "selkie_%s %" PRIu64 "\n", gauges[i].name, gauges[i].value);

@@ -150,6 +150,10 @@ static int explain_merge_error(struct selkie_uv_inner *inner, const char *path, 
     case SELKIE_NODE_E_KV_FULL:
         return describe_file_error(inner, path, UV_ENOSPC,
                                    "only a part was merged, because the store is at twice its limit");
+    case SELKIE_NODE_E_NOT_ALLOWED:
+        return describe_file_error(inner, path, UV_EPERM,
+                                   "only a part was merged, because records without a valid signer need the right "
+                                   "store: for their keys");
     default:
         return describe_file_error(inner, path, error == SELKIE_NODE_E_NO_MEMORY ? UV_ENOMEM : UV_EINVAL,
                                    selkie_node_strerror(error));
