@@ -153,6 +153,7 @@ EXEMPT = {
     "src/node/leader/settings.c": "our own member data",
     "src/uv/advertise.c": "a constant address",
     "src/uv/lan.c": "a constant address",
+    "src/uv/start.c:name_in_group": "the host name of this machine",
     "src/uv/srv.c:read_search_list": "the machine's /etc/resolv.conf",
     "src/uv/srv.c:srv_look_up": "the search list of /etc/resolv.conf",
     "src/uv/lookup.c": "names that hosts.c has read",

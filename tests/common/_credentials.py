@@ -28,6 +28,7 @@ class Authority:
     def __init__(self, folder, name="cluster"):
         self.folder = folder
         self.path = folder / f"{name}.authority"
+        self.offline = ("--authority", self.path, "--socket", folder / "no-agent.sock")  # not the agent of this machine
         _run("authority", "new", self.path)
 
     def public(self):
@@ -37,11 +38,15 @@ class Authority:
     def text(self, name, rights="all"):
         """A new credential. The name of a group is `*.GROUP`."""
         subject = ("--group", name[2:]) if name.startswith("*.") else (name,)
-        return _run("credential", "new", *subject, "--allow", rights, "--authority", self.path)
+        return _run("credential", "new", *subject, "--allow", rights, *self.offline)
 
     def issue(self, name, rights="all", file=None):
         """Write a new credential to FILE.credential, by default NAME.credential, and return the path."""
         return write_secret(self.folder / f"{file or name.lstrip('*.')}.credential", self.text(name, rights))
+
+    def revocation(self, name):
+        """The line that revokes a name, issued without an agent."""
+        return _run("revoke", name, "--print", "--force", *self.offline)
 
     def revoke(self, agent, *arguments):
         """Exit code, standard output and standard error of `selkie revoke` at this agent."""

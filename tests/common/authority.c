@@ -1,4 +1,4 @@
-#include "common/authority.h"
+#include "authority.h"
 
 #include <sodium.h>
 #include <stdio.h>

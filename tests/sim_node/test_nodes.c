@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/authority.h"
 #include "common/test.h"
 
 enum { MEMBERS = 1000 };
@@ -30,7 +31,7 @@ enum call {
 static struct program {
     selkie_node *node;
     unsigned calls[CALLS];
-    unsigned starts, stops;
+    unsigned starts, stops, revocations;
     uint64_t sent_bytes;
 } programs[MEMBERS];
 
@@ -295,6 +296,40 @@ static void a_program_hears_all_that_its_node_tells(void **state) {
     selkie_sim_free(sim);
 }
 
+static bool revoked(void *ctx, const struct selkie_revocation *revocation) {
+    ((struct program *)ctx)->revocations++;
+    assert_string_equal(revocation->name, "member-2");
+    return true;
+}
+
+static void start_with_credential(void *ctx, selkie_sim *sim, uint32_t member, selkie_sim_machine *machine) {
+    struct program *program = &((struct program *)ctx)[member];
+    struct selkie_host host = {.struct_size = sizeof host, .ctx = program, .revoked = revoked};
+    char name[20];
+    (void)sim;
+    snprintf(name, sizeof name, "member-%u", (unsigned)member);
+    struct selkie_node_options options = {
+        .struct_size = sizeof options, .host = &host, .credential = authority_credential(1, name, "all", 1)};
+    assert_int_equal(selkie_sim_start_node(machine, &program->node, &options), 0);
+}
+
+static void a_revocation_reaches_programs_with_credentials(void **state) {
+    const struct selkie_sim_nodes nodes = {
+        .struct_size = sizeof nodes, .ctx = programs, .start = start_with_credential};
+    struct selkie_node_member member;
+    (void)state;
+    memset(programs, 0, sizeof programs);
+    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = 3), &nodes);
+    selkie_sim_form(sim);
+    selkie_sim_run(sim, SELKIE_S(5));
+    assert_true(selkie_node_find(programs[1].node, selkie_sim_identity(sim, 2), &member));
+    assert_string_equal(member.certified_name, "member-2");
+    assert_int_equal(selkie_node_revoke(programs[0].node, authority_revocation(1, "member-2", 2)), 0);
+    selkie_sim_run(sim, SELKIE_S(5));
+    assert_int_equal(programs[1].revocations, 1);
+    selkie_sim_free(sim);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_thousand_nodes_join_one_seed),
@@ -304,6 +339,7 @@ int main(void) {
         cmocka_unit_test(the_same_seed_gives_the_same_run),
         cmocka_unit_test(programs_start_and_stop_with_their_members),
         cmocka_unit_test(a_program_hears_all_that_its_node_tells),
+        cmocka_unit_test(a_revocation_reaches_programs_with_credentials),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,10 +5,14 @@ import contextlib
 import faulthandler
 import itertools
 import logging
+import pathlib
+import sys
 import time
 import unittest
 
 import selkie
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "common"))  # for _credentials
 
 SECONDS = 60  # far more than anything here takes
 OPTIONS = {"bind": "127.0.0.1:0", "join_timeout": SECONDS}

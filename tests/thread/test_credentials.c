@@ -1,0 +1,295 @@
+/* Credentials with threads, and so also the files that the libuv host keeps for them. */
+#define _POSIX_C_SOURCE 200809L
+#include "nodes.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/authority.h"
+
+static char directory[] = "/tmp/selkie_credentials_XXXXXX";
+static char credential_file[100], revocations_file[100];
+
+/* ---- Helpers ---- */
+
+static void append(const char *path, const char *bytes, size_t size) {
+    FILE *file = fopen(path, "a");
+    assert_non_null(file);
+    assert_int_equal(fwrite(bytes, 1, size, file), size);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void write_credential(const char *text) {
+    (void)unlink(credential_file);
+    append(credential_file, text, strlen(text));
+}
+
+static struct selkie_thread_options options_of(const char *name, const char *rights) {
+    struct selkie_thread_options options = options_with(NULL);
+    write_credential(authority_credential(1, name, rights, 10));
+    options.credential_file = credential_file;
+    return options;
+}
+
+static void assert_refused(const struct selkie_thread_options *options, int error, const char *text) {
+    char errmsg[SELKIE_ERRMSG_SIZE];
+    selkie_thread *thread;
+    assert_int_equal(selkie_thread_new(&thread, options, errmsg), error);
+    if (strstr(errmsg, text) == NULL) {
+        assert_string_equal(errmsg, text);
+    }
+}
+
+static void await_certified_member(selkie_thread *thread, const char *name) {
+    for (bool is_found = false; !is_found;) {
+        struct selkie_thread_notification *item = await(thread, SELKIE_THREAD_NOTIFY_MEMBER);
+        is_found = item->member->certified_name != NULL && strcmp(item->member->certified_name, name) == 0;
+        selkie_thread_notification_free(item);
+    }
+}
+
+static void assert_next_revocation(selkie_thread *thread, const char *name) {
+    struct selkie_thread_notification *item = await(thread, SELKIE_THREAD_NOTIFY_REVOKED);
+    assert_string_equal(item->revocation->line, authority_revocation(1, name, 11));
+    selkie_thread_notification_free(item);
+}
+
+static void revoke_name(selkie_thread *thread, const char *name) {
+    assert_int_equal(selkie_thread_revoke(thread, authority_revocation(1, name, 11)), 0);
+    assert_next_revocation(thread, name);
+}
+
+static bool starts_revoked(const char *name) {
+    struct selkie_credential_info info;
+    struct selkie_thread_options options = options_of(name, "all");
+    options.revocations_path = revocations_file;
+    selkie_thread *thread = start_with(&options);
+    assert_true(selkie_thread_find_credential(thread, NULL, &info));
+    selkie_thread_stop(thread, ENOUGH);
+    return info.is_revoked;
+}
+
+/* ---- Starting ---- */
+
+static void errors_name_the_file_and_the_line(void **state) {
+    struct selkie_node_options node = {.struct_size = sizeof node, .credential = "x", .revocations = ""};
+    struct selkie_thread_options options = options_of("web-1", "all");
+    (void)state;
+    append(credential_file, "\0", 1);
+    assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "/credential: it has a zero byte");
+    write_credential("\nsecret 1\n");
+    assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "/credential:2: secret: expected 128");
+    assert_int_equal(unlink(credential_file), 0);
+    assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "/credential: no such file");
+    options = options_of("web-1", "all");
+    options.revocations_path = directory;
+    assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "revocations /tmp/");
+    options.node = &node;
+    assert_refused(&options, SELKIE_NODE_E_INVALID, "credential_file: `node` has a credential, too");
+    options.credential_file = NULL;
+    assert_refused(&options, SELKIE_NODE_E_INVALID, "revocations_path: `node` has revocations, too");
+    options.revocations_path = NULL;
+    assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "credential: expected a line that begins with");
+}
+
+static void options_must_not_exceed_the_credential(void **state) {
+    struct selkie_thread_options options = options_of("web-1", "tag:zone=*");
+    (void)state;
+    options.name = "db-1";
+    assert_refused(&options, SELKIE_NODE_E_NOT_ALLOWED, "name: expected the name in the certificate");
+    options.name = NULL;
+    options.kv_size = SELKIE_KV_SIZE_DEFAULT;
+    assert_refused(&options, SELKIE_NODE_E_NOT_ALLOWED, "lacks the right store-read");
+    options.kv_size = 0;
+    options.tags = "zone=a\0role=db\0";
+    assert_refused(&options, SELKIE_NODE_E_NOT_ALLOWED,
+                   "tags: \"role=db\": the credential lacks the right tag:role=db");
+}
+
+/* No machine has this address, so a start that gets as far as binding fails too. */
+static void only_a_certificate_allows_a_public_address(void **state) {
+    struct selkie_thread_options options = options_of("web-1", "all");
+    (void)state;
+    options.bind = "192.0.2.1:0";
+    assert_refused(&options, SELKIE_NODE_E_SYSTEM, "address not available");
+    write_credential(authority_line(1));
+    assert_refused(&options, SELKIE_NODE_E_INSECURE, "others can reach");
+}
+
+static void a_member_of_a_group_is_named_after_its_machine(void **state) {
+    char host[256] = "", name[300];
+    struct selkie_thread_options options = options_of("*.web", "all");
+    (void)state;
+    assert_int_equal(gethostname(host, sizeof host - 1), 0);
+    snprintf(name, sizeof name, "%.*s.web", (int)strcspn(host, "."), host);
+    selkie_thread *thread = start_with(&options);
+    const struct selkie_members *members = selkie_thread_members(thread);
+    assert_int_equal(strcasecmp(members->list[0].name, name), 0);
+    selkie_members_free(members);
+    selkie_thread_stop(thread, ENOUGH);
+}
+
+/* ---- Rights and names ---- */
+
+static void *send_event(void *thread) {
+    const bool is_refused = selkie_thread_send_event(thread, "deploy", "", 0) == SELKIE_NODE_E_NOT_ALLOWED;
+    return is_refused && strcmp(selkie_thread_missing_right(), "event:deploy") == 0 ? thread : NULL;
+}
+
+static void each_thread_has_its_own_missing_right(void **state) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "flag", .value = ""};
+    struct selkie_thread_options options = options_of("web-1", "store-read");
+    char errmsg[SELKIE_ERRMSG_SIZE];
+    pthread_t other;
+    void *result;
+    (void)state;
+    options.kv_size = SELKIE_KV_SIZE_DEFAULT;
+    selkie_thread *thread = start_with(&options);
+    assert_int_equal(selkie_thread_kv_set(thread, &entry, errmsg), SELKIE_NODE_E_NOT_ALLOWED);
+    assert_string_equal(errmsg, "the credential lacks the right store:flag");
+    assert_int_equal(pthread_create(&other, NULL, send_event, thread), 0);
+    assert_int_equal(pthread_join(other, &result), 0);
+    assert_ptr_equal(result, thread);
+    assert_string_equal(selkie_thread_missing_right(), "store:flag");
+    selkie_thread_stop(thread, ENOUGH);
+}
+
+static struct selkie_kv_entry *await_entry(selkie_thread *thread, selkie_kv_watch *watch) {
+    struct selkie_kv_entry *change;
+    while (selkie_thread_kv_next_change(thread, watch, &change) == 0 && change == NULL) {
+        selkie_thread_notification_free(await(thread, SELKIE_THREAD_NOTIFY_KV_CHANGED));
+    }
+    assert_non_null(change);
+    return change;
+}
+
+/* The sender is gone before the names are read, so they must not point into its member data or its session. */
+static void certified_names_outlive_their_sender(void **state) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "flag", .value = ""};
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "load"};
+    const struct selkie_node_message message = message_with("greeting", "");
+    struct selkie_thread_options options = options_of("db-1", "all");
+    char seed[SELKIE_INET_TEXT_SIZE];
+    selkie_kv_watch *watch;
+    uint64_t number;
+    (void)state;
+    options.kv_size = SELKIE_KV_SIZE_DEFAULT;
+    selkie_thread *receiver = start_with(&options);
+    write_credential(authority_credential(1, "ops-1", "all", 10));
+    options.seeds = address_of(receiver, seed);
+    selkie_thread *sender = start_with(&options);
+    await_certified_member(receiver, "ops-1");
+    await_certified_member(sender, "db-1");
+
+    assert_int_equal(selkie_thread_send_event(sender, "deploy", "v2", 2), 0);
+    struct selkie_thread_notification *event = await(receiver, SELKIE_THREAD_NOTIFY_EVENT);
+    assert_int_equal(selkie_thread_send_query(sender, &query, &number), 0);
+    struct selkie_thread_notification *incoming = await(receiver, SELKIE_THREAD_NOTIFY_QUERY);
+    send_to(sender, receiver, &message);
+    struct selkie_thread_notification *greeting = await(receiver, SELKIE_THREAD_NOTIFY_MESSAGE);
+    assert_int_equal(selkie_thread_kv_watch(receiver, "flag", &watch), 0);
+    assert_int_equal(selkie_thread_kv_set(sender, &entry, NULL), 0);
+    struct selkie_kv_entry *written = await_entry(receiver, watch);
+    assert_int_equal(selkie_thread_kv_delete(sender, "flag", false), 0);
+    struct selkie_kv_entry *deleted = await_entry(receiver, watch);
+    revoke_name(receiver, "ops-1");
+    selkie_thread_stop(sender, 0);
+
+    assert_string_equal(event->event->certified_name, "ops-1");
+    assert_string_equal(event->event->payload, "v2");
+    assert_string_equal(incoming->query->certified_name, "ops-1");
+    assert_string_equal(greeting->message->certified_name, "ops-1");
+    selkie_thread_notification_free(event);
+    selkie_thread_notification_free(incoming);
+    selkie_thread_notification_free(greeting);
+    selkie_thread_stop(receiver, 0);
+    assert_string_equal(written->author, "ops-1");
+    assert_string_equal(deleted->author, "ops-1");
+    selkie_kv_entry_free(written);
+    selkie_kv_entry_free(deleted);
+}
+
+/* ---- Revocations ---- */
+
+static void revocations_survive_restarts_and_a_damaged_file(void **state) {
+    static const char damage[] = "\0\0\0revocation db-";
+    struct selkie_thread_options options = options_of("ops-1", "all");
+    (void)state;
+    options.revocations_path = revocations_file;
+    selkie_thread *thread = start_with(&options);
+    assert_int_not_equal(access(revocations_file, F_OK), 0);
+    revoke_name(thread, "web-1");
+    append(revocations_file, damage, sizeof damage - 1);
+    revoke_name(thread, "web-2");
+    selkie_thread_stop(thread, ENOUGH);
+    assert_true(starts_revoked("web-1"));
+    assert_true(starts_revoked("web-2"));
+    assert_false(starts_revoked("web-3"));
+    assert_int_equal(unlink(revocations_file), 0);
+}
+
+static void a_failed_write_is_repeated_and_each_revocation_is_reported_once(void **state) {
+    struct selkie_thread_options options = options_of("ops-1", "all");
+    struct stat info;
+    (void)state;
+    options.revocations_path = revocations_file;
+    selkie_thread *thread = start_with(&options);
+    assert_int_equal(mkdir(revocations_file, 0700), 0);
+    assert_int_equal(selkie_thread_revoke(thread, authority_revocation(1, "web-1", 11)), 0);
+    await_log(thread, "cannot write the revocations to");
+    assert_next_revocation(thread, "web-1");
+    revoke_name(thread, "web-2");
+    assert_int_equal(rmdir(revocations_file), 0);
+    await_log(thread, "the revocations are written");
+    revoke_name(thread, "web-3");
+    selkie_thread_stop(thread, ENOUGH);
+    assert_int_equal(stat(revocations_file, &info), 0);
+    assert_int_equal(info.st_size, 3 * strlen(authority_revocation(1, "web-1", 11)));
+    assert_true(starts_revoked("web-1"));
+    assert_int_equal(unlink(revocations_file), 0);
+}
+
+/* The node reports the first revocation again with the second, because nothing has stored it. */
+static void without_a_file_each_revocation_is_reported_once(void **state) {
+    struct selkie_thread_options options = options_of("ops-1", "all");
+    (void)state;
+    selkie_thread *thread = start_with(&options);
+    revoke_name(thread, "web-1");
+    revoke_name(thread, "web-2");
+    revoke_name(thread, "web-3");
+    selkie_thread_stop(thread, ENOUGH);
+}
+
+static int make_directory(void **state) {
+    (void)state;
+    const bool is_made = mkdtemp(directory) != NULL;
+    snprintf(credential_file, sizeof credential_file, "%s/credential", directory);
+    snprintf(revocations_file, sizeof revocations_file, "%s/revocations", directory);
+    return is_made ? 0 : -1;
+}
+
+static int remove_directory(void **state) {
+    (void)state;
+    (void)unlink(credential_file);
+    return rmdir(directory);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(errors_name_the_file_and_the_line),
+        cmocka_unit_test(options_must_not_exceed_the_credential),
+        cmocka_unit_test(only_a_certificate_allows_a_public_address),
+        cmocka_unit_test(a_member_of_a_group_is_named_after_its_machine),
+        cmocka_unit_test(each_thread_has_its_own_missing_right),
+        cmocka_unit_test(certified_names_outlive_their_sender),
+        cmocka_unit_test(revocations_survive_restarts_and_a_damaged_file),
+        cmocka_unit_test(a_failed_write_is_repeated_and_each_revocation_is_reported_once),
+        cmocka_unit_test(without_a_file_each_revocation_is_reported_once),
+    };
+    return cmocka_run_group_tests(tests, make_directory, remove_directory);
+}
