@@ -1,6 +1,7 @@
 """The short programs of the README and the manual, on libuv, in a thread and on poll(2)."""
 
 import os
+import pathlib
 import select
 import signal
 import subprocess
@@ -8,6 +9,7 @@ import tempfile
 import unittest
 
 import _terminal
+from _credentials import Authority
 from _loopback import free_address
 
 SECONDS = 60  # far more than anything here takes
@@ -54,6 +56,18 @@ class Member(unittest.TestCase):
         other.send_signal(signal.SIGINT)
         self.assertEqual(other.wait(SECONDS), 0)
         self.assertTrue(any("keyed" in line and "left" in line for line in thread.output))
+
+    def test_a_member_with_a_credential_prints_names_and_its_missing_right(self):
+        directory, first = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())), free_address()
+        authority, program = Authority(directory), example("certified")
+        web = _terminal.start(self, program, authority.issue("web-1", "service:web"), directory / "a", first)
+        self.assertEqual(web.output.readline(), "missing right: event:hello\n")
+        _terminal.start(self, program, authority.issue("ops-1", "event:hello"), directory / "b", free_address(), first)
+        self.assertEqual(web.output.readline(), "hello from ops-1\n")
+        (directory / "c").write_text(authority.revocation("db-1"))
+        _terminal.start(self, program, authority.issue("ops-2", "owner"), directory / "c", free_address(), first)
+        self.assertEqual(web.output.readline(), "db-1 is revoked\n")
+        self.assertEqual((directory / "a").read_text(), (directory / "c").read_text())
 
     def test_the_owner_responds_to_a_request(self):
         command = [example("request"), "127.0.0.1:0", "colour"]

@@ -2,6 +2,7 @@
 
 import ast
 import asyncio
+import os
 import pathlib
 import re
 import tempfile
@@ -9,12 +10,13 @@ from unittest import mock
 
 import selkie
 from _cases import OPTIONS, Case, address_of, main, until
+from _credentials import Authority
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 PAGES = [path for pattern in ("README.md", "python/*.md", "docs/**/*.md") for path in SOURCE.glob(pattern)]
 BLOCK = re.compile(r"(?:^<!-- example: (\S+) -->\n+)?^ *```py\w*\n(.*?)^ *```$", re.M | re.S)
 BLOCKS = [block for page in PAGES for block in BLOCK.findall(page.read_text())]
-RUN_HERE = ("greet", "scheduler", "flags/checkout")
+RUN_HERE = ("greet", "scheduler", "flags/checkout", "backup")
 
 
 class Pages(Case):
@@ -23,7 +25,7 @@ class Pages(Case):
         self.key_file = self.stack.enter_context(tempfile.NamedTemporaryFile("w"))
         print(selkie.keygen(), file=self.key_file, flush=True)
         self.lines, self.clusters = [], []
-        create = selkie.Cluster
+        create = self.create = selkie.Cluster
 
         def on_loopback(seeds, *, key_file, **options):
             """Each member joins the first one, instead of the hosts that the page names."""
@@ -87,6 +89,28 @@ class Pages(Case):
         await until(lambda: len(self.lines) == 2)
         self.assertEqual(self.lines, ["ban/10.0.0.5 b'ssh'", "ban/10.0.0.5 None"])
         await asyncio.gather(self.clusters[1].stop(), program)
+
+    async def test_only_one_name_may_start_a_backup(self):
+        directory = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+        authority = Authority(directory)
+        authority.issue("db-1", "service:db")
+        self.stack.callback(os.chdir, os.getcwd())
+        os.chdir(directory)
+
+        def on_loopback(seeds, **options):
+            self.clusters.append(self.create(seeds, **OPTIONS, **options))
+            return self.clusters[-1]
+
+        async def request_as(name):
+            async with on_loopback(address_of(db), credential=authority.text(name, "all")) as other:
+                return await other.request(address_of(db), "backup", timeout=60)
+
+        with mock.patch("selkie.Cluster", on_loopback):
+            self.run_block("backup", seeds=None)
+        async with self.clusters[0] as db:
+            self.assertEqual(await request_as("ops-1"), b"started")
+            with self.assertRaisesRegex(selkie.Rejected, "only ops-1"):
+                await request_as("web-1")
 
 
 if __name__ == "__main__":
