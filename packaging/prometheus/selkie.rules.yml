@@ -305,6 +305,64 @@ groups:
             file that restarts among upgraded members becomes synced with an empty store. A delete on an old member can
             be undone if no upgraded member receives it within 60 seconds.
 
+      - alert: SelkieStoreOrphans
+        expr: max by (job) (selkie_kv_orphans) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the key-value store of {{ $labels.job }} has {{ $value }} records of revoked or untrusted members'
+          description: >-
+            These orphans are not replicated, so new members lack them. Review `selkie kv list --orphans`, overwrite or
+            delete what is wrong, and run `selkie kv endorse`.
+
+      - alert: SelkieAgentRevoked
+        expr: selkie_credential_revoked == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the credential of the agent on {{ $labels.instance }} is revoked'
+          description: >-
+            The agent is out of the cluster, and answers no DNS queries. If the machine can be trusted, give it a new
+            credential with `selkie credential install`. Otherwise shut it down.
+
+      - alert: SelkieRevocationsNotStored
+        expr: selkie_revocations_file_failing == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot write its revocations'
+          description: >-
+            The disk may be full, or the directory may be read-only: see the agent's log. After a restart, the agent
+            accepts revoked members until another member has sent it the revocations.
+
+      # One peer is refused by many agents, so the next two alerts fire once per cluster.
+      - alert: SelkiePeersRefused
+        expr: sum by (job) (increase(selkie_peers_refused_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'a peer with a revoked or invalid credential is trying to reach {{ $labels.job }}'
+          description: The logs of the agents whose selkie_peers_refused_total rises have its address and the reason.
+
+      - alert: SelkieActionsRefused
+        expr: sum by (job) (increase(selkie_refused_not_allowed_total[15m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'a member of {{ $labels.job }} is exceeding the rights of its credential'
+          description: >-
+            An unmodified member checks its own rights, so this member may be compromised. The logs of the agents whose
+            selkie_refused_not_allowed_total rises name the member and the right. Run `selkie revoke` for it.
+
+      # Agents count all members, so this also finds an embedded program that is not scraped.
+      - alert: SelkieKeyStillTrusted
+        expr: max by (job) (selkie_members_trusting_key) > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} members of {{ $labels.job }} still trust the shared key, a day into the migration'
+          description: >-
+            Whoever has the key still has all rights, and cannot be revoked. Run `selkie credentials --check`, and then
+            remove the setting `key` from all members.
+
       - alert: SelkieForeignPackets
         expr: increase(selkie_ignored_no_key_total[15m]) > 50
         labels: {severity: warning}

@@ -364,3 +364,37 @@ tests:
         exp_samples:
           - {labels: '{alertname="SelkieStoreLimitsDiffer", job="stuck"}', value: 1}
           - {labels: '{alertname="SelkieStoreMixedVersions", job="stuck"}', value: 1}
+
+  - name: a revoked agent, a failing file and orphans fire, but not during a quick repair
+    interval: 1m
+    input_series:
+      - {series: 'selkie_credential_revoked{job="stuck", instance="a"}', values: 0x9 1x20}
+      - {series: 'selkie_credential_revoked{job="quick", instance="b"}', values: 0x29 1}
+      - {series: 'selkie_revocations_file_failing{job="stuck", instance="a"}', values: 0x9 1x20}
+      - {series: 'selkie_revocations_file_failing{job="quick", instance="b"}', values: 0x29 1}
+      - {series: 'selkie_kv_orphans{job="stuck", instance="a"}', values: 0x9 3x20}
+      - {series: 'selkie_kv_orphans{job="stuck", instance="c"}', values: 0x30}
+      - {series: 'selkie_kv_orphans{job="quick", instance="b"}', values: 0x19 3x10}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="SelkieAgentRevoked", job="stuck"}', value: 1}
+          - {labels: '{alertname="SelkieRevocationsNotStored", job="stuck"}', value: 1}
+          - {labels: '{alertname="SelkieStoreOrphans", job="stuck"}', value: 1}
+
+  - name: peers and actions that many agents refuse fire one alert each, for 15 minutes
+    interval: 1m
+    input_series:
+      - {series: 'selkie_peers_refused_total{job="now", instance="a"}', values: 0x20 1x10}
+      - {series: 'selkie_peers_refused_total{job="now", instance="b"}', values: 0x20 4x10}
+      - {series: 'selkie_peers_refused_total{job="earlier", instance="c"}', values: 0x5 1x25}
+      - {series: 'selkie_refused_not_allowed_total{job="now", instance="a"}', values: 0x20 1x10}
+      - {series: 'selkie_refused_not_allowed_total{job="now", instance="b"}', values: 0x20 1x10}
+      - {series: 'selkie_refused_not_allowed_total{job="earlier", instance="c"}', values: 0x5 1x25}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="SelkiePeersRefused", job="now"}', value: 1}
+          - {labels: '{alertname="SelkieActionsRefused", job="now"}', value: 1}

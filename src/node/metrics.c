@@ -222,12 +222,7 @@ static void print_credentials(struct text *text, const selkie_node *node) {
     print_gauge(text, "revocations", "revocations that this member holds", revocations);
     print_gauge(text, "members_trusting_key", "live members that accept a shared key, including this one",
                 count_members_trusting_key(node));
-    if (trust_own(node) != NULL) {
-        print_gauge(text, "credential_revoked", "1 while the credential of this member is revoked",
-                    trust_is_revoked(node));
-        print_gauge(text, "credential_trusts_key", "1 while this member accepts a shared key beside its credential",
-                    trust_accepts_unsigned(node));
-    }
+    print_gauge(text, "credential_revoked", "1 while the credential of this member is revoked", trust_is_revoked(node));
 }
 
 size_t selkie_node_metrics(const selkie_node *node, char *bytes, size_t size) {

@@ -12,6 +12,7 @@ import urllib.parse
 import _agents
 import _prometheus
 from _agents import _selkie, until
+from _credentials import Authority
 from _loopback import free_address
 
 SETTINGS = """\
@@ -42,8 +43,9 @@ class Dashboard(unittest.TestCase):
         flags = ("--profile", "local", "--http", "127.0.0.1:0", "--lead", "--service", "web:80")
         flags += ("--metrics-omit-alive",)  # the default has the same series, and more
         flags += ("--election", "db")
-        agent = agents.start(*flags, name="one")
-        other = agents.start("--profile", "local", join=agent, name="two")
+        authority = Authority(agents.folder)
+        agent = agents.start(*flags, "--credential", authority.issue("one", "all"), name="one")
+        other = agents.start("--profile", "local", "--credential", authority.issue("two", "all"), join=agent)
         until(lambda: len(agent.members()) == 2, agent)
         agent.run("drain", "web")
         other.signal(signal.SIGKILL)

@@ -13,6 +13,7 @@ import unittest
 import _agents
 import _prometheus
 from _agents import _selkie, until
+from _credentials import Authority, write_secret
 from _loopback import free_address
 
 
@@ -23,6 +24,11 @@ def get(agent, path, method="GET"):
         connection.request(method, path)
         answer = connection.getresponse()
         return answer.status, answer.headers, answer.read().decode()
+
+
+def start_with_all_metrics(agents):
+    """Some metrics need a seed or a credential."""
+    return agents.start("--join", "127.0.0.1:1", "--credential", Authority(agents.folder).issue("one", "all"))
 
 
 class Metrics(unittest.TestCase):
@@ -81,6 +87,29 @@ class Metrics(unittest.TestCase):
         self.assertIn('\nselkie_build_info{version="%s"} 1\n' % agent.json("info")["version"], text)
         started = int(re.search(r"\nselkie_start_time_seconds (\d+)\n", text)[1])
         self.assertTrue(before - 1 <= started <= time.time())
+
+    def test_gauges_follow_a_migration_and_a_revocation(self):
+        authority = Authority(self.agents.folder)
+        key = write_secret(self.agents.folder / "key", _selkie.run("keygen")[1])
+        file = self.agents.folder / "absent/revocations"
+        flags = ("--credential", authority.issue("one", "all"), "--revocations-file", file, "--http", "127.0.0.1:0")
+        agent = self.agents.start("--key", key, *flags)
+
+        def has(**gauges):
+            text = get(agent, "/metrics")[2]
+            return all(f"\nselkie_{name} {value}\n" in text for name, value in gauges.items())
+
+        self.agents.start("--credential", authority.issue("migrated", "all"), join=agent)
+        old = self.agents.start("--key", key, "--name", "old", join=agent)
+        until(lambda: len(agent.members()) == 3 and has(members_trusting_key=2), agent)
+        self.assertNotIn("selkie_members_trusting_key", old.run("stats", "--prometheus")[1])
+        old.run("leave")
+        until(lambda: has(members_trusting_key=1, revocations=0, credential_revoked=0), agent)
+        _selkie.run("revoke", "--import", "--force", "--socket", agent.socket, input=authority.revocation("one"))
+        until(lambda: has(revocations=1, credential_revoked=1, revocations_file_failing=1), agent)
+        file.parent.mkdir()
+        until(lambda: has(revocations_file_failing=0), agent)
+        self.assertEqual(_prometheus.promtool("check", "metrics", text=get(agent, "/metrics")[2]), "")
 
     def test_members_that_are_alive_can_be_omitted(self):
         config = self.agents.folder / "selkie.conf"
@@ -151,7 +180,7 @@ class ManualPage(unittest.TestCase):
         return message[1] in listed and f"selkie_MESSAGE_{message[2]}" in self.texts
 
     def test_it_has_each_metric(self):
-        agent = self.enterContext(_agents.Agents()).start("--join", "127.0.0.1:1")
+        agent = start_with_all_metrics(self.enterContext(_agents.Agents()))
         metrics = re.findall(r"^# HELP (\w+) (.*)$", agent.run("stats", "--prometheus")[1], re.M)
         self.assertGreater(len(metrics), 100)
         missing = [f".It Cm {name}\n{text}" for name, text in metrics if not self.in_page(name, text)]
@@ -167,7 +196,7 @@ class Rules(unittest.TestCase):
 
     def test_alerts_fire_when_they_should(self):
         self.assertEqual(_prometheus.promtool("check", "rules", self.FOLDER / "selkie.rules.yml"), "")
-        self.assertEqual(_prometheus.promtool("test", "rules", self.FOLDER / "tests.yml"), "")
+        self.assertEqual(_prometheus.promtool("test", "rules", *self.FOLDER.glob("tests*.yml")), "")
 
     def test_alerts_and_panels_need_no_series_of_members_that_are_alive(self):
         """Otherwise metrics-omit-alive would break them."""
@@ -181,7 +210,7 @@ class Rules(unittest.TestCase):
     def test_alerts_use_metrics_that_exist(self):
         rules = (self.FOLDER / "selkie.rules.yml").read_text()
         with _agents.Agents() as agents:
-            text = agents.start("--join", "127.0.0.1:1").run("stats", "--prometheus")[1]
+            text = start_with_all_metrics(agents).run("stats", "--prometheus")[1]
         for name in set(re.findall(r"\bselkie_[a-z_]+", rules)):
             self.assertIn(f"# TYPE {re.sub('_(bucket|count)$', '', name)} ", text)
         for bucket in re.findall(r"selkie_\w+_bucket{.*?}", rules):
