@@ -11,6 +11,7 @@ import _agents
 import _browser
 import _jobs
 from _agents import _selkie, until
+from _credentials import Authority, write_secret
 
 MARKUP = '<img src=x onerror="document.title=1">'
 TOKEN = "0123456789abcdef"
@@ -204,6 +205,36 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("its catch-up was cut short", f"{MARKUP} and 2 more run version 0.3")
         browser.wait_for_text("incomplete", selector="#store")
         browser.check_widths("store-incomplete")
+        self.assertEqual(browser.errors, [])
+
+    def test_the_ui_shows_revoked_members_refused_peers_and_who_trusts_the_key(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        authority = Authority(agents.folder)
+        key = write_secret(agents.folder / "key", _selkie.run("keygen")[1])
+        credentials = {name: authority.issue(name, "all") for name in ("ops-1", "db-1", "web-1")}
+        agent = agents.start("--credential", credentials["ops-1"], "--http", "127.0.0.1:0")
+        agents.start("--credential", credentials["db-1"], "--key", key, join=agent)
+        web = agents.start("--credential", credentials["web-1"], join=agent)
+        browser.open(f"http://{agent.json('info')['http']}/")
+        browser.wait_for_text("all 3 members are alive", "db-1 still trusts the shared key")
+
+        def revoke(name):
+            _selkie.run("revoke", "--import", "--force", "--socket", agent.socket, input=authority.revocation(name))
+
+        web.signal(signal.SIGKILL)
+        revoke("web-1")
+        stolen = ("--credential", credentials["web-1"], "--revocations-file", agents.folder / "none")
+        agents.start(*stolen, join=agent)
+        browser.wait_for_text("web-1 is revoked.", "This agent has refused")
+        browser.check_widths("credentials")
+        for word, name in (("revoked", "web-1"), ("trusts the key", "db-1")):
+            browser.value("document.getElementById('search').value = ''")
+            browser.type("#search", word)
+            browser.wait_for_text("1 of 3 members", selector="#found")
+            browser.wait_for_text(name, word, selector="#table")
+        revoke("ops-1")
+        browser.wait_for_text("The credential of this agent is revoked")
         self.assertEqual(browser.errors, [])
 
 

@@ -2,6 +2,7 @@
 
 const REFRESH_MS = 5000;    /* events deliver changes immediately; polling updates the RTTs */
 const MAX_EVENTS = 1000;
+const UNSIGNED = {revoked: undefined, trusts_key: undefined};    /* omitted without a certificate */
 
 const states = ['alive', 'suspect', 'failed', 'left'];
 const stateOrder = {failed: 0, suspect: 1, alive: 2, left: 3};
@@ -37,8 +38,8 @@ function updateMember(update) {
     return `${id || `${name}${port ? `:${port}` : ''}`}${state === 'passing' ? '' : ` ${state}`}`;
   });
   member.words = [member.name, member.address, `state=${member.status}`, ...member.pairs, ...member.serviceLabels,
-    ...(member.services || []).map(({name}) => `service=${name}`), ...inMaintenance(member) ? ['maintenance'] : []]
-    .map((word) => word.toLowerCase());
+    ...(member.services || []).map(({name}) => `service=${name}`), ...inMaintenance(member) ? ['maintenance'] : [],
+    ...credentialLabels(member)].map((word) => word.toLowerCase());
   member.rank = sortKey(nameOf(member));
   members.set(member.address, member);
 }
@@ -107,8 +108,9 @@ async function refresh() {
       get('v1/services?state=lost&stale=true')]);
     const listed = new Set(list.members.map((member) => member.address));
     [...members.keys()].forEach((address) => listed.has(address) || members.delete(address));
-    list.members.forEach(updateMember);
     agent = about;
+    recordRefusals(about);
+    list.members.forEach((member) => updateMember({...UNSIGNED, ...member}));
     elections = leaders.elections;
     lostInstances = catalog.lost;
     jobs = about.kv ? (await get('v1/jobs')).jobs : [];

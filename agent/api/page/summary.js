@@ -14,10 +14,12 @@ function diagnoseAll(present, services) {
   const first = (diagnoses) => diagnoses.reduce((found, diagnose) => found || diagnose(present), null);
   const connection = diagnoseConnection(), network = first(networkDiagnoses);
   if (connection) return [connection];
+  if (agent.credential && agent.credential.revoked) return [diagnoseOwnRevocation()];
   const problems = [network, diagnoseUnavailable(services), diagnoseLeaders(), !network && first(memberDiagnoses),
     diagnoseLostInstances(services), diagnoseFailingInstances(services), diagnoseFailedJobs(), diagnoseOverdueJobs(),
-    diagnoseQuorums(), ...diagnoseStore(), diagnoseAgent()].filter(Boolean);
-  return [...problems.length ? problems : [diagnoseHealthy(present)], diagnoseMaintenance(present)].filter(Boolean);
+    diagnoseQuorums(), ...diagnoseStore(), ...diagnoseCredentials(), diagnoseAgent()].filter(Boolean);
+  return [...problems.length ? problems : [diagnoseHealthy(present)], diagnoseMaintenance(present),
+    diagnoseSharedKey(present), diagnoseRevokedMembers()].filter(Boolean);
 }
 
 function diagnoseConnection() {

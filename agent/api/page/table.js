@@ -73,6 +73,7 @@ function drawRow(row, member) {
     setText(row.cells[i].firstChild, text);
     setClass(row.cells[i], text ? '' : 'empty');
   });
-  setText(row.cells[0].lastChild, inMaintenance(member) ? 'in maintenance' : '');
+  setText(row.cells[0].lastChild, [...inMaintenance(member) ? ['in maintenance'] : [],
+    ...credentialLabels(member)].join(', '));
   setClass(row.cells[1].firstChild, `state ${member.status}`);
 }
