@@ -5,6 +5,13 @@
 #     kubectl apply -f daemonset.yaml
 #
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image.
+#
+# With a credential instead of the key, the agents are a group, and are called NODE.nodes. See docs/discovery.md.
+#
+#     selkie credential new --group nodes --allow 'service:*,store-read' >credential
+#     kubectl create secret generic selkie --from-file=credential
+#
+# Replace the flag --key with: --credential=/etc/selkie/credential
 apiVersion: v1
 kind: Service
 metadata:
@@ -84,7 +91,7 @@ spec:
           hostPath:
             path: /run/selkie
             type: DirectoryOrCreate
-        - name: state # the snapshot, the store (the image sets --kv-file), registrations and maintenance survive a rollout
+        - name: state # the snapshot, the store, revocations, registrations and maintenance survive a rollout
           hostPath:
             path: /var/lib/selkie
             type: DirectoryOrCreate

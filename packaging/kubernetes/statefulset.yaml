@@ -7,6 +7,13 @@
 #
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image, and `web` with your application.
 # The volume of the key-value store needs a default StorageClass. See docs/discovery.md.
+#
+# With a credential instead of the key, the agents are a group, and are called web-0.web and so on:
+#
+#     selkie credential new --group web --allow service:web,store-read >credential
+#     kubectl create secret generic selkie --from-file=credential
+#
+# Replace the flag --key with: --credential=/etc/selkie/credential --revocations-file=/var/lib/selkie-store/revocations
 apiVersion: v1
 kind: Service
 metadata:

@@ -17,7 +17,8 @@ Requires(postun): systemd
 The selkie agent tracks the members of a cluster and detects failures with the
 SWIM gossip protocol, without a central server. It also provides health checks,
 service discovery over DNS, leader election, events, queries and event handlers.
-Traffic between members is encrypted with a shared key.
+Traffic between members is encrypted with a shared key, or with a credential for
+each member.
 
 %install
 cp -a %{content}/. %{buildroot}

@@ -6,6 +6,7 @@ is the headless service."""
 import itertools
 import json
 import re
+import shlex
 import shutil
 import signal
 import unittest
@@ -15,6 +16,7 @@ import _network
 from _network import _agents, _selkie
 
 import _kv
+from _credentials import Authority, write_secret
 
 IMAGE_FILES = {"--kv-file": "/var/lib/selkie/kv", "--snapshot": "/var/lib/selkie/snapshot"}  # see scripts/image
 ENTRIES = {f"key/{number:03}": 8000 * "v" for number in range(200)}
@@ -109,6 +111,30 @@ class Pods:
         self.delete(0)
         self.create(0)
         self.check_ready_with_entries(0)
+
+    def test_a_pod_with_the_group_credential_is_ready_and_keeps_revocations(self):
+        authority, directory = Authority(self.network.agents.folder), self.network.agents.folder
+        issue, secret = re.search(r"selkie (credential new .*) >(\S+)", self.manifest).groups()
+        flags = dict(flag.split("=") for flag in re.search(r"flag --key with: (.*)", self.manifest)[1].split())
+        self.assertIn(f"--from-file={secret}\n", self.manifest)
+        self.assertEqual(flags.pop("--credential"), self.flags["--key"].replace("cluster.key", secret))
+        text = _selkie.run(*shlex.split(issue), *authority.offline)[1]
+        options = ["--credential", write_secret(directory / secret, text)]
+        options += [f"--service={self.flags['--service']}"] if "--service" in self.flags else []
+        paths = {flag: self.flags.get(flag, path) for flag, path in IMAGE_FILES.items()} | flags
+
+        def create():
+            files = [f"{flag}={self.mount(0, path)}" for flag, path in paths.items()]
+            self.pods[0] = self.network.agents.start(*options, *files, namespace=self.add_host()[0])
+            return self.pods[0]
+
+        pod = create()
+        self.until_ready(0)
+        code, _, err = authority.revoke(pod, "--force", "lost-laptop")
+        self.assertEqual(code, 0, err)
+        pod.signal(signal.SIGKILL)
+        pod.exit_code()
+        self.assertIn("lost-laptop", create().run("credentials")[1])
 
     def kill_all_with_an_empty_store(self):
         """The snapshot of the first pod then names the second, and its file says that it was synced."""

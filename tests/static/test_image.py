@@ -11,6 +11,7 @@ import unittest
 import _selkie
 import _static
 from _command import call
+from _credentials import Authority
 
 import _network
 
@@ -64,6 +65,18 @@ class Image(unittest.TestCase):
             self.addCleanup(agent.terminate)
         for container in containers:
             self.assertEqual(container.start("selkie", "wait", "--members", "3", "--timeout", "120s").wait(), 0)
+
+    def test_it_takes_a_credential_and_keeps_revocations_in_its_state_directory(self):
+        _network.run("ip", "link", "set", "lo", "up")
+        authority, container = Authority(self.folder), Container(self.folder / "1", "amd64")
+        shutil.chown(shutil.copy(authority.issue("web-1"), container.root / "credential"), container.user)
+        (container.root / "line").write_text(authority.revocation("db-1"))
+        agent = container.start(*container.process["args"], "--credential", "/credential", "--bind", "127.0.0.1")
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.terminate)
+        self.assertEqual(container.start("selkie", "wait", "--members", "1", "--timeout", "120s").wait(), 0)
+        self.assertEqual(container.start("selkie", "revoke", "--import", "/line").wait(), 0)
+        self.assertIn("db-1", (container.root / "var/lib/selkie/snapshot.revocations").read_text())
 
     def test_it_has_the_notices_of_its_libraries(self):
         notices = (Container(self.folder / "amd64", "amd64").root / "usr/share/doc/selkie/NOTICES.txt").read_text()

@@ -1,10 +1,12 @@
 """The unit of selkie under a systemd that runs: what users of docs/getting-started.md do with it."""
 
+import re
 import time
 import unittest
 
 import _debian
 import _manual
+import _selkie
 
 KEY = f"key {_debian.KEY}\n"
 LOCAL = KEY + "bind 127.0.0.1\n"
@@ -31,6 +33,24 @@ class Service(unittest.TestCase):
         debian = self.boot(LOCAL + "name db-1\n")
         self.assertIn("db-1", self.succeed(debian, "selkie members"))
         self.assertIn(" 1 ", self.succeed(debian, "selkie keys"))
+
+    def test_the_shipped_settings_work_with_a_credential(self):
+        shipped = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
+        debian = self.boot(LOCAL)
+        self.succeed(debian, "systemctl stop selkie && selkie authority new /var/tmp/authority")
+        (issue,) = re.findall(r"(selkie credential new .*)ssh \S+ (.*)", shipped)
+        (setting,) = re.findall(r"^#(credential .*)", shipped, re.M)
+        operator = "export SELKIE_AUTHORITY=/var/tmp/authority; "
+        self.succeed(debian, operator + "".join(issue))
+        self.succeed(debian, f"sed -i 's|^key .*|{setting}|' {CONF} && systemctl start selkie")
+        self.assertEqual(self.succeed(debian, f"stat -c '%U %a' {setting.split()[1]}"), "selkie 600\n")
+        self.assertIn("host1", self.succeed(debian, "selkie members"))
+
+        self.succeed(debian, operator + "".join(issue).replace("allow all", "allow store-read"))
+        self.assertIn("store-read", self.succeed(debian, "selkie credentials"))
+        self.succeed(debian, operator + "selkie revoke --force lost-laptop")
+        self.succeed(debian, "systemctl stop selkie && rm -f /var/lib/selkie/snapshot && systemctl start selkie")
+        self.assertIn("lost-laptop", self.succeed(debian, "selkie credentials"))
 
     def test_a_network_may_come_later(self):
         debian = self.boot(KEY)
