@@ -44,6 +44,10 @@ static void an_identity_keeps_its_first_certified_name(void **state) {
     assert_int_equal(network_logged(&network, 0, "is signed under another name"), 1);
 }
 
+static bool is_not_for_victim(struct network *where, struct datagram *datagram) {
+    return !selkie_inet_same_address(&datagram->to, &where->members[VICTIM].address);
+}
+
 /* Rules: P41.4, P41.6 */
 static void a_member_whose_identity_is_occupied_renews_it(void **state) {
     (void)state;
@@ -54,12 +58,14 @@ static void a_member_whose_identity_is_occupied_renews_it(void **state) {
         assert_int_equal(selkie_node_set_tag(node_of(VICTIM), "a", signer_name(i)), 0);
     }
     const struct forged_data data = data_forge(node_of(HOSTILE), *node_self(node_of(VICTIM)), 1, "m2", NULL);
-    network.members[VICTIM].paused_until = network.now + SELKIE_MS(100);
+    network.on_datagram = is_not_for_victim; /* so that gossip does not bring it the data */
     update_relay(HOSTILE, 0, data.identity);
     network_run(&network, SELKIE_MS(10));
     data_relay(HOSTILE, 0, NULL, &data);
     network_run(&network, SELKIE_MS(10));
     assert_string_equal(signer_seen(0, VICTIM).name, "m2");
+    network_run(&network, SELKIE_S(3));
+    network.on_datagram = NULL;
     network_crash(&network, HOSTILE);
     assert_int_equal(selkie_node_join(node_of(VICTIM), "10.0.0.1"), 0);
     network_run(&network, SELKIE_S(3));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "common/test.h"
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
@@ -279,6 +280,50 @@ static void data_of_an_authority_that_is_no_longer_trusted_is_dropped(void **sta
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 1);
 }
 
+/* ---- Memory ---- */
+
+/* Member 0 takes another name, and revokes member 2, while allocations fail from this one on. Returns false if there
+ * were not so many. */
+static bool change_trust_without_memory(uint32_t first_denied) {
+    static struct memory memory;
+    const struct selkie_allocator allocator = memory_allocator(&memory);
+    int error;
+    memory = (struct memory){0};
+    network_init(&network, 3, 1);
+    for (unsigned i = 3; i-- > 0;) {
+        signer_issue(i, "all");
+        network.options.allocator = i == 0 ? &allocator : NULL;
+        network_start(&network, i, "10.0.0.3");
+    }
+    signers_agree(SELKIE_S(10));
+    memory.fail_at = memory.asked + first_denied;
+    memory.from_there = true;
+    assert_int_equal(install(0, "db", "all", SERIAL), 0);
+    error = selkie_node_revoke(node_of(0), authority_revocation(AUTHORITY, "m2", SERIAL + 1));
+    assert_true(error == SELKIE_NODE_E_NO_MEMORY || network_status(&network, 0, 2) != SELKIE_MEMBER_ALIVE);
+    memory.fail_at = 0;
+    if (error != 0) {
+        revoke(0, "m2", SERIAL + 1);
+    }
+    network_crash(&network, 2);
+    signers_agree(SELKIE_S(5));
+    network_run(&network, SELKIE_S(2));
+    assert_string_equal(signer_seen(1, 0).certified_name, "db");
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_LEFT], 1);
+    network_free(&network);
+    assert_int_equal(memory.blocks, 0);
+    return memory.denied > 0;
+}
+
+static void a_change_of_trust_is_completed_after_a_lack_of_memory(void **state) {
+    (void)state;
+    uint32_t first_denied = 1;
+    while (change_trust_without_memory(first_denied)) {
+        first_denied++;
+    }
+    assert_true(first_denied > 3);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(a_credential_that_the_data_exceeds_is_refused_without_an_effect),
@@ -294,6 +339,7 @@ int main(void) {
         NETWORK_TEST(data_that_arrived_before_its_authority_was_trusted_is_verified),
         NETWORK_TEST(removing_the_key_drops_unsigned_data),
         NETWORK_TEST(data_of_an_authority_that_is_no_longer_trusted_is_dropped),
+        NETWORK_TEST(a_change_of_trust_is_completed_after_a_lack_of_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
