@@ -161,3 +161,7 @@ class Refusals(Case):
                 self.assertEqual((code, mark.exists()), (1, False), err)
                 self.assertRegex(err, message)
         self.assertIn("no shared key", voter.run("keys")[2])
+
+
+if __name__ == "__main__":
+    unittest.main()
