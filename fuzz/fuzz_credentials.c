@@ -102,8 +102,8 @@ static void send_input(struct input *input, bool is_gated) {
 
 /* As a restart of the second node, or a restore of the first from a VM snapshot would. */
 static void damage_session(unsigned how) {
-    struct pairwise_session *session = pairwise_session_at(wire.hosts[how % 2].node, &wire.sent[0].to);
-    session = session != NULL ? session : pairwise_session_at(wire.hosts[how % 2].node, &wire.sent[0].from);
+    const struct selkie_inet other = host_address(2 - how % 2);
+    struct pairwise_session *session = pairwise_session_at(wire.hosts[how % 2].node, &other, true);
     if (session != NULL && how < 2) {
         pairwise_session_close(wire.hosts[how % 2].node, session);
     } else if (session != NULL) {

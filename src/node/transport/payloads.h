@@ -81,6 +81,11 @@ static inline bool payload_is_for_members(const unsigned char *payload) {
     return payload_properties_of(payload).is_for_members;
 }
 
+/* Who and Me concern the address at which a member was reached. All others concern the address that it advertises. */
+static inline bool payload_is_contact(const unsigned char *payload) {
+    return payload[0] == PAYLOAD_WHO || payload[0] == PAYLOAD_ME;
+}
+
 static inline bool payload_is_padded(const unsigned char *payload) {
     return payload_properties_of(payload).is_padded;
 }

@@ -128,7 +128,7 @@ static uint64_t hello_id(unsigned member) {
 }
 
 static struct pairwise_session *session_of(unsigned member, unsigned peer) {
-    return pairwise_session_at(node_of(member), address_of(peer));
+    return pairwise_session_at(node_of(member), address_of(peer), true);
 }
 
 static const char *long_rights(void) {
@@ -216,6 +216,51 @@ static void a_revoked_peer_gets_only_handshakes_and_its_revocation(void **state)
     assert_int_equal(network_logged(&network, B, "the certificate of a is revoked"), 1);
     assert_int_equal(selkie_node_set_credential(node_of(A), authority_credential(0, "a", "all", 2)), 0);
     assert_int_equal(ping(A, B) > 0, true);
+}
+
+static void join_all(void) {
+    for (unsigned member = 0; member < MEMBERS; member++) {
+        assert_int_equal(selkie_node_join(node_of(member), "10.0.0.1"), 0);
+    }
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    network_run(&network, SELKIE_S(3));
+}
+
+/* Starts a handshake of A with B, and returns its Hello, which does not arrive. */
+static struct datagram withhold_hello(void) {
+    pairwise_session_close(node_of(A), session_of(A, B));
+    dropped_kind = GATED_HELLO;
+    send_ping(A, B);
+    selkie_node_wake(node_of(A));
+    return seen[A][GATED_HELLO].last;
+}
+
+/* P40.4 */
+static void a_hello_that_is_passed_to_another_member_opens_no_session(void **state) {
+    (void)state;
+    join_all();
+    const struct datagram hello = withhold_hello();
+    const unsigned replies = seen[C][GATED_REPLY].count;
+    inject(address_of(A), C, hello.bytes, hello.size);
+    assert_int_equal(run_and_count(A, SELKIE_MS(10)), 0);
+    assert_int_equal(seen[C][GATED_REPLY].count, replies + 1);
+    replay(&hello);
+    assert_int_equal(run_and_count(A, SELKIE_MS(10)), 1);
+    assert_string_equal(session_of(A, B)->peer.certificate.name, "b");
+}
+
+/* P40.14 */
+static void a_handshake_that_is_relayed_from_another_address_replaces_no_session(void **state) {
+    (void)state;
+    join_all();
+    const uint64_t id = session_of(B, C)->id;
+    const struct datagram hello = withhold_hello();
+    inject(address_of(C), B, hello.bytes, hello.size);
+    network_run(&network, SELKIE_MS(10));
+    inject(address_of(B), A, seen[B][GATED_REPLY].last.bytes, seen[B][GATED_REPLY].last.size);
+    network_run(&network, SELKIE_MS(10));
+    assert_string_equal(pairwise_session_at(node_of(B), address_of(C), false)->peer.certificate.name, "a");
+    assert_true(session_of(B, C)->id == id);
 }
 
 /* P40.5 */
@@ -478,13 +523,15 @@ static void a_new_credential_or_address_gets_new_sessions(void **state) {
     send_ping(A, C);
     selkie_node_wake(node_of(A)); /* its Hello is on its way */
     assert_int_equal(selkie_node_set_credential(node_of(A), authority_credential(0, "a", "all", 2)), 0);
-    assert_int_equal(ping(A, B), 2);
+    send_ping(A, B);
+    assert_int_equal(seen[A][IN_SESSION].count, 2); /* it does not wait for the handshake */
+    assert_int_equal(run_and_count(A, SELKIE_MS(50)), 2);
     assert_int_equal(session_of(B, A)->peer.certificate.serial, 2);
     assert_int_equal(session_of(C, A)->peer.certificate.serial, 2);
     assert_int_equal(selkie_node_move(node_of(A), &moved), 0);
     assert_int_equal(ping(B, A), 1); /* its socket has not moved */
     assert_int_equal(seen[A][GATED_RESET].count, 1);
-    assert_true(selkie_inet_same_address(&session_of(B, A)->peer.address, &moved));
+    assert_true(selkie_inet_same_address(&pairwise_session_at(node_of(B), address_of(A), false)->peer.address, &moved));
 }
 
 /* P40.16 */
@@ -546,6 +593,8 @@ int main(void) {
         WITH_MEMBERS(a_copied_certificate_with_its_public_key_opens_no_session),
         WITH_MEMBERS(a_changed_certificate_is_refused),
         WITH_MEMBERS(a_revoked_peer_gets_only_handshakes_and_its_revocation),
+        WITH_MEMBERS(a_hello_that_is_passed_to_another_member_opens_no_session),
+        WITH_MEMBERS(a_handshake_that_is_relayed_from_another_address_replaces_no_session),
         WITH_MEMBERS(a_replayed_hello_replaces_no_session),
         WITH_MEMBERS(a_repeated_hello_draws_the_stored_reply),
         WITH_MEMBERS(sixteen_payloads_wait_for_two_seconds),

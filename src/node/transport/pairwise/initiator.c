@@ -5,6 +5,7 @@
 
 #include "node/core/state.h"
 #include "node/transport/pairwise/queue.h"
+#include "node/transport/payloads.h"
 
 #define REPEAT_AFTER SELKIE_MS(100)
 #define PAYLOAD_TIMEOUT SELKIE_S(2)
@@ -23,6 +24,7 @@ struct started_handshake {
     struct list_link by_age, unsent;
     struct selkie_inet address;
     struct list waiting;
+    bool is_contact;
     uint64_t created_at;
     size_t first_size; /* of the Noise message; 0: the Hello is not written, and the fields below are not set */
     uint64_t id, authority;
@@ -174,7 +176,7 @@ static void keep_payload(selkie_node *node, struct started_handshake *handshake,
 
 /* P40.6 */
 void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
-                                size_t size) {
+                                size_t size, bool is_contact) {
     struct started_handshake *handshake = find_by_address(node, to);
     if (handshake == NULL) {
         handshake = add_handshake(node, to);
@@ -182,6 +184,7 @@ void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to,
     if (handshake == NULL) {
         return;
     }
+    handshake->is_contact |= is_contact;
     if (has_current_hello(node, handshake) && node->now >= handshake->repeat_after) {
         send_hello(node, handshake);
     }
@@ -210,7 +213,8 @@ bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *ret
 static void finish_handshake(selkie_node *node, struct started_handshake *handshake, struct pairwise_session *session) {
     LIST_EACH (payload, &handshake->waiting, struct waiting_payload, link) {
         if (node->now - payload->since < PAYLOAD_TIMEOUT &&
-            pairwise_session_carries(node, session, &session->address, payload->bytes)) {
+            (session->is_direct || payload_is_contact(payload->bytes)) &&
+            pairwise_session_carries(node, session, payload->bytes)) {
             pairwise_session_send(node, session, payload->bytes, payload->size);
         }
     }
@@ -219,7 +223,7 @@ static void finish_handshake(selkie_node *node, struct started_handshake *handsh
 
 void pairwise_initiator_adopt(selkie_node *node, struct pairwise_session *session) {
     struct started_handshake *handshake = find_by_address(node, &session->address);
-    if (handshake != NULL && own_claim_is_current(node, &session->own)) {
+    if (handshake != NULL && session->is_direct && own_claim_is_current(node, &session->own)) {
         finish_handshake(node, handshake, session);
     }
 }
@@ -229,6 +233,14 @@ void pairwise_initiator_queue_reply(selkie_node *node, const struct gated *reply
         const uint64_t hash = pairwise_hash(node, &reply->from, reply->bytes, reply->size);
         fair_queue_push(node, &node->pairwise.replies, reply, hash);
     }
+}
+
+/* P40.4: anybody can pass our Hello on to another member, whose Reply is then valid. */
+static bool is_expected_peer(const selkie_node *node, const struct started_handshake *handshake,
+                             const struct certified_peer *peer) {
+    struct selkie_member member;
+    return selkie_inet_same_address(&peer->address, &handshake->address) ||
+           (handshake->is_contact && !node_find_active(node, &handshake->address, &member));
 }
 
 static void open_session(selkie_node *node, struct started_handshake *handshake, const struct gated *reply,
@@ -263,7 +275,8 @@ void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *repl
         return;
     }
     struct selkie_reader reader = {payload, second.size - NOISE_SECOND_OVERHEAD, false};
-    if (introduction_read(&reader, &introduction) && introduction_verify(node, &introduction, remote_static, reply)) {
+    if (introduction_read(&reader, &introduction) && is_expected_peer(node, handshake, &introduction.peer) &&
+        introduction_verify(node, &introduction, remote_static, reply)) {
         open_session(node, handshake, reply, &introduction, &keys);
     }
     sodium_memzero(&keys, sizeof keys);

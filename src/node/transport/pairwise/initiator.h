@@ -4,9 +4,10 @@
 
 #include "node/transport/pairwise/session.h"
 
-/* Starts a handshake, or repeats its Hello. The payload waits for the new session; with size 0 there is none. */
+/* Starts a handshake, or repeats its Hello. The payload waits for the new session; with size 0 there is none.
+ * `is_contact`: it is for Who or Me, so the peer need not advertise this address. */
 void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
-                                size_t size);
+                                size_t size, bool is_contact);
 
 bool pairwise_initiator_is_connecting(const selkie_node *node, const struct selkie_inet *to);
 

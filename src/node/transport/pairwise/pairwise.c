@@ -29,11 +29,16 @@ static void draw_secrets(selkie_node *node) {
 
 /* ---- Sending ---- */
 
-/* P40.15 */
-static struct pairwise_session *session_for_sending(const selkie_node *node, const struct selkie_inet *to) {
-    struct pairwise_session *session = pairwise_session_at(node, to);
+/* P40.14, P40.15 */
+static struct pairwise_session *session_for_sending(const selkie_node *node, const struct selkie_inet *to,
+                                                    const unsigned char *payload) {
+    struct pairwise_session *session = pairwise_session_at(node, to, true);
+    struct pairwise_session *indirect = payload_is_contact(payload) ? pairwise_session_at(node, to, false) : NULL;
+    if (indirect != NULL && (session == NULL || indirect->created_at > session->created_at)) {
+        session = indirect;
+    }
     const bool is_usable =
-        session != NULL && pairwise_session_is_valid(node, session) && own_claim_is_current(node, &session->own);
+        session != NULL && pairwise_session_is_valid(node, session) && own_claim_covers(node, &session->own, payload);
     return is_usable ? session : NULL;
 }
 
@@ -43,11 +48,11 @@ static bool is_silent(const selkie_node *node, const struct pairwise_session *se
 }
 
 bool pairwise_is_silent(const selkie_node *node, const struct selkie_inet *to) {
-    const struct pairwise_session *session = session_for_sending(node, to);
+    const struct pairwise_session *session = pairwise_session_at(node, to, true);
     return session != NULL && is_silent(node, session);
 }
 
-/* Starts a handshake that replaces the session, at most once a second. The payload waits for it. */
+/* Starts a handshake that replaces the session, at most once a second. The payload waits for it, unless `size` is 0. */
 static void renew_session(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
                           size_t size) {
     if (!pairwise_initiator_is_connecting(node, &session->address)) {
@@ -56,24 +61,29 @@ static void renew_session(selkie_node *node, struct pairwise_session *session, c
         }
         session->renew_after = node->now + RENEW_INTERVAL;
     }
-    pairwise_initiator_connect(node, &session->address, payload, size);
+    pairwise_initiator_connect(node, &session->address, payload, size, payload_is_contact(payload));
+}
+
+static bool needs_renewal(const selkie_node *node, const struct pairwise_session *session) {
+    const uint64_t age_max = session->is_initiator ? INITIATOR_RENEWS_AFTER : RESPONDER_RENEWS_AFTER;
+    return node->now - session->created_at >= age_max || is_silent(node, session) ||
+           !own_claim_is_current(node, &session->own);
 }
 
 void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload, size_t size) {
     draw_secrets(node);
-    struct pairwise_session *session = session_for_sending(node, to);
+    struct pairwise_session *session = session_for_sending(node, to, payload);
     if (session == NULL) {
-        pairwise_initiator_connect(node, to, payload, size);
+        pairwise_initiator_connect(node, to, payload, size, payload_is_contact(payload));
         return;
     }
-    if (!pairwise_session_carries(node, session, to, payload)) { /* the member may have a new certificate */
+    if (!pairwise_session_carries(node, session, payload)) { /* the member may have a new certificate */
         renew_session(node, session, payload, size);
         return;
     }
     pairwise_session_send(node, session, payload, size);
-    const uint64_t age_max = session->is_initiator ? INITIATOR_RENEWS_AFTER : RESPONDER_RENEWS_AFTER;
-    if (node->now - session->created_at >= age_max || is_silent(node, session)) { /* P40.14 */
-        renew_session(node, session, NULL, 0);
+    if (needs_renewal(node, session)) {
+        renew_session(node, session, payload, 0);
     }
 }
 
@@ -83,7 +93,7 @@ void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsign
 static void receive_reset(selkie_node *node, const struct gated *reset) {
     const uint64_t id = gated_number(reset, 1), counter = gated_number(reset, GATED_HEAD);
     struct pairwise_session *session = pairwise_session_by_remote_id(node, id, &reset->from);
-    unsigned char payload[PAYLOAD_MAX];
+    unsigned char payload[PAYLOAD_MAX] = {0};
     if (session == NULL) {
         return;
     }
@@ -204,7 +214,8 @@ static void note_received(selkie_node *node, struct pairwise_session *session, c
         pairwise_responder_confirm(node, session);
         pairwise_initiator_adopt(node, session);
     }
-    struct pairwise_session *current = session->is_current ? session : pairwise_session_at(node, &session->address);
+    struct pairwise_session *current =
+        session->is_current ? session : pairwise_session_at(node, &session->address, session->is_direct);
     if (current != NULL) {
         current->unanswered_since = NEVER;
     }
@@ -224,14 +235,11 @@ static bool names_other_source(const struct opened *opened) {
            !selkie_inet_same_address(&source, &opened->peer->address);
 }
 
-/* The advertised address is the sender of a payload. Only Who and Me concern the address at which the peer was reached. */
 static bool admit_payload(selkie_node *node, struct pairwise_session *session, struct opened *opened) {
-    const bool is_contact = opened->payload[0] == PAYLOAD_WHO || opened->payload[0] == PAYLOAD_ME;
     opened->kind = OPENED_IN_SESSION;
     opened->peer = &session->peer;
-    opened->sender = is_contact ? session->address : session->peer.address;
-    return !names_other_source(opened) &&
-           pairwise_session_carries(node, session, &session->peer.address, opened->payload);
+    opened->sender = payload_is_contact(opened->payload) ? session->address : session->peer.address;
+    return !names_other_source(opened) && pairwise_session_carries(node, session, opened->payload);
 }
 
 static bool open_in_session(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cursor.h"
+#include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
 #include "node/transport/opened.h"
@@ -26,13 +27,32 @@ static uint64_t own_certificate_mark(const selkie_node *node) {
     return mark;
 }
 
+static uint64_t hash_text(const selkie_node *node, const char *text) {
+    return codec_secret_hash(node->pairwise.hash_secret, text, strlen(text));
+}
+
 struct own_claim own_claim_of(const selkie_node *node) {
-    return (struct own_claim){*node_self(node), own_certificate_mark(node)};
+    const struct certificate *own = trust_own(node);
+    return (struct own_claim){.address = *node_self(node),
+                              .certificate = own_certificate_mark(node),
+                              .authority = own->authority,
+                              .name = hash_text(node, own->name),
+                              .rights = hash_text(node, own->rights)};
 }
 
 bool own_claim_is_current(const selkie_node *node, const struct own_claim *claim) {
     return claim->certificate == own_certificate_mark(node) &&
            selkie_inet_same_address(&claim->address, node_self(node));
+}
+
+bool own_claim_covers(const selkie_node *node, const struct own_claim *claim, const unsigned char *payload) {
+    if (own_claim_is_current(node, claim)) {
+        return true;
+    }
+    const struct own_claim current = own_claim_of(node);
+    return selkie_inet_same_address(&claim->address, &current.address) && claim->name == current.name &&
+           (claim->rights == current.rights || !payload_is_for_members(payload)) &&
+           trust_find_authority(node, claim->authority) != NULL;
 }
 
 /* ---- The tables. An ID is its own hash ---- */
@@ -41,18 +61,21 @@ struct pairwise_session *pairwise_session_find(const selkie_node *node, uint64_t
     return CONTAINER_OF(hash_table_find(&node->pairwise.sessions.by_id, id), struct pairwise_session, by_id);
 }
 
-static struct pairwise_session *find_at(const selkie_node *node, const struct selkie_inet *address, bool is_current) {
+static struct pairwise_session *find_at(const selkie_node *node, const struct selkie_inet *address, bool is_direct,
+                                        bool is_current) {
     const uint64_t hash = pairwise_hash(node, address, NULL, 0);
     HASH_TABLE_EACH_MATCH (session, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
-        if (session->is_current == is_current && selkie_inet_same_address(&session->address, address)) {
+        if (session->is_direct == is_direct && session->is_current == is_current &&
+            selkie_inet_same_address(&session->address, address)) {
             return session;
         }
     }
     return NULL;
 }
 
-struct pairwise_session *pairwise_session_at(const selkie_node *node, const struct selkie_inet *address) {
-    return find_at(node, address, true);
+struct pairwise_session *pairwise_session_at(const selkie_node *node, const struct selkie_inet *address,
+                                             bool is_direct) {
+    return find_at(node, address, is_direct, true);
 }
 
 bool pairwise_session_has_source(const struct pairwise_session *session, const struct selkie_inet *from) {
@@ -93,6 +116,7 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
                                          .source = *address,
                                          .own = own_claim_of(node),
                                          .peer.address = introduction->peer.address,
+                                         .is_direct = selkie_inet_same_address(address, &introduction->peer.address),
                                          .created_at = node->now,
                                          .unanswered_since = NEVER};
     session->peer.certificate = certificate_copy(certificate, session->certificate);
@@ -115,8 +139,8 @@ void pairwise_session_close(selkie_node *node, struct pairwise_session *session)
 
 /* P40.14: the peer may still send in the former session, unless that is of its previous process. */
 static void replace_sessions(selkie_node *node, struct pairwise_session *session) {
-    struct pairwise_session *oldest = find_at(node, &session->address, false);
-    struct pairwise_session *former = find_at(node, &session->address, true);
+    struct pairwise_session *oldest = find_at(node, &session->address, session->is_direct, false);
+    struct pairwise_session *former = find_at(node, &session->address, session->is_direct, true);
     if (oldest != NULL) {
         pairwise_session_close(node, oldest);
     }
@@ -158,19 +182,16 @@ bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_se
 /* ---- Datagrams ---- */
 
 /* P40.18 */
-bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const struct selkie_inet *member,
-                              const unsigned char *payload) {
+bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const unsigned char *payload) {
     struct signed_data data;
     if (!payload_is_for_members(payload) || node->keys.count > 0) {
         return true;
     }
-    if (!selkie_inet_same_address(member, &session->peer.address)) {
-        return false;
-    }
     if (session->member_epoch == 1 + node->pairwise.epoch) {
         return true;
     }
-    if (!signed_data_find(node, member, &data) || strcmp(data.certificate.name, session->peer.certificate.name) != 0) {
+    if (!signed_data_find(node, &session->peer.address, &data) ||
+        strcmp(data.certificate.name, session->peer.certificate.name) != 0) {
         return false;
     }
     session->member_epoch = 1 + node->pairwise.epoch;
@@ -197,7 +218,7 @@ void pairwise_session_send(selkie_node *node, struct pairwise_session *session, 
     selkie_put_u64(&writer, session->remote_id);
     selkie_put_u64(&writer, ++session->counter);
     selkie_put_u64(&writer, nonce.random);
-    selkie_put_u32(&writer, trust_find_authority(node, trust_own(node)->authority)->revocations.digest);
+    selkie_put_u32(&writer, trust_find_authority(node, session->own.authority)->revocations.digest);
     if (size > 0) {
         note_sent(node, session, nonce.counter, payload, size);
         selkie_put(&writer, payload, size);

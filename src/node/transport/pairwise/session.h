@@ -3,8 +3,9 @@
  *     form 1, ID 8, counter 8, random 8, encrypted (digest of revocations 4, payload), tag 16
  *
  * A session belongs to the address at which its handshake took place, because the peer has proved that it receives
- * there. The address that the peer advertises is only its claim. An address has up to two sessions: we send in the
- * current one, and receive in both. */
+ * there. It is *direct* if the peer also advertises that address. Other sessions arise behind a NAT, or if somebody
+ * redirects a handshake. We send only Who and Me in them, and they never replace a direct session. An address has up to
+ * two sessions of each kind: we send in the current one, and receive in both. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_SESSION_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_SESSION_H
 
@@ -19,10 +20,15 @@ enum { PAIRWISE_HEAD = 25, PAIRWISE_DIGEST_SIZE = 4, PAIRWISE_OVERHEAD = 45, PAI
 struct own_claim {
     struct selkie_inet address;
     uint64_t certificate; /* a part of its signature */
+    uint64_t authority;
+    uint64_t name, rights; /* hashes */
 };
 
 struct own_claim own_claim_of(const selkie_node *node);
 bool own_claim_is_current(const selkie_node *node, const struct own_claim *claim);
+
+/* Returns true if the peer would judge this payload by the claim as it would by our current certificate. */
+bool own_claim_covers(const selkie_node *node, const struct own_claim *claim, const unsigned char *payload);
 
 struct pairwise_session {
     struct hash_link by_id, by_address, by_remote_id;
@@ -37,6 +43,7 @@ struct pairwise_session {
     struct own_claim own;
     struct certified_peer peer;
     struct answered_hello *unconfirmed; /* NULL: it is confirmed */
+    bool is_direct;
     bool is_current;
     bool is_initiator;
     uint64_t created_at;
@@ -61,7 +68,8 @@ uint64_t pairwise_session_draw_id(selkie_node *node, uint64_t authority);
 
 /* These return NULL if there is none. */
 struct pairwise_session *pairwise_session_find(const selkie_node *node, uint64_t id);
-struct pairwise_session *pairwise_session_at(const selkie_node *node, const struct selkie_inet *address);
+struct pairwise_session *pairwise_session_at(const selkie_node *node, const struct selkie_inet *address,
+                                             bool is_direct);
 struct pairwise_session *pairwise_session_by_remote_id(const selkie_node *node, uint64_t remote_id,
                                                        const struct selkie_inet *from);
 
@@ -71,9 +79,8 @@ bool pairwise_session_has_source(const struct pairwise_session *session, const s
 /* Returns true if the session has not expired, and its peer is neither revoked nor untrusted. */
 bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_session *session);
 
-/* Returns true if this kind of payload may travel in the session, to or from the member at this address. */
-bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const struct selkie_inet *member,
-                              const unsigned char *payload);
+/* Returns true if this kind of payload may travel in the session, to or from the address that its peer advertises. */
+bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const unsigned char *payload);
 
 /* Sends a payload. With size 0, the datagram only confirms the session. */
 void pairwise_session_send(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
