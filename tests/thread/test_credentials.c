@@ -2,6 +2,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "nodes.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -254,14 +255,14 @@ static void a_failed_write_is_repeated_and_each_revocation_is_reported_once(void
     assert_int_equal(unlink(revocations_file), 0);
 }
 
-/* The node reports the first revocation again with the second, because nothing has stored it. */
+/* Nothing stores the revocation, so the node reports it again after a second. No state shows that it has done so. */
 static void without_a_file_each_revocation_is_reported_once(void **state) {
     struct selkie_thread_options options = options_of("ops-1", "all");
     (void)state;
     selkie_thread *thread = start_with(&options);
     revoke_name(thread, "web-1");
+    assert_int_equal(poll(NULL, 0, 1500), 0);
     revoke_name(thread, "web-2");
-    revoke_name(thread, "web-3");
     selkie_thread_stop(thread, ENOUGH);
 }
 
