@@ -67,7 +67,7 @@ static void print_unconfirmed(const json_t *members) {
     }
 }
 
-static void print_report(const struct revoking *revoking) {
+static void print_confirmations(const struct revoking *revoking) {
     const json_t *report = revoking->report, *single = revocations_single(revoking->plan);
     const size_t confirmed = (size_t)json_count_of(report, "confirmed");
     if (single != NULL) {
@@ -77,6 +77,10 @@ static void print_report(const struct revoking *revoking) {
     }
     printf(": %zu %s confirmed\n", confirmed, confirmed == 1 ? "member has" : "members have");
     print_unconfirmed(json_object_get(report, "unconfirmed"));
+    (void)fflush(stdout); /* endorsing may take a while */
+}
+
+static void print_records(const json_t *report) {
     print_keys("These keys were last written by a revoked member, and are now endorsed. Review them:\n",
                json_object_get(report, "endorsed"));
     print_keys("These keys remain orphans. Run `selkie kv endorse` on a member with store:*:\n",
@@ -117,11 +121,15 @@ static bool finish(struct revoking *revoking, struct error *error) {
                                 "records: check `selkie credentials` on another member");
     }
     warn_of_survivors(revoking);
-    const bool is_asked = revoke_confirm(revoking, error), is_endorsed = revoke_endorse(revoking, error);
+    const bool is_asked = revoke_confirm(revoking, error);
+    if (!revoking->options->json) {
+        print_confirmations(revoking);
+    }
+    const bool is_endorsed = revoke_endorse(revoking, error);
     if (revoking->options->json) {
         json_print(stdout, json_incref(revoking->report));
     } else {
-        print_report(revoking);
+        print_records(revoking->report);
     }
     return is_asked && is_endorsed && is_confirmed(revoking, error);
 }

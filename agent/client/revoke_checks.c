@@ -85,7 +85,9 @@ static json_t *request_records(struct revoking *revoking, const json_t *revocati
         json_put(body, "signer", json_text(json_text_of(revocation, "name")));
         json_put(body, "before", json_count(json_count_of(revocation, "before")));
     }
-    return kv_request_endorsement(revoking->options, body, &revoking->code, error);
+    struct client_options patient = *revoking->options;
+    patient.takes_long = !is_dry_run;
+    return kv_request_endorsement(&patient, body, &revoking->code, error);
 }
 
 /* Returns the keys of the records that the agent may, or may not, endorse. */
@@ -99,21 +101,6 @@ static json_t *select_keys(const json_t *records, bool is_allowed) {
         }
     }
     return keys;
-}
-
-bool revoke_endorse(struct revoking *revoking, struct error *error) {
-    json_t *new = select_new(revoking), *single = revocations_single(revoking->plan);
-    const bool is_needed = has_store(revoking) && (single != NULL || json_object_size(new) > 0);
-    json_t *records = is_needed ? request_records(revoking, single, false, error) : json_array();
-    json_put(revoking->report, "endorsed", select_keys(records, true));
-    json_put(revoking->report, "not_endorsed", select_keys(records, false));
-    const bool good = records != NULL;
-    json_decref(records);
-    json_decref(new);
-    if (!good) {
-        error_prefix(error, "run `selkie kv endorse`, because endorsing the records failed: ");
-    }
-    return good;
 }
 
 static bool may_write(const char *rights) {
@@ -165,6 +152,44 @@ static bool check_records(struct revoking *revoking, json_t *plan, struct error 
         }
     }
     return true;
+}
+
+/* An agent that is not synced may lack records of the revoked members, and accepts them no longer. */
+static void warn_if_unsynced(const struct revoking *revoking) {
+    json_t *agent = client_try_agent_info(revoking->options);
+    const bool is_alone = json_array_size(json_object_get(revoking->view, "members")) <= 1;
+    if (json_is_false(json_object_get(json_object_get(agent, "kv"), "synced")) && !is_alone &&
+        !has_only_readers(revoking, revoking->plan)) {
+        fprintf(stderr, "selkie revoke: warning: this agent has just started, and may lack records: also run "
+                        "`selkie kv endorse` on another member\n");
+    }
+    json_decref(agent);
+}
+
+/* Endorsing waits until the store is synced, so a dry run first tells whether there is anything to wait for. */
+static json_t *endorse_records(struct revoking *revoking, const json_t *revocation, struct error *error) {
+    warn_if_unsynced(revoking);
+    json_t *records = request_records(revoking, revocation, true, error);
+    if (json_array_size(records) == 0) {
+        return records;
+    }
+    json_decref(records);
+    return request_records(revoking, revocation, false, error);
+}
+
+bool revoke_endorse(struct revoking *revoking, struct error *error) {
+    json_t *added = select_new(revoking), *single = revocations_single(revoking->plan);
+    const bool is_needed = has_store(revoking) && (single != NULL || json_object_size(added) > 0);
+    json_t *records = is_needed ? endorse_records(revoking, single, error) : json_array();
+    json_put(revoking->report, "endorsed", select_keys(records, true));
+    json_put(revoking->report, "not_endorsed", select_keys(records, false));
+    const bool good = records != NULL;
+    json_decref(records);
+    json_decref(added);
+    if (!good) {
+        error_prefix(error, "run `selkie kv endorse`, because endorsing the records failed: ");
+    }
+    return good;
 }
 
 /* ---- Other checks ---- */

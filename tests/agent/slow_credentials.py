@@ -22,7 +22,7 @@ def identities_at(agent):
 
 def leadership(agent):
     election = request(agent, "GET", "leader?election=db")[1]
-    return election["leader"] and (election["leader"]["name"], election["term"])
+    return election["leader"] and (election["leader"]["name"], election["leader"]["term"])
 
 
 class Procedures(CertifiedCase):

@@ -1,14 +1,23 @@
 """`selkie revoke` with real agents."""
 
+import contextlib
 import json
 import os
 import signal
+import socket
 import time
 import unittest
 
 from _agents import _selkie, request, until
 from _certified import Authority, CertifiedCase, import_text, install, live_names, revoked_names, until_joined
 from _clock import HOUR, Clock
+
+
+@contextlib.contextmanager
+def silent_address():
+    with socket.socket(type=socket.SOCK_DGRAM) as silent:
+        silent.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{silent.getsockname()[1]}"
 
 
 class Revoke(CertifiedCase):
@@ -39,6 +48,7 @@ class Revoke(CertifiedCase):
     def test_it_returns_when_all_live_members_have_stored_the_revocation(self):
         db, web = self.start("db-1", join=self.ops), self.start("web-1", "none", join=self.ops)
         until_joined(self.ops, db, web)
+        self.succeed(self.ops.run("wait", "--synced"))
         began = time.monotonic()
         self.assertEqual(self.revoke("db-1"), (0, "revoked db-1: 2 members have confirmed\n", ""))
         self.assertLess(time.monotonic() - began, 9, "it has waited for its timeout")
@@ -105,7 +115,8 @@ class Revoke(CertifiedCase):
         self.assert_needs_force("such as b.web", "--group", "web", "--keep", new)
         self.succeed(install(second, new.read_text()))
         result = self.revoke("--group", "web", "--keep", new)
-        self.assertEqual(result, (0, "revoked the older credentials of *.web: 3 members have confirmed\n", ""))
+        self.assertEqual(self.succeed(result), "revoked the older credentials of *.web: 3 members have confirmed\n")
+        self.assertNotIn("stays a member", result[2])
 
     def test_numbers_rise_above_what_only_the_agent_knows(self):
         future = 4102444800 * 10**6
@@ -147,7 +158,7 @@ class Revoke(CertifiedCase):
         db, web = self.start("db-1", join=self.ops), self.start("web-1", join=self.ops)
         until_joined(self.ops, db, web)
         result = import_text(self.ops, self.printed("db-1"))
-        self.assertEqual(result, (0, "revoked db-1: 2 members have confirmed\n", ""))
+        self.assertEqual(result[:2], (0, "revoked db-1: 2 members have confirmed\n"))
         self.printed("old-1", "--force")
         copy = self.folder / "copy"
         copy.write_bytes(self.ledger.read_text().replace("\n", "\r\n").encode("utf-16"))
@@ -166,6 +177,12 @@ class Revoke(CertifiedCase):
         line = self.printed("db-1", "--force")
         until_joined(self.ops, self.start("db-1", join=self.ops))
         self.refuse(import_text(self.ops, line), "db-1 stays a member", 0)
+
+    def test_a_store_that_is_not_synced_draws_a_warning_and_delays_nothing(self):
+        """The store waits for a seed that never answers, and its only other member has no store."""
+        fresh = self.start("ops-2", "all", "--join", self.enterContext(silent_address()))
+        until_joined(fresh, self.start("web-1", "none", join=fresh))
+        self.refuse(self.revoke("old-1", "--force", agent=fresh), "may lack records", 0)
 
     def test_more_than_16384_names_need_force(self):
         """The limit is checked before the signatures are."""
