@@ -1,7 +1,7 @@
 /* Keeps a drain with its owner across a restart. The node's snapshot has drains without an owner, so the file of
  * registrations says which of them are those of client sockets. The registry takes these away from the node at the
  * start, and holds them until their instances return. It also holds a drain of the operator while a client has the
- * instance. `held` is an object that only these functions use. */
+ * instance. After a crash between the two writes, the drain of an attached instance counts as the operator's. `held` is an object that only these functions use. */
 #ifndef SELKIE_AGENT_REGISTRY_DRAINS_H
 #define SELKIE_AGENT_REGISTRY_DRAINS_H
 

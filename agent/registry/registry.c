@@ -375,7 +375,9 @@ static void restore_entry(void *context, const struct definition *definition) {
         (void)put_registration(agent, definition, true); /* for registry_remove_evicted */
         return;
     }
-    bool is_offered = check_right(agent, definition, &error) && offer(agent, definition, true, &error);
+    /* A client had the instance, so a drain in the snapshot is its own, even if a crash kept it out of this file. */
+    const bool is_new = !is_of_client(definition);
+    bool is_offered = check_right(agent, definition, &error) && offer(agent, definition, is_new, &error);
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,

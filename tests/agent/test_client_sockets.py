@@ -378,6 +378,16 @@ class Drains(Case):
             self.attach(self.web, "web:2", resumed=True)
             self.assertEqual(instances(agent), {"web:1": "draining", "web:2": "draining"})
 
+    def test_a_stored_instance_stays_drained_if_only_the_snapshot_was_written(self):
+        agent = self.serve()
+        self.register(self.web, "web:1")
+        file = pathlib.Path(f"{self.snapshot}.registrations")
+        before = file.read_text()
+        self.drain(self.web)
+        stop(agent)
+        file.write_text(before)
+        self.assertEqual(instances(self.serve()), {"web:1": "draining"})
+
     def test_a_client_neither_inherits_nor_ends_the_drain_of_the_operator(self):
         agent = self.serve()
         self.attach(agent)
