@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import re
 import signal
 import threading
 import time
@@ -18,6 +19,10 @@ def store_of(agent):
 
 def identities_at(agent):
     return {(member["name"], member["generation"]) for member in agent.json("members")["members"]}
+
+
+def ticks_of(agent):
+    return re.findall(r'"payload": ?"(\d+)"', agent.log.with_suffix(".ticks").read_text())
 
 
 def leadership(agent):
@@ -111,7 +116,7 @@ class Procedures(CertifiedCase):
         key, agents = self.key_file(), []
         for name in ("db-1", "db-2", "db-3"):
             config = write_secret(self.folder / f"{name}.conf", f"key {key}\n")
-            handler = f"event:tick=sh -c 'echo $(cat) >>{self.folder}/{name}.ticks'"
+            handler = f"event:tick=sh -c 'cat >>{self.folder}/{name}.ticks'"
             flags = ("--config", config, "--name", name, "--election", "db quorum=2", "--on", handler, *PATIENT)
             agents.append(self.agents.start(*flags, name=name, join=agents[0] if agents else None))
         until_joined(*agents)
@@ -144,8 +149,7 @@ class Procedures(CertifiedCase):
                     count = len(sent)
                     until(lambda: len(sent) >= count + 2 * len(agents))
         for agent in agents:
-            ticks = agent.log.with_suffix(".ticks")
-            until(lambda: sorted(ticks.read_text().split()) == sorted(sent), agent)
+            until(lambda: sorted(ticks_of(agent)) == sorted(sent), agent)
             until(lambda: set(store_of(agent)) == {f"tick/{number}" for number in sent}, agent)
             self.assertEqual(leadership(agent), leader)
         self.assertIn("the migration is complete", self.succeed(agents[0].run("credentials", "--check")))
