@@ -1,6 +1,6 @@
 /* What credentials cost, against a shared key in the same run: bench_credentials [MEMBERS]
  *
- * The clusters are simulated. It exits with status 2 if a figure exceeds its limit in docs/dev/performance.md. */
+ * The clusters are simulated. It exits with status 2 if a simulated figure exceeds its limit. CPU times are only printed. */
 #include "bench/common.h"
 #include "common/authority.h"
 #include "common/network.h"

@@ -130,7 +130,7 @@ def members_of(owner: str, body: str, is_enum: bool) -> list[Entry]:
     for comment, declarations in split(body, "," if is_enum else ";"):
         items = []
         for source, note in declarations:
-            source = re.sub(r"^SELKIE_RENAMED_\(((?:[^(),]|\([^()]*\))*),.*", r"\1", signature_of(source))
+            source = re.sub(r"^SELKIE_\w+_\(((?:[^(),]|\([^()]*\))*),.*", r"\1", signature_of(source))
             if re.search(r"\breserved|deprecated_", source, re.I) or note.startswith(("deprecated", "private")):
                 continue
             if is_enum:

@@ -38,6 +38,13 @@ extern "C" {
     }
 #endif
 
+/* A field that has taken the place of a reserved one, which is larger on some machines. */
+#define SELKIE_IN_RESERVED_(field, reserved_field)                                                                     \
+    union {                                                                                                            \
+        field;                                                                                                         \
+        reserved_field;                                                                                                \
+    }
+
 typedef struct selkie selkie; /* an engine */
 
 /* Convert milliseconds and seconds to microseconds, the unit of all times and durations. */

@@ -38,6 +38,9 @@ class Tables(unittest.TestCase):
         self.assertEqual(pause[2:], ["-", "-", "0"])
         self.assertLess(float(partition[2].removesuffix(" s")), 10)
 
+    def test_credentials_stay_within_their_simulated_limits(self):
+        self.assertEqual(self.rows(BUILD / "bench/bench_credentials", 50)[-1][:3], ["50", "members,", "credentials:"])
+
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_a_cluster_of_agents_is_measured(self):
         flags = "--systems selkie --members 3 --crashes 1 --rest 2 --partition 1".split()

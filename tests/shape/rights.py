@@ -14,11 +14,13 @@ texts = {
 }
 complaints = []
 for right, column in table:
+    if right in ("ALL", "NONE"):  # nothing needs these
+        continue
     listed = set(re.findall(r"[\w/]+\.[ch]", column))
     found = {name for name, text in texts.items() if re.search(rf"\bRIGHT_{right}\b", text)}
     complaints += [f"{name} checks RIGHT_{right}: add it to the table in rights.h" for name in sorted(found - listed)]
     complaints += [f"rights.h lists {name} for RIGHT_{right}, but it has no check" for name in sorted(listed - found)]
-    if not found and right not in ("ALL", "NONE"):
+    if not found:
         complaints.append(f"nothing checks RIGHT_{right}")
 complaints += [f"{name} checks a right by its text" for name, text in texts.items() if "selkie_rights_allow" in text]
 _tree.finish(complaints, len(table), "rights")

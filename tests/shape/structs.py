@@ -57,7 +57,7 @@ names = handed_out(structs)
 complaints = [
     f"struct {name} is handed out, and has no reserved room: end it as struct selkie_member ends"
     for name in names
-    if not any(re.search(rf"\b{room}\[\d+\];", structs[name]) for room in ROOM)
+    if not any(re.search(rf"\b{room}\[\d+\]\)?;", structs[name]) for room in ROOM)
 ]
 now, before = sizes_of(names), SIZES.read_text().splitlines()
 known = [line.split()[0] for line in before]

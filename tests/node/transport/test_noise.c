@@ -84,7 +84,7 @@ static void assert_key_encrypts(const unsigned char *key, const char *plaintext_
     assert_memory_equal(ciphertext, expected.bytes, expected.size);
 }
 
-/* P40.1 */
+/* Rules: P40.1 */
 static void both_sides_produce_the_test_vector(void **state) {
     struct bytes written;
     (void)state;

@@ -2,6 +2,7 @@
  * payload has gone there and back. The test has the gate key, and reads and forges gated messages. */
 #include "node/fixture.h"
 
+#include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 #include "node/transport/pairwise/queue.h"
@@ -139,7 +140,7 @@ static const char *long_rights(void) {
 
 /* ---- Handshakes ---- */
 
-/* P40.2, P40.3 */
+/* Rules: P40.2, P40.3 */
 static void one_handshake_serves_both_directions(void **state) {
     (void)state;
     assert_int_equal(ping(A, B), 1);
@@ -152,7 +153,7 @@ static void one_handshake_serves_both_directions(void **state) {
     assert_memory_equal(&session_of(B, A)->peer.address, node_self(node_of(A)), sizeof(struct selkie_inet));
 }
 
-/* P40.3 */
+/* Rules: P40.3 */
 static void other_authorities_and_clusters_get_no_reply(void **state) {
     (void)state;
     start_as(A, authority_credential(1, "a", "all", 1));
@@ -174,7 +175,7 @@ static unsigned ping_with_certificate(const char *text) {
     return ping(A, B) + ping(C, A);
 }
 
-/* P40.4 */
+/* Rules: P40.4 */
 static void a_copied_certificate_is_refused(void **state) {
     (void)state;
     assert_int_equal(ping_with_certificate(authority_credential(0, "victim", "all", 1)), 0);
@@ -182,7 +183,7 @@ static void a_copied_certificate_is_refused(void **state) {
     assert_int_equal(network_logged(&network, C, "the certificate of victim belongs to another key"), 1);
 }
 
-/* P40.1 */
+/* Rules: P40.1 */
 static void a_copied_certificate_with_its_public_key_opens_no_session(void **state) {
     static struct credential copied;
     uint32_t line;
@@ -194,7 +195,7 @@ static void a_copied_certificate_with_its_public_key_opens_no_session(void **sta
     assert_null(session_of(C, A));
 }
 
-/* P40.4 */
+/* Rules: P40.4 */
 static void a_changed_certificate_is_refused(void **state) {
     (void)state;
     node_of(A)->trust->credential->certificate[1] ^= 2; /* its serial */
@@ -203,7 +204,7 @@ static void a_changed_certificate_is_refused(void **state) {
     assert_int_equal(network_logged(&network, C, "the certificate of a is not from a trusted authority"), 1);
 }
 
-/* P40.4, P40.19 */
+/* Rules: P40.4, P40.19 */
 static void a_revoked_peer_gets_only_handshakes_and_its_revocation(void **state) {
     (void)state;
     assert_int_equal(ping(A, B), 1);
@@ -235,7 +236,7 @@ static struct datagram withhold_hello(void) {
     return seen[A][GATED_HELLO].last;
 }
 
-/* P40.4 */
+/* Rules: P40.4 */
 static void a_hello_that_is_passed_to_another_member_opens_no_session(void **state) {
     (void)state;
     join_all();
@@ -249,7 +250,7 @@ static void a_hello_that_is_passed_to_another_member_opens_no_session(void **sta
     assert_string_equal(session_of(A, B)->peer.certificate.name, "b");
 }
 
-/* P40.14 */
+/* Rules: P40.14 */
 static void a_handshake_that_is_relayed_from_another_address_replaces_no_session(void **state) {
     (void)state;
     join_all();
@@ -263,7 +264,7 @@ static void a_handshake_that_is_relayed_from_another_address_replaces_no_session
     assert_true(session_of(B, C)->id == id);
 }
 
-/* P40.5 */
+/* Rules: P40.5 */
 static void a_replayed_hello_replaces_no_session(void **state) {
     (void)state;
     assert_int_equal(ping(A, B), 1);
@@ -279,7 +280,7 @@ static void a_replayed_hello_replaces_no_session(void **state) {
     assert_int_equal(node_of(B)->pairwise.sessions.by_id.count, 1);
 }
 
-/* P40.6 */
+/* Rules: P40.6 */
 static void a_repeated_hello_draws_the_stored_reply(void **state) {
     (void)state;
     dropped_kind = GATED_REPLY;
@@ -292,7 +293,7 @@ static void a_repeated_hello_draws_the_stored_reply(void **state) {
     assert_memory_equal(seen[B][GATED_REPLY].message, first.message, first.size);
 }
 
-/* P40.6 */
+/* Rules: P40.6 */
 static void sixteen_payloads_wait_for_two_seconds(void **state) {
     (void)state;
     for (unsigned i = 0; i < 20; i++) {
@@ -307,7 +308,7 @@ static void sixteen_payloads_wait_for_two_seconds(void **state) {
     assert_non_null(session_of(C, A)); /* an empty datagram has confirmed it */
 }
 
-/* P40.6 */
+/* Rules: P40.6 */
 static void an_invalid_reply_ends_no_handshake(void **state) {
     (void)state;
     dropped_kind = GATED_REPLY;
@@ -321,7 +322,7 @@ static void an_invalid_reply_ends_no_handshake(void **state) {
     assert_int_equal(run_and_count(A, SELKIE_MS(50)), 1);
 }
 
-/* P40.7 */
+/* Rules: P40.7 */
 static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
     char name[CERTIFIED_NAME_MAX + 1] = {0};
     (void)state;
@@ -339,7 +340,7 @@ static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
     assert_in_range(seen[B][GATED_HELLO].last.size, 1, CREDENTIALS_DATAGRAM_MIN);
 }
 
-/* P40.8 */
+/* Rules: P40.8 */
 static void retries_repeat_a_hello_ten_times_a_second(void **state) {
     (void)state;
     dropped_kind = GATED_HELLO;
@@ -367,7 +368,7 @@ static bool count_replies(struct network *where, struct datagram *datagram) {
     return false;
 }
 
-/* P40.9 */
+/* Rules: P40.9 */
 static void a_flood_of_hellos_is_bounded_and_takes_turns(void **state) {
     struct selkie_inet flooder = network_address("10.0.0.99:1");
     (void)state;
@@ -388,7 +389,7 @@ static void a_flood_of_hellos_is_bounded_and_takes_turns(void **state) {
     assert_in_range(seen[C][GATED_REPLY].count, 41, 3 * 40);
 }
 
-/* P40.10 */
+/* Rules: P40.10 */
 static void members_discover_each_other_under_the_gate_key(void **state) {
     (void)state;
     for (unsigned member = 0; member < MEMBERS; member++) {
@@ -401,7 +402,7 @@ static void members_discover_each_other_under_the_gate_key(void **state) {
 
 /* ---- Sessions ---- */
 
-/* P40.11 */
+/* Rules: P40.11 */
 static void a_datagram_counts_once_and_only_unchanged_at_its_receiver(void **state) {
     (void)state;
     assert_int_equal(ping(A, B) + ping(A, C), 2);
@@ -423,7 +424,7 @@ static void a_datagram_counts_once_and_only_unchanged_at_its_receiver(void **sta
     assert_int_equal(seen[B][GATED_RESET].count, 0);
 }
 
-/* P40.12, P40.13 */
+/* Rules: P40.12, P40.13 */
 static void a_restarted_peer_gets_the_payload_in_a_new_session(void **state) {
     (void)state;
     assert_int_equal(ping(A, B), 1);
@@ -433,7 +434,7 @@ static void a_restarted_peer_gets_the_payload_in_a_new_session(void **state) {
     assert_int_equal(node_of(A)->pairwise.sessions.by_id.count, 1); /* P40.14 */
 }
 
-/* P40.12 */
+/* Rules: P40.12 */
 static void garbage_draws_no_reply(void **state) {
     unsigned char garbage[100];
     (void)state;
@@ -446,7 +447,7 @@ static void garbage_draws_no_reply(void **state) {
     assert_int_equal(network.members[B].sent, 0);
 }
 
-/* P40.11, P40.12 */
+/* Rules: P40.11, P40.12 */
 static void a_restored_sender_repeats_no_nonce_and_loses_no_payload(void **state) {
     (void)state;
     assert_int_equal(ping(A, B) + ping(A, B), 2);
@@ -458,7 +459,7 @@ static void a_restored_sender_repeats_no_nonce_and_loses_no_payload(void **state
     assert_int_equal(run_and_count(A, SELKIE_MS(50)), 1);
 }
 
-/* P40.12 */
+/* Rules: P40.12 */
 static void a_replay_far_behind_draws_a_reset_but_no_second_delivery(void **state) {
     (void)state;
     assert_int_equal(ping(A, B), 1);
@@ -473,7 +474,7 @@ static void a_replay_far_behind_draws_a_reset_but_no_second_delivery(void **stat
     assert_int_equal(seen[A][GATED_HELLO].count, 2);
 }
 
-/* P40.13 */
+/* Rules: P40.13 */
 static void forged_resets_cost_one_handshake_a_second(void **state) {
     (void)state;
     assert_int_equal(ping(A, B), 1);
@@ -488,7 +489,7 @@ static void forged_resets_cost_one_handshake_a_second(void **state) {
     }
 }
 
-/* P40.14 */
+/* Rules: P40.14 */
 static void sessions_are_renewed_and_their_keys_erased(void **state) {
     (void)state;
     assert_int_equal(ping(A, B) + ping(A, C), 2);
@@ -504,7 +505,7 @@ static void sessions_are_renewed_and_their_keys_erased(void **state) {
     assert_int_equal(node_of(C)->pairwise.sessions.by_id.count, 0);
 }
 
-/* P40.14 */
+/* Rules: P40.14 */
 static void simultaneous_handshakes_lose_nothing(void **state) {
     (void)state;
     send_ping(A, B);
@@ -515,7 +516,7 @@ static void simultaneous_handshakes_lose_nothing(void **state) {
     assert_int_equal(seen[A][GATED_RESET].count + seen[B][GATED_RESET].count, 0);
 }
 
-/* P40.15 */
+/* Rules: P40.15 */
 static void a_new_credential_or_address_gets_new_sessions(void **state) {
     const struct selkie_inet moved = network_address("10.0.0.77:7946");
     (void)state;
@@ -534,7 +535,7 @@ static void a_new_credential_or_address_gets_new_sessions(void **state) {
     assert_true(selkie_inet_same_address(&pairwise_session_at(node_of(B), address_of(A), false)->peer.address, &moved));
 }
 
-/* P40.16 */
+/* Rules: P40.16 */
 static void silence_renews_a_session(void **state) {
     char both[2 * SELKIE_CREDENTIAL_SIZE];
     (void)state;
@@ -561,7 +562,63 @@ static void a_seed_can_have_another_address(void **state) {
     assert_int_equal(run_and_count(A, SELKIE_MS(50)), 1);
 }
 
-/* P40.20 */
+/* Rules: P40.17 */
+static void a_packet_that_names_another_source_is_dropped(void **state) {
+    unsigned char packet[PAYLOAD_MAX];
+    struct selkie_codec codec;
+    (void)state;
+    codec_fill(&codec);
+    for (unsigned i = 0; i < 2; i++) {
+        const unsigned source = i == 0 ? C : A;
+        struct selkie_writer writer = {packet, sizeof packet, false};
+        const struct selkie_header header = {.struct_size = sizeof header,
+                                             .source = node_self(node_of(source)),
+                                             .destination = node_self(node_of(B)),
+                                             .message = SELKIE_ANNOUNCE};
+        assert_true(codec.encode_header(&codec, &writer, &header));
+        envelope_send(node_of(A), address_of(B), packet, sizeof packet - writer.left);
+        selkie_node_wake(node_of(A));
+        network_run(&network, SELKIE_MS(10));
+        assert_int_equal(selkie_active_count(selkie_node_engine(node_of(B))) > 0, source == A);
+    }
+}
+
+static unsigned messages;
+
+static void count_message(struct member *member, const struct selkie_node_message *message) {
+    (void)member, (void)message;
+    messages++;
+}
+
+static void send_message(unsigned from, unsigned to) {
+    const struct selkie_node_message message = {.struct_size = sizeof message, .name = "m"};
+    assert_int_equal(selkie_node_send(node_of(from), address_of(to), &message), 0);
+}
+
+/* Rules: P40.18. For A, the session with B looks as if C had answered at B's address. */
+static void messages_need_the_certified_name_of_the_member(void **state) {
+    (void)state;
+    network.on_message = count_message;
+    for (unsigned member = 0; member < MEMBERS; member++) {
+        start_member(member);
+    }
+    join_all();
+    dropped_kind = GATED_HELLO;
+    LIST_EACH (session, &node_of(A)->pairwise.sessions.by_age, struct pairwise_session, by_age) {
+        session->peer.certificate.name = "c";
+    }
+    node_of(A)->pairwise.epoch++;
+    messages = 0;
+    send_message(A, B);
+    send_message(B, A);
+    network_run(&network, SELKIE_MS(500));
+    assert_int_equal(messages, 0);
+    dropped_kind = 0;
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(messages, 2);
+}
+
+/* Rules: P40.20 */
 static void only_a_member_with_the_key_accepts_the_key(void **state) {
     (void)state;
     network.options.keys = key;
@@ -614,6 +671,8 @@ int main(void) {
         WITH_MEMBERS(a_new_credential_or_address_gets_new_sessions),
         WITH_MEMBERS(silence_renews_a_session),
         WITH_MEMBERS(a_seed_can_have_another_address),
+        WITH_MEMBERS(a_packet_that_names_another_source_is_dropped),
+        WITH_MEMBERS(messages_need_the_certified_name_of_the_member),
         WITH_MEMBERS(only_a_member_with_the_key_accepts_the_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
