@@ -24,7 +24,7 @@ selkie_test_set(test 600 release/install/make)
 selkie_test_set(docs 900 release/site/.*)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
-selkie_test_set(swarm 1800 release/.*swarm/more_seeds release/model/.*)
+selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
 set(large agent/slow_credential_cluster
     agent/slow_credentials agent/slow_processes lab/slow_tuning lab/test_help cluster/test_scale
     examples/test_simulated_cache examples/test_simulator node/kv/test_large node/revocations/test_large_revocations)
@@ -46,7 +46,7 @@ set(simulations
     node/events/test_log node/join/test_absent node/join/test_life_cycle node/kv/test_waits node/leader/test_leader
     node/members/test_duplicate_names
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
-    parts/test_schedule sim/test_chance swarm/first_seeds)
+    node_swarm/credential_seeds parts/test_schedule sim/test_chance swarm/first_seeds)
 foreach(test IN LISTS simulations)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})

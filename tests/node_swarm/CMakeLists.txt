@@ -1,15 +1,22 @@
 # The swarm for whole nodes: one program, and some of its seeds as tests. README.md describes it.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
-add_executable(node_swarm ${sources} ../swarm/draw.c)
+add_executable(node_swarm ${sources} ../swarm/draw.c ../common/authority.c)
 selkie_compile_options(node_swarm)
 target_compile_definitions(node_swarm PRIVATE _POSIX_C_SOURCE=200809L)
 target_include_directories(node_swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/.. ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(node_swarm PRIVATE selkie_node_inside) # for kv_set_tombstone_lifetimes
+foreach(function rights_allow certified_name_covers revocation_set_lacks signature_create signature_is_valid
+        crypto_aead_xchacha20poly1305_ietf_encrypt crypto_scalarmult crypto_scalarmult_base crypto_sign_detached
+        crypto_sign_verify_detached)
+    target_link_options(node_swarm PRIVATE -Wl,--wrap=${function}) # see wrap.h
+endforeach()
 
 selkie_register(node_swarm/first_seeds node_swarm --seeds 1 150 --require-coverage)
 if(SELKIE_CHECK_TREE) # optimised
     selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 151 2500)
+    selkie_register(node_swarm/more_seeds_with_credentials node_swarm --credentials --seeds 1 500 --require-coverage)
 endif()
+selkie_register(node_swarm/credential_seeds node_swarm --credentials --file ${CMAKE_CURRENT_SOURCE_DIR}/credentials/seeds.txt)
 selkie_register(node_swarm/regression_seeds node_swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 selkie_register(node_swarm/store_seeds node_swarm --store --file ${CMAKE_CURRENT_SOURCE_DIR}/kv/seeds.txt)
 selkie_register(node_swarm/same_seed_same_trace node_swarm --seeds 1 10 --twice --only determinism)

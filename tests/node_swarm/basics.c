@@ -54,6 +54,16 @@ uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t size) {
     return hash;
 }
 
+bool contains_bytes(const void *bytes, size_t size, const void *part, size_t part_size) {
+    const unsigned char *next = bytes, *end = next + size;
+    for (; (next = memchr(next, *(const unsigned char *)part, (size_t)(end - next))) != NULL; next++) {
+        if (part_size <= (size_t)(end - next) && memcmp(next, part, part_size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const unsigned char *payload_of(uint32_t number) {
     static unsigned char noise[SELKIE_NODE_MESSAGE_MAX + PAYLOAD_OFFSETS];
     static bool is_filled;

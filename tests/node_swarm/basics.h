@@ -41,6 +41,8 @@ void *grow_array(void *items, size_t count, size_t *capacity, size_t item_size);
 uint64_t hash_number(uint64_t hash, uint64_t number);
 uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t size);
 
+bool contains_bytes(const void *bytes, size_t size, const void *part, size_t part_size);
+
 /* Returns the payload of the message or event with this number, so that a receiver can verify every byte. */
 const unsigned char *payload_of(uint32_t number);
 

@@ -67,6 +67,15 @@ void events_on_end(struct process *process) {
     }
 }
 
+/* In a settled cluster, the operator's pause between two passes has to suffice. */
+void events_on_retirement(struct world *world) {
+    for (size_t i = 0; i < world->events.count && world->phase != PHASE_CALM; i++) {
+        if (operator_retires(world, &world->events.items[i].signer)) {
+            world->events.items[i].outstanding = 0;
+        }
+    }
+}
+
 static void add_isolation(const struct process *process, uint64_t duration_us) {
     const struct world *world = process->world;
     for (size_t i = world->events.count; i > 0; i--) {
@@ -95,8 +104,11 @@ void events_sample_isolation(struct world *world, uint64_t duration_us) {
 uint32_t events_before_send(struct process *sender, uint32_t size) {
     struct event_history *history = &sender->world->events;
     history->items = grow_array(history->items, history->count, &history->capacity, sizeof *history->items);
-    history->items[history->count++] = (struct event){
-        .sender = sender, .size = size, .sent_us = sender->world->now_us, .outstanding = connected_processes(sender)};
+    history->items[history->count++] = (struct event){.sender = sender,
+                                                      .signer = sender->trust.signer,
+                                                      .size = size,
+                                                      .sent_us = sender->world->now_us,
+                                                      .outstanding = connected_processes(sender)};
     history->bytes += size;
     uint32_t number = (uint32_t)history->count;
     trace_about(sender, TOPIC_EVENTS, number, "sends event %" PRIu32 " (%" PRIu32 " bytes)", number, size);

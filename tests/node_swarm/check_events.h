@@ -5,14 +5,16 @@
  *   event-delivered  An event of a sender that stays alive reaches the sender itself, and each process that stays
  *                    connected: the two list each other as live when the event is sent, and neither is told that the
  *                    other failed, left or restarted before the event has arrived. As section 32 of docs/protocol.md
- *                    requires, neither is paused or cut off for more than 10 of the next 20 s. */
+ *                    requires, neither is paused or cut off for more than 10 of the next 20 s. Its signer
+ *                    stays valid. */
 #ifndef NODE_SWARM_CHECK_EVENTS_H
 #define NODE_SWARM_CHECK_EVENTS_H
 
-#include "basics.h"
+#include "node_swarm/credentials/operator.h"
 
 struct event {
     struct process *sender;
+    struct signer signer;
     uint32_t size;
     uint64_t sent_us;
     uint32_t isolated_us[MACHINES_MAX]; /* for how long each machine was paused or cut off since then */
@@ -34,6 +36,9 @@ void events_after_send(struct process *sender, uint32_t number, int error);
 void events_on_event(struct process *receiver, const struct selkie_node_event *event);
 void events_on_change(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member);
 void events_on_end(struct process *process);
+
+/* Credentials are about to end (operator_retires). */
+void events_on_retirement(struct world *world);
 
 /* Notes which processes were paused or cut off, by a sample that stands for `duration_us`. */
 void events_sample_isolation(struct world *world, uint64_t duration_us);

@@ -188,6 +188,7 @@ static void record_notification(struct process *process, unsigned election, cons
         violate(world, LEADER_STABLE, NO_SUBJECTS, "[%s] %s is told that %s leads, without any fault", name,
                 process->name, name_of(world, leader));
     }
+    rights_on_leader(process, &leader->address, leader->term);
     if (leader->must_stop) {
         count_situation(world, LEADER_TOLD_TO_STOP);
     }
@@ -292,6 +293,12 @@ static void check_elected(struct world *world, unsigned election) {
                          expected.term, highest_known_term(world, election));
     }
     check_successor(world, election, leader);
+}
+
+void leader_forget_handover(struct world *world) {
+    for (unsigned election = 0; election < ELECTIONS_MAX; election++) {
+        world->leaders.of[election].successor = NULL;
+    }
 }
 
 void leader_check_settled(struct world *world) {

@@ -59,6 +59,9 @@ void leader_check_process(struct process *process);
 /* Checks a process between calls: it must have asked to be woken when its lease ends. */
 void leader_check_idle_process(struct process *process);
 
+/* The handover in the settled cluster is over, so leader-stable applies to its election again. */
+void leader_forget_handover(struct world *world);
+
 void leader_check_settled(struct world *world);
 
 #endif

@@ -116,6 +116,11 @@ void members_on_change(struct process *process, enum selkie_node_change change,
     if (change == SELKIE_NODE_FAILED && network_process_at(world, address) != NULL) {
         count_situation(world, LIVE_MEMBER_FAILED);
     }
+    if (world->phase == PHASE_CALM && world->plan->credentials.is_on && network_process_at(world, address) != NULL &&
+        (change == SELKIE_NODE_SUSPECTED || change == SELKIE_NODE_RESTARTED || !members_is_live(member->status))) {
+        violate(world, MEMBERS_CALM, NO_SUBJECTS, "%s is told \"%s\" of %s, without any fault", process->name,
+                selkie_node_change_name(change), network_name(world, address));
+    }
     apply_change(&process->members, change, member);
 }
 

@@ -4,7 +4,9 @@
  *   members-add-up    The reported changes add up to the list of selkie_node_next: the live members with their
  *                     generation, status, name, tags and services. Reports may wait ten seconds for a member's data,
  *                     and for as long as allocations fail.
- *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data. */
+ *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data.
+ *   members-calm      In a settled cluster with credentials, no member is suspected or goes down: not by the operator's
+ *                     procedures, the renewal of sessions, or anything that an outsider replays or forges. */
 #ifndef NODE_SWARM_CHECK_MEMBERS_H
 #define NODE_SWARM_CHECK_MEMBERS_H
 

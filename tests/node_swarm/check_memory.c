@@ -50,6 +50,7 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     struct world *world = process->world;
     if (new_size == 0) {
         process->memory.bytes -= old_size;
+        secrecy_on_release(process, memory, old_size);
         vm_release(process, memory);
         return NULL;
     }

@@ -71,7 +71,8 @@ static uint64_t live_receivers(const struct process *sender) {
     while (selkie_node_next(sender->node, &cursor, &member)) {
         unsigned address = network_address(&member.address);
         const struct machine *machine = sender->world->network.machine_at[address];
-        if (!member.is_self && members_is_live(member.status) && machine->plan->role == ROLE_RECEIVER) {
+        if (!member.is_self && members_is_live(member.status) && machine->plan->role == ROLE_RECEIVER &&
+            intruder_of_member(sender->world, &member) == NULL) {
             addresses |= bit(address);
         }
     }
@@ -282,7 +283,7 @@ void messages_on_lost(struct process *sender, unsigned address, int why, const s
                 sender->name, number);
         return;
     }
-    if (world->phase == PHASE_CALM) {
+    if (world->phase == PHASE_CALM && intruder_at(world, address) == NULL) {
         violate(world, MESSAGE_CALM, about(number), "%s loses message %" PRIu32 " without any fault: %s", sender->name,
                 number, selkie_node_error_name(why));
     }

@@ -28,7 +28,8 @@ static void check_job_owner(const struct process *process, const struct selkie_i
             return; /* until a member's data has arrived, nobody knows whether it is an agent */
         }
         const char *weight = selkie_node_tag(&member, "weight");
-        has_agent |= is_agent(process->world, &member.address) && (weight == NULL || strcmp(weight, "0") != 0);
+        has_agent |= is_agent(process->world, &member.address) && intruder_of_member(process->world, &member) == NULL &&
+                     (weight == NULL || strcmp(weight, "0") != 0);
     }
     count_check(process->world, OWNERS_JOBS);
     if (owner != NULL ? !is_agent(process->world, owner) : has_agent) {

@@ -95,6 +95,10 @@ void replay_recorded_datagram(struct world *world) {
     const struct machine *any_machine = &world->machines[draw_below(draw, world->plan->machine_count)];
     struct process *target = (draw_chance(draw, 60) ? recording->receiver->machine : any_machine)->process;
     unsigned from = draw_chance(draw, 80) ? recording->from : draw_below(draw, world->network.address_count);
+    if (from != recording->from &&
+        intruder_at(world, from) != NULL) { /* rights-admission would blame it for the answer */
+        from = world->outsider.address;
+    }
 
     /* Work that is due, or that waits for memory, would be done in the call and look like an effect of the copy. */
     if (process_is_responsive(target) && process_wake_time(target) > world->now_us &&

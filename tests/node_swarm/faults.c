@@ -282,7 +282,8 @@ static void continue_rotation(struct world *world, const struct action *action) 
 
 bool inject_key_rotation(const struct fault *fault) {
     struct world *world = fault->world;
-    if (!world->plan->is_encrypted || world->is_rotating) {
+    if (!world->plan->is_encrypted || world->is_rotating || world->operator_state.pass != NULL ||
+        !operator_has_key(world)) {
         return false;
     }
     trace(world, TOPIC_FAULTS, NULL, "a key rotation begins");
@@ -556,9 +557,19 @@ static const struct {
     {"write-burst", {0, 0, 2}, inject_write_burst},
     {"sole-copy", {0, 0, 2}, inject_sole_copy},
     {"full-stores", {0, 0, 3}, inject_full_stores},
+    {"migration", {4, 4, 4}, inject_migration},
+    {"rollback", {1, 1, 1}, inject_rollback},
+    {"reissue", {3, 2, 3}, inject_reissue},
+    {"new-authority", {2, 1, 2}, inject_new_authority},
+    {"lost-revocations", {2, 2, 2}, inject_lost_revocations},
+    {"outsider", {2, 2, 1}, inject_outsider},
 };
 
 _Static_assert(COUNT_OF(kinds) == FAULT_KIND_COUNT, "FAULT_KIND_COUNT is the size of this table");
+
+unsigned fault_kind_count(const struct plan *plan) {
+    return plan->credentials.is_on ? FAULT_KIND_COUNT : FIRST_CREDENTIAL_FAULT;
+}
 
 const char *fault_name(unsigned kind) {
     return kinds[kind].name;
@@ -570,7 +581,7 @@ unsigned fault_weight(const struct plan *plan, unsigned kind) {
 
 static unsigned draw_kind(struct world *world) {
     for (;;) {
-        unsigned kind = draw_below(&world->fault_draw, FAULT_KIND_COUNT);
+        unsigned kind = draw_below(&world->fault_draw, fault_kind_count(world->plan));
         if ((world->plan->fault_kinds & bit(kind)) != 0 &&
             draw_chance(&world->fault_draw, 25 * fault_weight(world->plan, kind))) {
             return kind;
@@ -604,5 +615,6 @@ bool faults_have_ended(struct world *world) {
             return false;
         }
     }
-    return !world->is_rotating && world->now_us >= world->plan->faults_until_us + LINK_DELAY_MAX_US;
+    return !world->is_rotating && world->operator_state.pass == NULL &&
+           world->now_us >= world->plan->faults_until_us + LINK_DELAY_MAX_US;
 }

@@ -5,8 +5,10 @@
 #include "network.h"
 #include "plan.h"
 
-enum { FAULT_KIND_COUNT = 46 };
+/* The kinds from FIRST_CREDENTIAL_FAULT on need --credentials. */
+enum { FIRST_CREDENTIAL_FAULT = 46, FAULT_KIND_COUNT = 52 };
 
+unsigned fault_kind_count(const struct plan *plan);
 const char *fault_name(unsigned kind);
 
 /* Returns how many times more often than others a kind is chosen. */

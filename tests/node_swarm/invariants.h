@@ -4,8 +4,9 @@
 
 #include "trace.h"
 
-/* Identifier, name, and the topics of the trace that explain a violation. The headers check_*.h state each
- * invariant, apart from the last two:
+/* Identifier, name, and the topics of the trace that explain a violation. Those from FIRST_CREDENTIAL_INVARIANT on
+ * need --credentials. The headers check_*.h state each
+ * invariant, apart from these two:
  *
  *   node-contract  No assertion fails, calls fail only for lack of memory and finish, datagrams have a valid size and
  *                  address, and the allocator is used as documented.
@@ -65,13 +66,28 @@
     X(MEMORY_LIMIT, "memory-limit", TOPIC_MEMBERS)                                                                     \
     X(MEMORY_FREED, "memory-freed", TOPIC_MEMBERS)                                                                     \
     X(NODE_CONTRACT, "node-contract", TOPIC_MEMBERS | TOPIC_LOG)                                                       \
-    X(DETERMINISM, "determinism", 0)
+    X(DETERMINISM, "determinism", 0)                                                                                   \
+    X(RIGHTS_ADMISSION, "rights-admission", TOPIC_TRUST | TOPIC_MEMBERS)                                               \
+    X(RIGHTS_NAMES, "rights-names", TOPIC_TRUST | TOPIC_MEMBERS)                                                       \
+    X(RIGHTS_DATA, "rights-data", TOPIC_TRUST | TOPIC_MEMBERS | TOPIC_TAGS)                                            \
+    X(RIGHTS_EVENTS, "rights-events", TOPIC_TRUST)                                                                     \
+    X(RIGHTS_ELECTIONS, "rights-elections", TOPIC_TRUST | TOPIC_LEADER)                                                \
+    X(RIGHTS_STORE, "rights-store", TOPIC_TRUST | TOPIC_KV)                                                            \
+    X(REVOCATION_KEPT, "revocation-kept", TOPIC_TRUST | TOPIC_LOG)                                                     \
+    X(REVOCATION_SPREAD, "revocation-spread", TOPIC_TRUST | TOPIC_MEMBERS | TOPIC_LOG)                                 \
+    X(REVOCATION_FINAL, "revocation-final", TOPIC_TRUST | TOPIC_MEMBERS)                                               \
+    X(SECRECY_SESSIONS, "secrecy-sessions", TOPIC_TRUST)                                                               \
+    X(SECRECY_RIGHTS, "secrecy-rights", TOPIC_TRUST | TOPIC_MEMBERS)                                                   \
+    X(SECRECY_ERASED, "secrecy-erased", TOPIC_TRUST)                                                                   \
+    X(SECRECY_NONCES, "secrecy-nonces", TOPIC_TRUST)                                                                   \
+    X(MEMBERS_CALM, "members-calm", TOPIC_TRUST | TOPIC_MEMBERS | TOPIC_LOG)
 
 enum invariant {
 #define X(identifier, name, topics) identifier,
     INVARIANTS(X)
 #undef X
-        INVARIANT_COUNT
+        INVARIANT_COUNT,
+    FIRST_CREDENTIAL_INVARIANT = RIGHTS_ADMISSION
 };
 
 /* Rare situations without which the invariants would hold trivially. */
@@ -105,13 +121,20 @@ enum invariant {
     X(KV_FILE_SET_ASIDE, "kv-file-set-aside")                                                                          \
     X(KV_FILE_MERGED, "kv-file-merged")                                                                                \
     X(VM_RESTORED, "vm-restored")                                                                                      \
-    X(KEY_ROTATED, "key-rotated")
+    X(KEY_ROTATED, "key-rotated")                                                                                      \
+    X(CHANGED_BY_RESTART, "changed-by-restart")                                                                        \
+    X(CHANGED_WHEN_SETTLED, "changed-when-settled")                                                                    \
+    X(REVOCATION_RELOADED, "revocation-reloaded")                                                                      \
+    X(REVOKED_MEMBER_ACCEPTED, "revoked-member-accepted")                                                              \
+    X(KV_ORPHANS_ENDORSED, "kv-orphans-endorsed")                                                                      \
+    X(SESSION_RESTORED, "session-restored")
 
 enum situation {
 #define X(identifier, name) identifier,
     SITUATIONS(X)
 #undef X
-        SITUATION_COUNT
+        SITUATION_COUNT,
+    FIRST_CREDENTIAL_SITUATION = CHANGED_BY_RESTART
 };
 
 /* The first violation of an invariant in a run. */

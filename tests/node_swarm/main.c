@@ -15,6 +15,7 @@ static const char usage[] =
     "usage: node_swarm (--seed N | --seeds FROM COUNT | --file FILE) [OPTION...]\n"
     "  --only PREFIX       report only the invariants whose names begin with PREFIX; may be repeated\n"
     "  --store             let every seed stress the key-value store, without another workload\n"
+    "  --credentials       give the members credentials, from the start or by a migration, and add intruders\n"
     "  --trace             print everything that happens, apart from datagrams\n"
     "  --datagrams         print everything that happens\n"
     "  --quiet             print one line for each violation instead of a trace for the first, and no coverage\n"
@@ -24,9 +25,9 @@ static const char usage[] =
 struct arguments {
     uint64_t first_seed, seed_count;
     const char *file;
-    uint64_t invariants; /* the set of those that are reported */
+    bool is_selected[INVARIANT_COUNT], has_selection; /* without one, all invariants are reported */
     unsigned topics;
-    bool only_store, is_quiet, runs_twice, requires_coverage;
+    bool only_store, has_credentials, is_quiet, runs_twice, requires_coverage;
 };
 
 struct summary {
@@ -52,8 +53,8 @@ static void explain_violation(const struct plan *plan, enum invariant invariant,
     struct result result;
     plan_print(plan);
     run_plan(plan, &filter, &result);
-    printf("repeat with: node_swarm --seed %" PRIu64 "%s --only %s\n", plan->seed,
-           plan->focus == FOCUS_STORE ? " --store" : "", invariant_name(invariant));
+    printf("repeat with: node_swarm --seed %" PRIu64 "%s%s --only %s\n", plan->seed,
+           plan->focus == FOCUS_STORE ? " --store" : "", plan->credentials.is_on ? " --credentials" : "", invariant_name(invariant));
 }
 
 static void check_determinism(const struct plan *plan, struct result *result) {
@@ -84,7 +85,7 @@ static void report_violations(const struct plan *plan, const struct result *resu
     enum invariant earliest = INVARIANT_COUNT;
     for (enum invariant i = 0; i < INVARIANT_COUNT; i++) {
         const struct violation *violation = &result->violations[i];
-        if (!violation->happened || (arguments->invariants & bit(i)) == 0) {
+        if (!violation->happened || (arguments->has_selection && !arguments->is_selected[i])) {
             continue;
         }
         printf("FAILED seed %" PRIu64 ", %s at %.3f s: %s\n", plan->seed, invariant_name(i), seconds(violation->at_us),
@@ -106,7 +107,7 @@ static void run_seed(uint64_t seed, const struct arguments *arguments, struct su
     struct plan plan;
     struct result result;
     snprintf(crash_report, sizeof crash_report, "FAILED seed %" PRIu64 ": ended by a signal\n", seed);
-    plan_draw(&plan, seed, arguments->only_store);
+    plan_draw(&plan, seed, arguments->only_store, arguments->has_credentials);
     if (arguments->topics != 0) {
         plan_print(&plan);
     }
@@ -131,17 +132,17 @@ static unsigned print_count(const char *group, const char *name, uint64_t count)
 }
 
 /* Returns how many things were never exercised. */
-static unsigned print_coverage(const struct coverage *coverage) {
+static unsigned print_coverage(const struct coverage *coverage, bool has_credentials) {
     unsigned missing = 0;
-    for (unsigned i = 0; i < FAULT_KIND_COUNT; i++) {
+    for (unsigned i = 0; i < (has_credentials ? FAULT_KIND_COUNT : FIRST_CREDENTIAL_FAULT); i++) {
         missing += print_count("fault", fault_name(i), coverage->faults[i]);
     }
-    for (enum invariant i = 0; i < INVARIANT_COUNT; i++) {
+    for (enum invariant i = 0; i < (has_credentials ? INVARIANT_COUNT : FIRST_CREDENTIAL_INVARIANT); i++) {
         if (i != DETERMINISM) { /* which only --twice checks */
             missing += print_count("invariant", invariant_name(i), coverage->checks[i]);
         }
     }
-    for (enum situation i = 0; i < SITUATION_COUNT; i++) {
+    for (enum situation i = 0; i < (has_credentials ? SITUATION_COUNT : FIRST_CREDENTIAL_SITUATION); i++) {
         missing += print_count("situation", situation_name(i), coverage->situations[i]);
     }
     return missing;
@@ -172,13 +173,14 @@ static bool parse_number(const char *text, uint64_t *number) {
     return text[0] >= '0' && text[0] <= '9' && errno == 0 && (*end == '\0' || *end == ' ' || *end == '\n');
 }
 
-static bool select_invariants(const char *prefix, uint64_t *invariants) {
-    uint64_t selected = 0;
+static bool select_invariants(const char *prefix, struct arguments *arguments) {
+    bool matches_any = false;
     for (enum invariant i = 0; i < INVARIANT_COUNT; i++) {
-        selected |= strncmp(invariant_name(i), prefix, strlen(prefix)) == 0 ? bit(i) : 0;
+        if (strncmp(invariant_name(i), prefix, strlen(prefix)) == 0) {
+            matches_any = arguments->has_selection = arguments->is_selected[i] = true;
+        }
     }
-    *invariants |= selected;
-    return selected != 0;
+    return matches_any;
 }
 
 static bool parse_switch(const char *word, struct arguments *arguments) {
@@ -188,6 +190,8 @@ static bool parse_switch(const char *word, struct arguments *arguments) {
         arguments->topics = TOPICS_ALL;
     } else if (strcmp(word, "--store") == 0) {
         arguments->only_store = true;
+    } else if (strcmp(word, "--credentials") == 0) {
+        arguments->has_credentials = true;
     } else if (strcmp(word, "--quiet") == 0) {
         arguments->is_quiet = true;
     } else if (strcmp(word, "--twice") == 0) {
@@ -214,7 +218,7 @@ static int parse_option(char **words, int count, struct arguments *arguments) {
         return 2;
     }
     if (count >= 2 && strcmp(words[0], "--only") == 0) {
-        return select_invariants(words[1], &arguments->invariants) ? 2 : 0;
+        return select_invariants(words[1], arguments) ? 2 : 0;
     }
     return parse_switch(words[0], arguments) ? 1 : 0;
 }
@@ -226,9 +230,6 @@ static bool parse_arguments(int argc, char **argv, struct arguments *arguments) 
             fprintf(stderr, "node_swarm: %s is unknown, or its value is missing or not valid\n", argv[i]);
             return false;
         }
-    }
-    if (arguments->invariants == 0) {
-        arguments->invariants = bit(INVARIANT_COUNT) - 1;
     }
     return arguments->seed_count > 0 || arguments->file != NULL;
 }
@@ -272,7 +273,7 @@ int main(int argc, char **argv) {
         run_seed(arguments.first_seed + i, &arguments, &summary);
     }
     bool shows_coverage = arguments.requires_coverage || (!arguments.is_quiet && summary.seeds > 1);
-    unsigned missing = shows_coverage ? print_coverage(&summary.coverage) : 0;
+    unsigned missing = shows_coverage ? print_coverage(&summary.coverage, arguments.has_credentials) : 0;
     print_failures(&summary);
     if (arguments.requires_coverage && missing > 0) {
         printf("FAILED: %u of the counts above are 0\n", missing);

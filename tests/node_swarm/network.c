@@ -120,12 +120,18 @@ static void refuse(struct world *world, const struct datagram *datagram) {
 static void deliver_datagram(struct world *world, const struct action *action) {
     struct datagram *datagram = action->datagram;
     struct process *receiver = network_process_at(world, datagram->to);
-    if (receiver == NULL) {
+    struct intruder *intruder = intruder_at(world, datagram->to);
+    if (intruder != NULL) {
+        intruder_receive(intruder, datagram);
+    } else if (receiver == NULL) {
         refuse(world, datagram);
     } else if (process_is_responsive(receiver)) {
         receiver->buffered_datagrams = 0;
         trace(world, TOPIC_DATAGRAMS, receiver, "receives %zu bytes from %s, first byte %u", datagram->size,
               network_name(world, datagram->from), datagram->bytes[0]);
+        if (datagram->sender != NULL && secrecy_is_in_session(datagram->bytes)) {
+            revocations_on_contact(receiver, datagram->sender, datagram->revocations);
+        }
         replay_receive_and_record(receiver, datagram);
     } else if (receiver->buffered_datagrams++ < SOCKET_BUFFER_DATAGRAMS) {
         world_schedule(world, receiver->paused_until_us, *action);
@@ -136,12 +142,21 @@ static void deliver_datagram(struct world *world, const struct action *action) {
 
 /* ---- Sending ---- */
 
-static void transmit(struct world *world, unsigned from, unsigned to, const void *bytes, size_t size) {
+static struct datagram *transmit(struct world *world, unsigned from, unsigned to, const void *bytes, size_t size,
+                                 uint64_t arrival_us) {
     struct datagram *datagram = must_resize(NULL, sizeof *datagram + size);
     *datagram = (struct datagram){.from = from, .to = to, .size = size};
     memcpy(datagram->bytes, bytes, size);
-    world_schedule(world, draw_arrival(world, from, to),
+    world_schedule(world, arrival_us != NEVER ? arrival_us : draw_arrival(world, from, to),
                    (struct action){.run = deliver_datagram, .datagram = datagram});
+    return datagram;
+}
+
+void network_inject(struct world *world, unsigned from, unsigned to, const void *bytes, size_t size,
+                    uint64_t arrival_us) {
+    if (to < world->network.address_count) {
+        (void)transmit(world, from, to, bytes, size, arrival_us);
+    }
 }
 
 void network_send(struct process *sender, const struct selkie_inet *to_inet, const void *bytes, size_t size) {
@@ -159,11 +174,15 @@ void network_send(struct process *sender, const struct selkie_inet *to_inet, con
     world->trace.hash = hash_bytes(world->trace.hash, bytes, size);
     trace(world, TOPIC_DATAGRAMS, sender, "sends %zu bytes to %s%s", size, network_name(world, to),
           dropped ? ": dropped" : "");
+    secrecy_on_send(sender, to, bytes, size);
     if (dropped) {
         return;
     }
-    transmit(world, from, to, bytes, size);
+    struct datagram *datagram = transmit(world, from, to, bytes, size, NEVER);
+    datagram->sender = sender;
+    datagram->revocations = sender->revocations.held;
+    outsider_overhear(world, datagram);
     if (draw_chance(&world->network.draw, impairment(world, from, to, LINK_DUPLICATES))) {
-        transmit(world, from, to, bytes, size);
+        (void)transmit(world, from, to, bytes, size, NEVER);
     }
 }

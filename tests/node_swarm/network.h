@@ -6,10 +6,12 @@
 
 #define LINK_DELAY_MAX_US SELKIE_S(4)
 
-enum { DATAGRAM_SIZE_MAX = 1400 };
+enum { DATAGRAM_SIZE_MAX = 1400, HOSTILE_INDEX = MACHINES_MAX /* of all hostile machines */ };
 
 struct datagram {
-    unsigned from, to; /* addresses */
+    unsigned from, to;            /* addresses */
+    const struct process *sender; /* NULL: it is hostile */
+    uint64_t revocations;         /* the set that its sender had */
     size_t size;
     unsigned char bytes[];
 };
@@ -31,7 +33,7 @@ enum impairment_kind {
 
 struct network {
     struct draw draw;
-    struct impairment links[MACHINES_MAX][MACHINES_MAX][IMPAIRMENT_KIND_COUNT]; /* from, to */
+    struct impairment links[HOSTILE_INDEX + 1][HOSTILE_INDEX + 1][IMPAIRMENT_KIND_COUNT]; /* from, to */
     struct machine *machine_at[ADDRESSES_MAX];
     char address_names[ADDRESSES_MAX][8]; /* "b@4": address 4, which machine b has or had */
     unsigned address_count;
@@ -58,5 +60,9 @@ bool network_is_silent_until(const struct world *world, unsigned from, unsigned 
 bool network_was_reliable_since(const struct world *world, unsigned one, unsigned other, uint64_t since_us);
 
 void network_send(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
+
+/* Sends a hostile datagram from any address. With NEVER, it takes the usual time. */
+void network_inject(struct world *world, unsigned from, unsigned to, const void *bytes, size_t size,
+                    uint64_t arrival_us);
 
 #endif

@@ -61,12 +61,12 @@ static void draw_workload(struct plan *plan, struct draw *draw) {
 
 static void draw_faults(struct plan *plan, struct draw *draw) {
     unsigned percent = DRAW_ONE_OF(draw, 8, 15, 20, 30, 70);
-    for (unsigned kind = 0; kind < FAULT_KIND_COUNT; kind++) {
+    for (unsigned kind = 0; kind < fault_kind_count(plan); kind++) {
         plan->fault_kinds |= draw_chance(draw, percent * fault_weight(plan, kind)) ? bit(kind) : 0;
     }
     unsigned extra_kind;
     do {
-        extra_kind = draw_below(draw, FAULT_KIND_COUNT);
+        extra_kind = draw_below(draw, fault_kind_count(plan));
     } while (fault_weight(plan, extra_kind) == 0);
     plan->fault_kinds |= bit(extra_kind);
     plan->fault_every_us = SELKIE_MS(DRAW_ONE_OF(draw, 700, 1500, 3000, 6000));
@@ -104,9 +104,9 @@ static enum focus draw_focus(struct draw *draw) {
     return percentile < 25 ? FOCUS_ELECTIONS : percentile < 50 ? FOCUS_STORE : FOCUS_MESSAGES;
 }
 
-void plan_draw(struct plan *plan, uint64_t seed, bool only_store) {
+void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_credentials) {
     struct draw draw = draw_stream(seed, STREAM_PLAN);
-    *plan = (struct plan){.seed = seed};
+    *plan = (struct plan){.seed = seed, .credentials.is_on = has_credentials};
     enum focus focus = draw_focus(&draw);
     plan->focus = only_store ? FOCUS_STORE : focus;
     draw_machines(plan, &draw);
@@ -121,6 +121,9 @@ void plan_draw(struct plan *plan, uint64_t seed, bool only_store) {
     }
     elections_draw(plan);
     serving_draw(plan);
+    if (has_credentials) {
+        credentials_draw(plan);
+    }
 }
 
 static void print_machine(const struct machine_plan *machine, unsigned index) {
@@ -150,6 +153,7 @@ void plan_print(const struct plan *plan) {
     elections_print(plan);
     serving_print(plan);
     kv_workload_print(plan);
+    credentials_print(plan);
     printf("  options: max_datagram_size %" PRIu32 ", max_outgoing_bytes %" PRIu64 ", max_incoming_bytes %" PRIu64
            ", failed_after %.0f s\n",
            plan->max_datagram_size, plan->max_outgoing_bytes, plan->max_incoming_bytes, seconds(plan->failed_after_us));

@@ -5,6 +5,7 @@
 #define NODE_SWARM_PLAN_H
 
 #include "elections.h"
+#include "node_swarm/credentials/plan.h"
 #include "node_swarm/kv/workload.h"
 #include "serving.h"
 
@@ -20,7 +21,11 @@ enum stream {
     STREAM_SERVING_PLAN,
     STREAM_SERVING,
     STREAM_KV_PLAN,
-    STREAM_KV
+    STREAM_KV,
+    STREAM_CREDENTIALS_PLAN,
+    STREAM_CREDENTIALS,
+    STREAM_INTRUDERS,
+    STREAM_OUTSIDER
 };
 
 /* What a run stresses. The store also takes part in some of the runs that stress messages. */
@@ -53,6 +58,7 @@ struct plan {
     struct elections_plan elections;
     struct serving_plan serving;
     struct kv_plan kv;
+    struct credentials_plan credentials;
     bool is_encrypted, is_ipv6;
     uint32_t max_datagram_size;
     uint64_t max_outgoing_bytes, max_incoming_bytes;
@@ -72,7 +78,7 @@ struct plan {
 };
 
 /* With `only_store`, the focus is on the store whatever the seed. */
-void plan_draw(struct plan *plan, uint64_t seed, bool only_store);
+void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_credentials);
 void plan_print(const struct plan *plan);
 
 #endif

@@ -118,6 +118,7 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     struct process *process = ctx;
     process->notifications++;
     members_on_change(process, change, member);
+    rights_on_change(process, member);
     events_on_change(process, change, member);
     kv_ephemeral_on_member_change(process, change, member);
 }
@@ -137,13 +138,15 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 static void on_event(void *ctx, const struct selkie_node_event *event) {
     struct process *process = ctx;
     process->notifications++;
-    events_on_event(process, event);
+    if (!rights_on_event(process, event)) {
+        events_on_event(process, event);
+    }
 }
 
 static void on_message(void *ctx, const struct selkie_node_message *message) {
     struct process *process = ctx;
     process->notifications++;
-    if (messages_on_message(process, message)) {
+    if (!rights_on_message(process, message) && messages_on_message(process, message)) {
         workload_handle_message(process, message);
     }
 }
@@ -158,7 +161,7 @@ static void on_lost(void *ctx, const struct selkie_inet *receiver, int why, cons
 static void on_request(void *ctx, const struct selkie_node_message *request) {
     struct process *process = ctx;
     process->notifications++;
-    if (requests_on_request(process, request)) {
+    if (!rights_on_message(process, request) && requests_on_request(process, request)) {
         serving_handle_request(process, request);
     }
 }
@@ -181,7 +184,9 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     struct process *process = ctx;
     process->notifications++;
-    kv_on_change(process, entry);
+    if (!rights_on_entry(process, entry)) {
+        kv_on_change(process, entry);
+    }
     kv_workload_call_from_callback(process);
 }
 
@@ -195,6 +200,14 @@ static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) 
     struct process *process = ctx;
     process->notifications++;
     kv_on_waited(process, result);
+}
+
+static bool on_revoked(void *ctx, const struct selkie_revocation *revocation) {
+    struct process *process = ctx;
+    process->notifications++;
+    process_before_distrust(process);
+    revocations_on_revoked(process, revocation);
+    return true;
 }
 
 static void on_left(void *ctx, bool heard) {
@@ -230,6 +243,10 @@ static struct selkie_host host_of(struct process *process) {
                                 .cancelled = on_cancelled,
                                 .state_changed = on_state_changed,
                                 .left = on_left,
+                                .query = rights_on_query,
+                                .replied = rights_on_reply,
+                                .store_keys = rights_on_key_change,
+                                .revoked = on_revoked,
                                 .kv_changed = on_kv_changed,
                                 .kv_synced = on_kv_synced,
                                 .kv_write = plan->has_store_file ? write_store_file : NULL,
@@ -256,28 +273,33 @@ static int create_node(struct process *process) {
     const struct machine *machine = process->machine;
     const struct selkie_host host = host_of(process);
     const struct selkie_allocator allocator = memory_allocator(process);
+    char name[NAME_SIZE], credential[CREDENTIAL_TEXT_SIZE];
     unsigned char keys[COUNT_OF(machine->keys) * SELKIE_KEY_SIZE];
     for (size_t i = 0; i < machine->key_count; i++) {
         process_make_key(machine->keys[i], keys + i * SELKIE_KEY_SIZE);
     }
-    const struct selkie_node_options options = {.struct_size = sizeof options,
-                                                .host = &host,
-                                                .address = identity_of(process),
-                                                .name = machine->name,
-                                                .snapshot = machine->snapshot.bytes,
-                                                .snapshot_size = machine->snapshot.size,
-                                                .keys = keys,
-                                                .key_count = machine->key_count,
-                                                .trusted_network = true,
-                                                .max_datagram_size = plan->max_datagram_size,
-                                                .allocator = &allocator,
-                                                .failed_after_us = plan->failed_after_us,
-                                                .max_outgoing_bytes = plan->max_outgoing_bytes,
-                                                .max_incoming_bytes = plan->max_incoming_bytes,
-                                                .message_timeout_us = plan->message_timeout_us,
-                                                .max_deliveries = plan->max_deliveries,
-                                                .runs_jobs = machine->plan->role == ROLE_AGENT,
-                                                .kv_size = machine->plan->kv_size};
+    const struct selkie_node_options options = {
+        .struct_size = sizeof options,
+        .host = &host,
+        .address = identity_of(process),
+        .name = operator_member_name(machine, name),
+        .snapshot = machine->snapshot.bytes,
+        .snapshot_size = machine->snapshot.size,
+        .keys = keys,
+        .key_count = machine->key_count,
+        .trusted_network = true,
+        .max_datagram_size = plan->max_datagram_size,
+        .allocator = &allocator,
+        .failed_after_us = plan->failed_after_us,
+        .max_outgoing_bytes = plan->max_outgoing_bytes,
+        .max_incoming_bytes = plan->max_incoming_bytes,
+        .message_timeout_us = plan->message_timeout_us,
+        .max_deliveries = plan->max_deliveries,
+        .runs_jobs = machine->plan->role == ROLE_AGENT,
+        .kv_size = machine->plan->kv_size,
+        .credential = operator_credential(machine, credential),
+        .revocations = machine->trust.authorities != 0 ? revocations_file(process->world, machine) : NULL};
+    revocations_on_start(process);
     kv_before_start(process);
     int error = selkie_node_new(&process->node, &options);
     if (error == 0 && (error = kv_after_start(process)) != 0) {
@@ -323,6 +345,7 @@ static void start_process(struct world *world, const struct action *action) {
                                 .index = world->process_count,
                                 .addresses = bit(machine->address),
                                 .started_us = world->now_us,
+                                .trust = machine->trust,
                                 .wake_at_local_us = NEVER};
     snprintf(process->name, sizeof process->name, "%s%u", machine->name, (unsigned char)(machine->start_count + 1));
 
@@ -344,6 +367,7 @@ static void start_process(struct world *world, const struct action *action) {
     machine->process = process;
     trace(world, TOPIC_FAULTS, process, "starts at %s %s a snapshot", network_name(world, machine->address),
           machine->snapshot.size > 0 ? "with" : "without");
+    rights_note_entries(process);
     join_cluster(process);
 }
 
@@ -379,6 +403,12 @@ void process_after_call(struct process *process) {
     }
 }
 
+void process_before_distrust(struct process *process) {
+    process->distrusted_us = process->world->now_us;
+    rights_note_entries(process);
+    intruders_sample(process->world);
+}
+
 void process_move(struct process *process) {
     network_assign_address(process->world, process->machine);
     process->addresses |= bit(process->machine->address);
@@ -401,6 +431,7 @@ void process_leave(struct process *process, uint64_t timeout_us) {
 
 void process_end(struct process *process) {
     selkie_node *node = process->node;
+    intruders_sample(process->world);
     events_on_end(process);
     kv_on_end(process);
     vm_drop_snapshot(process);

@@ -8,6 +8,8 @@
 #include "check_memory.h"
 #include "check_messages.h"
 #include "check_replay.h"
+#include "node_swarm/credentials/check_revocations.h"
+#include "node_swarm/credentials/check_rights.h"
 #include "node_swarm/kv/check_store.h"
 #include "vm.h"
 
@@ -26,6 +28,10 @@ struct process {
     unsigned buffered_datagrams;
     uint64_t wake_at_local_us;
     bool is_storing;
+    uint64_t distrusted_us; /* its latest reload or revocation; 0: never */
+    struct trust_settings trust;
+    bool had_key;         /* at any time */
+    uint64_t reloaded_us; /* when those last changed; 0: never */
 
     /* What the node did to its host, for the check of replays. */
     uint64_t notifications, datagrams_sent, bytes_sent;
@@ -34,6 +40,8 @@ struct process {
     struct member_view members;
     struct message_view messages;
     struct kv_view kv;
+    struct revocation_view revocations;
+    struct rights_view rights;
     struct memory_use memory;
     struct vm vm;
 };
@@ -66,6 +74,9 @@ void process_wake(struct process *process);
 
 /* Has to follow every call that may change the node. */
 void process_after_call(struct process *process);
+
+/* Has to precede a reload, and the notification of a revocation. */
+void process_before_distrust(struct process *process);
 
 /* Writes the encryption key with this number. */
 void process_make_key(uint32_t number, unsigned char key[SELKIE_KEY_SIZE]);

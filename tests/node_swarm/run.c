@@ -2,6 +2,7 @@
  *
  *   faults and workload  ->  recovery, until the cluster has settled  ->  calm workload, until it has settled again
  *
+ * With --credentials, the settled cluster then meets a procedure of the operator, an outsider and intruders.
  * Safety invariants are checked all the time, and liveness invariants define what "settled" means. */
 #include "run.h"
 
@@ -22,12 +23,19 @@
 #define CALM_LIMIT_US SELKIE_S(20)
 #define CALM_HOLD_US SELKIE_S(2)
 
+#define TRAFFIC_EVERY_US SELKIE_MS(1500)
+#define INTRUSION_US SELKIE_S(4)
+#define INTRUSION_LIMIT_US SELKIE_S(60)
+#define OUTSIDER_MAX_US SELKIE_S(30)
+#define SESSION_LIFETIME_US SELKIE_S(63 * 60) /* 61 minutes on a slow clock */
+
 static struct world *current_world;
 static jmp_buf after_panic;
 
 /* Replaces the library's handler, so that a failed assertion ends only this seed. Its nodes are never freed. */
 void selkie_panic(const char *what) {
     violate(current_world, NODE_CONTRACT, NO_SUBJECTS, "an assertion failed: %s", what);
+    checks_are_off = false;
     longjmp(after_panic, 1);
 }
 
@@ -36,6 +44,8 @@ static void sample_nodes(struct world *world, const struct action *action) {
     FOR_EACH_PROCESS(world, process) {
         members_check_process(process);
         kv_check_process(process);
+        rights_check_process(process);
+        revocations_check_process(process);
     }
     if (world->plan->focus != FOCUS_STORE) {
         FOR_EACH_PROCESS(world, process) {
@@ -47,6 +57,8 @@ static void sample_nodes(struct world *world, const struct action *action) {
     }
     if (world->phase != PHASE_FAULTS) {
         kv_workload_operate(world);
+        revocations_import_lost(world);
+        operator_endorse_orphans(world);
     }
     world_schedule(world, world->now_us + SAMPLE_EVERY_US, *action);
 }
@@ -54,7 +66,7 @@ static void sample_nodes(struct world *world, const struct action *action) {
 static bool has_settled(struct world *world) {
     world->is_settled = true;
     if (!faults_have_ended(world)) {
-        report_unsettled(world, NODE_CONTRACT, NO_SUBJECTS, "a start, a leave or a key rotation does not finish");
+        report_unsettled(world, NODE_CONTRACT, NO_SUBJECTS, "a start, a leave or a procedure does not finish");
         return false;
     }
     members_check_settled(world);
@@ -63,6 +75,7 @@ static bool has_settled(struct world *world) {
     requests_check_settled(world);
     events_check_settled(world);
     kv_check_settled(world);
+    revocations_check_settled(world);
     return world->is_settled;
 }
 
@@ -84,6 +97,77 @@ static bool settle(struct world *world, uint64_t hold_us, uint64_t limit_us) {
     return true;
 }
 
+static bool run_calmly(struct world *world) {
+    if (world->plan->focus != FOCUS_STORE) {
+        count_check(world, LEADER_STABLE);
+        workload_call_everything(world);
+        elections_call_calmly(world);
+        serving_call_calmly(world);
+    }
+    kv_workload_call_calmly(world);
+    return settle(world, CALM_HOLD_US, CALM_LIMIT_US);
+}
+
+/* ---- With credentials ---- */
+
+/* Now and then, every member sends messages, requests and an event. */
+static void run_with_traffic(struct world *world, uint64_t duration_us) {
+    if (world->plan->focus != FOCUS_STORE) {
+        workload_call_everything(world);
+        serving_call_calmly(world);
+    }
+    world_run_until(world, world->now_us + duration_us);
+}
+
+static bool run_calm_procedure(struct world *world) {
+    operator_begin_any_procedure(world);
+    while (world->operator_state.pass != NULL && !world->is_stuck) {
+        run_with_traffic(world, TRAFFIC_EVERY_US);
+    }
+    return settle(world, CALM_HOLD_US, CALM_LIMIT_US);
+}
+
+static bool run_intrusion(struct world *world) {
+    struct process *first = world_next_process(world, 0);
+    intruders_start_when_settled(world);
+    run_with_traffic(world, INTRUSION_US);
+    rights_send_query(first);
+    run_with_traffic(world, INTRUSION_US);
+    intruders_revoke(world, first);
+    revocations_expect_everywhere(first);
+    run_with_traffic(world, INTRUSION_US);
+    return settle(world, CALM_HOLD_US, INTRUSION_LIMIT_US);
+}
+
+/* None of this may disturb the settled cluster. */
+static void run_credential_phases(struct world *world) {
+    const struct credentials_plan *plan = &world->plan->credentials;
+    count_check(world, MEMBERS_CALM);
+    leader_forget_handover(world);
+    intruders_stop(world);
+    world->outsider.until_us = plan->has_outsider ? NEVER : 0;
+    if (plan->has_calm_procedure && !run_calm_procedure(world)) {
+        return;
+    }
+    if (operator_has_key(world)) {
+        return;
+    }
+    if (plan->when_settled.principal.kind != INTRUDER_NONE && !run_intrusion(world)) {
+        return;
+    }
+    intruders_stop(world);
+    if (plan->outlasts_sessions) {
+        size_t old_keys = world->secrecy.key_count;
+        world->outsider.until_us = smaller(world->outsider.until_us, world->now_us + OUTSIDER_MAX_US);
+        run_with_traffic(world, SESSION_LIFETIME_US);
+        secrecy_check_erased(world, old_keys);
+    }
+    run_with_traffic(world, 0);
+    (void)settle(world, CALM_HOLD_US, CALM_LIMIT_US);
+}
+
+/* ---- A run ---- */
+
 static void run_phases(struct world *world) {
     const struct plan *plan = world->plan;
     for (unsigned i = 0; i < plan->machine_count; i++) {
@@ -97,6 +181,11 @@ static void run_phases(struct world *world) {
     faults_start(world);
     elections_start(world);
     serving_start(world);
+    if (plan->credentials.is_on) {
+        intruders_init(world);
+        outsider_init(world);
+        rights_start_queries(world);
+    }
     world_run_until(world, plan->faults_until_us);
 
     world->phase = PHASE_RECOVERY;
@@ -110,17 +199,13 @@ static void run_phases(struct world *world) {
 
     world->phase = PHASE_CALM;
     trace(world, TOPIC_FAULTS, NULL, "the cluster has settled; every member sends and changes its tags");
-    if (plan->focus != FOCUS_STORE) {
-        count_check(world, LEADER_STABLE);
-        workload_call_everything(world);
-        elections_call_calmly(world);
-        serving_call_calmly(world);
+    if (run_calmly(world) && plan->credentials.is_on) {
+        run_credential_phases(world);
     }
-    kv_workload_call_calmly(world);
-    (void)settle(world, CALM_HOLD_US, CALM_LIMIT_US);
 }
 
 static void end_processes(struct world *world) {
+    intruders_stop(world);
     FOR_EACH_PROCESS(world, process) {
         process_end(process);
     }

@@ -20,7 +20,8 @@ enum topic {
     TOPIC_REQUESTS = 1 << 9,
     TOPIC_KV = 1 << 10,
     TOPIC_EPHEMERAL = 1 << 11,
-    TOPICS_ALL = (1 << 12) - 1
+    TOPIC_TRUST = 1 << 12,
+    TOPICS_ALL = (1 << 13) - 1
 };
 
 /* The numbers of the messages, events or keys that a violation is about. They count from 1; 0 stands for none. */

@@ -26,7 +26,7 @@ struct vm_snapshot {
 
 /* The header would hide an underflow from AddressSanitizer, so only the runs that need it have it. */
 static bool tracks_blocks(const struct process *process) {
-    return process->world->plan->focus == FOCUS_STORE;
+    return process->world->plan->focus == FOCUS_STORE || process->world->plan->credentials.outlasts_sessions;
 }
 
 void *vm_allocate(struct process *process, size_t size) {
@@ -60,6 +60,15 @@ void vm_release(struct process *process, void *memory) {
     if (block->saved == NULL) {
         free_block(&process->vm, block);
     }
+}
+
+bool vm_contains(const struct process *process, const void *bytes, size_t size) {
+    for (const struct vm_block *block = process->vm.blocks; block != NULL; block = block->next) {
+        if (contains_bytes(block->memory, block->size, bytes, size)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- Snapshots ---- */

@@ -16,6 +16,9 @@ struct vm {
 void *vm_allocate(struct process *process, size_t size);
 void vm_release(struct process *process, void *memory);
 
+/* Returns true if any block of the process has these bytes. Only for runs that outlast sessions. */
+bool vm_contains(const struct process *process, const void *bytes, size_t size);
+
 /* Both return false if that is not possible now. A snapshot can be restored while the same process runs at the same
  * address. With `clock_continues`, the monotonic clock goes on from the time of the snapshot. */
 bool vm_take_snapshot(struct process *process);

@@ -130,10 +130,20 @@ struct world *world_new(const struct plan *plan, const struct trace_filter *filt
         }
     }
     kv_history_init(world);
+    operator_init(world);
     return world;
 }
 
+struct machine *world_add_hostile_machine(struct world *world, char name) {
+    static const struct machine_plan plan = {.role = ROLE_OBSERVER};
+    struct machine *machine = &world->hostile_machines[world->hostile_machine_count++];
+    *machine = (struct machine){.index = HOSTILE_INDEX, .name = {name}, .plan = &plan};
+    network_assign_address(world, machine);
+    return machine;
+}
+
 void world_free(struct world *world) {
+    secrecy_history_free(world);
     for (size_t i = 0; i < world->action_count; i++) {
         free(world->actions[i].datagram);
     }

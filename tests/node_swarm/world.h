@@ -8,6 +8,9 @@
 #include "check_owners.h"
 #include "check_requests.h"
 #include "network.h"
+#include "node_swarm/credentials/check_secrecy.h"
+#include "node_swarm/credentials/intruder.h"
+#include "node_swarm/credentials/outsider.h"
 #include "node_swarm/kv/disk.h"
 #include "plan.h"
 #include "process.h"
@@ -46,6 +49,10 @@ struct machine {
     uint32_t keys[2];                 /* the numbers of its keys; the first one encrypts */
     unsigned key_count;
     struct kv_disk kv_disk;
+    struct trust_settings trust;
+    const char *rights;
+    bool has_group_suffix;
+    uint64_t stored_revocations; /* a set */
 
     uint64_t slow_until_us, slow_pace_us; /* until then, it confirms only one message in this time */
     uint64_t next_confirmation_us;
@@ -102,6 +109,17 @@ struct world {
     struct event_history events;
     struct kv_history kv;
     struct recordings recordings;
+
+    struct operator_state operator_state;
+    struct ledger ledger;
+    struct secrecy_history secrecy;
+    struct machine hostile_machines[INTRUDERS_MAX + 1];
+    unsigned hostile_machine_count;
+    struct intruder intruders[INTRUDERS_MAX];
+    struct draw intruder_draw;
+    uint64_t intruder_relayed_us; /* the latest time at which one could; 0: never */
+    uint16_t marks;               /* that intruders have made */
+    struct outsider outsider;
 };
 
 /* Iterates over the running processes, including those that are paused or leaving. */
@@ -111,6 +129,9 @@ struct world {
 
 struct world *world_new(const struct plan *plan, const struct trace_filter *filter, struct result *result);
 void world_free(struct world *world);
+
+/* Adds a machine with an address for an intruder or the outsider. It runs no process, and its links have no faults. */
+struct machine *world_add_hostile_machine(struct world *world, char name);
 
 void world_schedule(struct world *world, uint64_t at_us, struct action action);
 void world_run_until(struct world *world, uint64_t end_us);

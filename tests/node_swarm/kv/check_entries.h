@@ -26,6 +26,7 @@ struct kv_key_view {
     uint8_t shown;
 
     /* Only for a process. */
+    uint64_t ever_ended;      /* the set of values that it has seen deleted or replaced, however long ago */
     uint8_t reported;         /* according to host.kv_changed */
     uint8_t own, awaited;     /* its latest write, and the latest one before its open wait */
     bool is_loaded;           /* `shown` came from its file */

@@ -72,6 +72,13 @@ static bool lists_as_live(const struct process *process, unsigned address, uint6
            selkie_inet_generation(&member.address) == generation;
 }
 
+/* The owner signs its entries again after a reload, but the process may stop trusting the old signature first. */
+static bool may_be_orphan(const struct process *process, const struct process *owner) {
+    const struct world *world = process->world;
+    return owner->reloaded_us != 0 && process->distrusted_us != 0 && world->phase != PHASE_CALM &&
+           larger(process->distrusted_us, kv_undisturbed_since(process)) + KV_REPORT_DELAY_MAX_US >= world->now_us;
+}
+
 static void observe_absence(struct process *process, unsigned key, unsigned address) {
     struct kv_ephemeral_slot *slot = &process->kv.ephemeral.slots[key][address];
     const struct process *owner = slot->owner;
@@ -80,7 +87,7 @@ static void observe_absence(struct process *process, unsigned key, unsigned addr
     bool owner_is_unchanged = owner == network_process_at(process->world, address) && !owner->is_leaving &&
                               owner->kv.ephemeral.forgotten[key] == 0 &&
                               lists_as_live(owner, address, slot->generation);
-    if (owner_is_unchanged && lists_as_live(process, address, slot->generation)) {
+    if (owner_is_unchanged && lists_as_live(process, address, slot->generation) && !may_be_orphan(process, owner)) {
         slot->lowest = slot->shown + 1;
         if (owner->kv.ephemeral.latest[key] == slot->shown) {
             violate(process->world, KV_EPHEMERAL, NO_SUBJECTS, "%s has lost k/%03u of %s, which it lists as live",

@@ -2,6 +2,7 @@
 #include "check_store.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "node/kv/kv.h"
@@ -171,6 +172,38 @@ void kv_write_ephemeral(struct process *process, unsigned key, bool is_delete) {
     }
 }
 
+/* ---- Endorsing ---- */
+
+bool kv_has_orphans(const struct process *process) {
+    return process->kv.keys != NULL && kv_status(process).orphans > 0;
+}
+
+static void note_endorsements(const struct process *process) {
+    const struct world *world = process->world;
+    for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
+        FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
+            struct kv_write *write = kv_write_of(world, key, number);
+            write->is_endorsed |= write->may_be_orphan || write->signer.authority != process->trust.signer.authority;
+        }
+    }
+}
+
+int kv_endorse_all(struct process *process) {
+    struct selkie_kv_record record;
+    char key[KV_KEY_TEXT_SIZE] = "";
+    int error = 0;
+    note_endorsements(process);
+    while (error == 0 && selkie_node_kv_next_record(process->node, key[0] != '\0' ? key : NULL, &record)) {
+        snprintf(key, sizeof key, "%s", record.key);
+        error = record.needs_endorsement ? selkie_node_kv_endorse(process->node, key) : 0;
+    }
+    if (error != 0 && error != SELKIE_NODE_E_NO_MEMORY) {
+        violate(process->world, NODE_CONTRACT, NO_SUBJECTS, "%s cannot endorse %s: %s", process->name, key,
+                selkie_node_error_name(error));
+    }
+    return error;
+}
+
 /* ---- Synced ---- */
 
 /* The oldest member depends on the others to open their links, and a member may be behind any of them in the tree. */
@@ -216,7 +249,7 @@ static bool is_common(const struct process *process, unsigned key, unsigned writ
 static void check_caught_up(struct process *process, const struct process *source) {
     for (unsigned key = 0; key < process->world->plan->kv.key_count; key++) {
         unsigned write = source->kv.keys[key].shown;
-        if (write != KV_NO_WRITE && is_common(process, key, write)) {
+        if (write != KV_NO_WRITE && !kv_may_be_orphan(process->world, key, write) && is_common(process, key, write)) {
             count_check(process->world, KV_SYNCED);
             if (!kv_entries_has(process, key, write)) {
                 violate(process->world, KV_SYNCED, kv_about(key),
@@ -252,7 +285,7 @@ void kv_on_synced(struct process *process) {
     }
     kv_entries_observe_all(process);
     FOR_EACH_PROCESS(world, other) {
-        if (must_have_asked(process, other)) {
+        if (must_have_asked(process, other) && !intruders_could_relay_since(world, process->kv.created_us)) {
             check_caught_up(process, other);
             break;
         }

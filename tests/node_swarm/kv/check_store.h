@@ -76,6 +76,10 @@ void kv_on_end(struct process *process);
 void kv_write_shared(struct process *process, unsigned key, struct kv_write request);
 void kv_write_ephemeral(struct process *process, unsigned key, bool is_delete);
 
+/* Endorses all records that need it, and returns the node's first error. */
+int kv_endorse_all(struct process *process);
+bool kv_has_orphans(const struct process *process);
+
 void kv_on_change(struct process *process, const struct selkie_kv_entry *entry);
 void kv_on_synced(struct process *process);
 

@@ -85,7 +85,7 @@ static void check_member(struct process *process, struct process *member) {
     struct world *world = process->world;
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
         unsigned number = process->kv.keys[key].awaited;
-        if (number == KV_NO_WRITE) {
+        if (number == KV_NO_WRITE || kv_may_be_orphan(world, key, number)) {
             continue;
         }
         count_check(world, KV_WAIT);
@@ -130,7 +130,8 @@ static void note_confirmed(struct process *process, unsigned disks) {
         unsigned number = process->kv.keys[key].awaited;
         struct kv_write *write = kv_write_of(world, key, number);
         write->is_confirmed = true;
-        if (number != KV_NO_WRITE && disks >= count_remaining_disks(world, write)) {
+        if (number != KV_NO_WRITE && !kv_may_be_orphan(world, key, number) &&
+            disks >= count_remaining_disks(world, write)) {
             write->disks = disks;
             write->awaited_since_us = process->kv.wait.started_us;
         }
@@ -182,11 +183,12 @@ void kv_on_waited(struct process *process, const struct selkie_kv_wait_result *r
     if (result->error != 0) {
         return;
     }
+    bool is_credible = !intruders_could_relay_since(world, wait->started_us);
     FOR_EACH_PROCESS(world, other) {
-        if (other == process || has_confirmed(process, other)) {
+        if (is_credible && (other == process || has_confirmed(process, other))) {
             check_member(process, other);
         }
     }
-    note_confirmed(process, count_promised_disks(process, result));
+    note_confirmed(process, is_credible ? count_promised_disks(process, result) : 0);
     kv_faults_on_confirmed(process);
 }

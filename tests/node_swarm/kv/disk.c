@@ -73,9 +73,11 @@ void kv_disk_free(struct kv_disk *file) {
 
 /* ---- Reading ---- */
 
-/* Plaintext counts as key 0. */
-static uint64_t keys_of(const struct machine *machine) {
-    return bit(machine->keys[0] % 64) | (machine->key_count > 1 ? bit(machine->keys[1] % 64) : 0);
+/* Plaintext counts as key 0, and the authorities as the highest keys. */
+static uint64_t keys_of(const struct process *process) {
+    const struct machine *machine = process->machine;
+    uint64_t keys = bit(machine->keys[0] % 64) | (machine->key_count > 1 ? bit(machine->keys[1] % 64) : 0);
+    return (process->trust.has_key ? keys : 0) | process->trust.authorities << (63 - AUTHORITIES_MAX);
 }
 
 static int64_t clock_error_us(const struct process *process) {
@@ -108,7 +110,7 @@ static bool may_be_empty(const struct world *world, const struct kv_file_copy *f
 
 static void check_state(struct process *process, const struct kv_file_copy *file, enum selkie_kv_file state,
                         bool any_cluster) {
-    bool is_ours = any_cluster || (!file->is_foreign && (file->keys & keys_of(process->machine)) != 0);
+    bool is_ours = any_cluster || (!file->is_foreign && (file->keys & keys_of(process)) != 0);
     bool is_expected = state == SELKIE_KV_FILE_INTACT || (state == SELKIE_KV_FILE_TORN && file->may_be_torn);
     if (file->written.size > 0 && file->written.size < file->rewritten_size) {
         is_expected = state == SELKIE_KV_FILE_DAMAGED || (state == SELKIE_KV_FILE_OTHER_CLUSTER && !is_ours);
@@ -184,6 +186,7 @@ int kv_disk_merge(struct process *process, const struct kv_file_copy *file, bool
     } else if (error == 0) {
         check_merged(process, file);
     }
+    rights_note_entries(process);
     process_after_call(process);
     return error;
 }
@@ -216,7 +219,7 @@ static void begin_write(struct process *process, const struct selkie_kv_write *w
     file->current.has_aside_state = false;
     if (write->is_first) {
         target->written.size = 0;
-        target->keys = keys_of(process->machine);
+        target->keys = keys_of(process);
     }
     note_clock_error(process, target, write->is_first);
 }

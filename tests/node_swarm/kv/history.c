@@ -52,6 +52,7 @@ unsigned kv_history_add(struct process *process, unsigned key, struct kv_write r
     struct kv_write *write = &history->writes[number];
     *write = request;
     write->process = process;
+    write->signer = process->trust.signer;
     write->at_us = world->now_us;
     write->earliest_expiry_us = write->ttl_us != 0 ? world->now_us + write->ttl_us : NEVER;
     write->is_before_sync = !selkie_node_kv_is_synced(process->node);
@@ -68,6 +69,53 @@ uint64_t kv_rivals(const struct world *world, unsigned key, uint64_t number) {
         rivals |= kv_write_of(world, key, other)->latest_time >= write->earliest_time ? bit((unsigned)other) : 0;
     }
     return rivals;
+}
+
+/* ---- Orphans ---- */
+
+/* An endorsed copy replaces later orphans of its certificate, and then loses to whatever is later than itself. So the
+ * writes from the first to the last of these have no order any more. */
+static void dissolve_order(const struct world *world, unsigned key, uint64_t revoked, uint64_t before) {
+    uint64_t first_time = before, last_time = 0, between = 0;
+    FOR_EACH_WRITE(revoked, number) {
+        first_time = smaller(first_time, kv_write_of(world, key, number)->earliest_time);
+        last_time = larger(last_time, kv_write_of(world, key, number)->latest_time);
+    }
+    FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
+        const struct kv_write *write = kv_write_of(world, key, number);
+        between |= write->latest_time >= first_time && write->earliest_time <= last_time ? bit((unsigned)number) : 0;
+    }
+    FOR_EACH_WRITE(between, number) {
+        struct kv_write *write = kv_write_of(world, key, number);
+        write->earliest_time = smaller(write->earliest_time, first_time);
+        write->replaces &= ~between;
+        write->may_return = true;
+    }
+}
+
+/* In a settled cluster the endorser has the latest write of each key, so nothing may change. */
+void kv_history_on_retirement(const struct world *world, uint64_t before) {
+    for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
+        uint64_t retired = 0;
+        FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
+            struct kv_write *write = kv_write_of(world, key, number);
+            if (write->is_endorsed || operator_retires(world, &write->signer)) {
+                write->may_be_orphan = true;
+                retired |= bit((unsigned)number);
+            }
+        }
+        if (retired != 0 && before != NEVER && world->phase != PHASE_CALM) {
+            dissolve_order(world, key, retired, before);
+        }
+    }
+}
+
+bool kv_may_be_orphan(const struct world *world, unsigned key, unsigned number) {
+    uint64_t orphans = 0;
+    FOR_EACH_WRITE(world->phase != PHASE_CALM ? bit(number) | kv_rivals(world, key, number) : 0, other) {
+        orphans += kv_write_of(world, key, other)->may_be_orphan;
+    }
+    return orphans > 0;
 }
 
 /* ---- Expiry and collection ---- */

@@ -7,7 +7,7 @@
 #ifndef NODE_SWARM_KV_HISTORY_H
 #define NODE_SWARM_KV_HISTORY_H
 
-#include "node_swarm/basics.h"
+#include "node_swarm/credentials/operator.h"
 
 #define KV_SHORT_TTL_MAX_US SELKIE_S(20) /* other TTLs outlast the run */
 #define KV_TTL_ROUNDING_US SELKIE_MS(50) /* a TTL may be rounded at each hop */
@@ -37,6 +37,11 @@ struct kv_write {
     uint64_t earliest_expiry_us; /* of any copy. Only a wrong wall clock lowers it */
     uint64_t latest_expiry_us;   /* of the copies that were seen */
     bool was_aged;               /* a wall clock may have aged a copy, when a file was read */
+
+    struct signer signer;
+    bool is_endorsed;   /* a copy may have another signer */
+    bool may_be_orphan; /* which is not replicated until it is endorsed */
+    bool may_return;    /* after a later write that became an orphan */
 
     bool is_confirmed;
     uint64_t awaited_since_us; /* the start of a wait that confirmed it */
@@ -74,6 +79,12 @@ bool kv_may_be_forgotten(const struct world *world, unsigned key, unsigned numbe
 
 /* Notes that a file, which may hold these writes, is read with a wall clock that overstates its age by `excess_us`. */
 void kv_history_age(const struct world *world, unsigned key, uint64_t writes, uint64_t excess_us);
+
+/* Credentials are about to end (operator_retires): by a revocation with this `before`, or with NEVER otherwise. */
+void kv_history_on_retirement(const struct world *world, uint64_t before);
+
+/* Returns true if a write may be an orphan that still waits for its endorsement. */
+bool kv_may_be_orphan(const struct world *world, unsigned key, unsigned number);
 
 /* Returns by how much a time that the nodes measure, with their drifting clocks, may be off. */
 uint64_t kv_time_tolerance_us(const struct world *world);
