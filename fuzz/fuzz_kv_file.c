@@ -196,7 +196,8 @@ static void must_have_versions(const selkie_node *node, const selkie_node *loade
     struct store_copy copy = store_copy(loaded);
     for (size_t i = 0; i < copy.count; i++) {
         const struct kv_entry *entry = kv_entries_find_for(node, &copy.updates[i]);
-        FUZZ_MUST(entry != NULL && entry->time >= copy.updates[i].time);
+        const bool is_signed = copy.updates[i].signature.bytes != NULL; /* only merging verifies */
+        FUZZ_MUST(is_signed || (entry != NULL && entry->time >= copy.updates[i].time));
     }
     store_copy_free(&copy);
 }

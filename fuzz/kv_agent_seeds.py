@@ -64,6 +64,18 @@ def kv_requests() -> Seeds:
             for disks, wait in ((None, False), (0, True), (1, False), (1, True))
         ],
         "merge": [post("merge", body) for body in ({}, {"path": "relative"}, {"x": 1})],
+        "endorse": [
+            post("endorse", body)
+            for body in (
+                {},
+                {"after": 1},
+                {"signer": 1},
+                {"before": 1},
+                {"x": 1},
+                {"after": "a", "signer": "a", "before": 1, "dry_run": True},
+                {"signer": "a"},
+            )
+        ],
         "full": [post("set", {"key": "a", "value": "v" * 1000}), post("set", {"key": "a", "wait": 1})],
         "unsynced": [get("/watch"), get(""), get("/get?key=a"), b"6", writes[0]],
         "wrong": [*map(get, wrong), b"2" + get(""), b"HEAD" + get("?stale=true")[3:]],

@@ -1,7 +1,8 @@
-"""The seed corpora of fuzz_kv.c, fuzz_kv_legacy.c and fuzz_kv_file.c, which fuzz/seeds.py writes."""
+"""The seed corpora of fuzz_kv.c, fuzz_kv_legacy.c, fuzz_kv_file.c and fuzz_kv_signed.c, which fuzz/seeds.py writes."""
 
 from __future__ import annotations
 
+import hashlib
 import struct
 from collections.abc import Iterator
 
@@ -13,8 +14,8 @@ Seeds = Iterator[tuple[str, bytes]]
 # ---- Records: docs/protocol.md, section 39 ----
 
 CLOSE = 3
-OPEN, ACCEPT, UPDATE, SUMS, LIST, LISTS_END, CHECKED, SYNCED, MARK, CLUSTER = range(18, 28)
-TOMBSTONE, LASTING, ESTIMATED, EPHEMERAL = 1, 2, 4, 8
+OPEN, ACCEPT, UPDATE, SUMS, LIST, LISTS_END, CHECKED, SYNCED, MARK, CLUSTER, CERTIFICATE = range(18, 29)
+TOMBSTONE, LASTING, ESTIMATED, EPHEMERAL, SIGNED = 1, 2, 4, 8, 16
 LATE = 2**55  # a time after all writes of the nodes
 LAST_HASH = 2**64 - 1
 
@@ -44,6 +45,21 @@ def mark(member: int, origin: int, count: int) -> bytes:
     return bytes([MARK]) + identity(member) + word(origin) + word(count)
 
 
+UNTRUSTED = b"\1" + bytes(72) + b"a\0all\0" + bytes(64)  # a certificate
+
+
+def signature(flags: int = 0, ttl_us: int = 0, author: bytes = b"a", rest: bytes = bytes(64)) -> bytes:
+    """What follows the value of a signed update, in section 43. It is not valid."""
+    signer = hashlib.blake2b(UNTRUSTED, digest_size=16).digest()[:8]
+    return bytes([flags]) + signer + number(ttl_us) + b"\0" + author + b"\0" + rest
+
+
+SIGNED_UPDATES = (
+    bytes([CERTIFICATE]) + UNTRUSTED,
+    update(b"s", b"value", SIGNED) + signature(),
+    update(b"t", b"", SIGNED | TOMBSTONE, 5000) + signature(0, 1, rest=bytes(96)),
+    update(b"u", b"", SIGNED, 1) + signature(0, 1000),
+)
 UPDATES = (
     update(b"a", b"value")
     + update(b"b", b"", 0, 5000)
@@ -52,11 +68,11 @@ UPDATES = (
 )
 INVALID = (
     b"\0",
-    bytes([CLUSTER + 1]),
+    bytes([CERTIFICATE + 1]),
     bytes([CLUSTER, 0, 0]) + hashes(),
     open_record(),
     bytes([UPDATE, 0]) + b"\x80" * 10,
-    update(b"a", flags=16),
+    update(b"a", flags=32),
     update(b"a", time=2**62),
     update(b"a", flags=EPHEMERAL, member=identity(3)),
     update(b"a", flags=EPHEMERAL, member=bytes(13)),
@@ -128,6 +144,7 @@ def links() -> Seeds:
     lists = listing() + listing(1, 2**63, LAST_HASH - 1)
     yield "lists", writes + many + opening(2, record=open_record(100)) + frame(sums + lists + ends) + run(512)
     tombstones = b"".join(bytes([WRITE_MANY, 1 + 2 * keys]) for keys in range(4))
+    yield "signed", b"".join(map(frame, SIGNED_UPDATES)) + run(256)
     yield "long-list", tombstones + frame(listing())
     yield "other-limit", opening(2, record=open_record(limit=1024)) * 2
     marks = mark(2, 5, 1) * 2 + mark(9, 6, 1) + mark(2, 5, 2)
@@ -215,6 +232,9 @@ def current_files() -> Seeds:
     for position in (0, 15, 40, 200):
         yield f"damaged-{position}", file(*blocks, flags=IS_DAMAGED, position=position)
     yield "no-memory", file(*blocks, flags=LACKS_MEMORY, position=2)
+    signed = [(0, record) for record in SIGNED_UPDATES]
+    yield "signed", file(signed[1], *signed)
+    yield "signed-no-memory", file(*signed, flags=LACKS_MEMORY, position=1)
 
 
 def legacy_files() -> Seeds:
@@ -234,3 +254,35 @@ def legacy_files() -> Seeds:
 def files() -> Seeds:
     yield from current_files()
     yield from legacy_files()
+
+
+# ---- fuzz_kv_signed.c ----
+
+OWN_WRITE, REVOKE, ENDORSE, SIGN, SEND, REPLAY, WAIT = range(7)
+
+
+def signed_records() -> Seeds:
+    ephemeral, delete, ttl, kept = 8, 16, 32, 64
+    late, moment = 8 * 26, bytes([WAIT, 5])
+
+    def sign(*updates: tuple[int, int]) -> bytes:
+        return b"".join(bytes([SIGN, what, how]) + moment for what, how in updates)
+
+    def send(records: bytes) -> bytes:
+        return bytes([SEND, 0, len(records)]) + records + moment
+
+    writes = b"".join(bytes([OWN_WRITE, key + (0, delete, ttl)[key % 3]]) for key in range(8)) + moment
+    yield "rights", writes + sign(*((key, late) for key in range(8)))
+    yield "ephemeral", sign(*((key + ephemeral + who, late) for key in (0, 3, 7) for who in (64, 128, 0)))
+    yield "times", sign((0, 8 * 31), (0 + 128, late), (delete, late), (1 + ttl, late + 2), (2 + ttl, late + 4), (2 + ttl, late + 5))
+    endorsed = sign((0, late), (1 + delete, late), (2 + ttl, late)) + bytes([REVOKE]) + moment
+    yield "revoked", endorsed + bytes([ENDORSE, 0, ENDORSE, 1, ENDORSE, 2]) + sign((0, late + 8))
+    expired = bytes([OWN_WRITE, 4 + ttl + kept, WAIT, 150])
+    yield "replays", expired + b"".join(bytes([REPLAY, position, 4]) + moment for position in (255, 1, 5, 22, 60))
+    yield "late-replay", bytes([SIGN, 0, 0]) + moment + sign((1 + ttl, 8))
+    yield "untrusted", b"".join(map(send, (*SIGNED_UPDATES, update(b"b", b"unsigned", time=LATE))))
+    for name, invalid in (
+        ("author", update(b"a", flags=SIGNED) + signature(author=b"\n")),
+        ("lasting", update(b"a", flags=SIGNED) + signature(2)),
+    ):
+        yield name, send(invalid)

@@ -90,7 +90,10 @@ PARTLY = {
     "src/node/kv/topology.c": "",
     "src/node/kv/waits.c": "receive_confirmation answer_confirmation_request",
     "src/node/kv/store.c": "",
-    "src/node/kv/session.c": "kv_reconcile_start has_missed_delete receive_opening receive_update apply_link_record "
+    "src/node/kv/reconcile.c": "kv_reconcile_start has_missed_delete",
+    "src/node/kv/signing.c": "allows_job_key write_signed_object has_valid_signature verify_update kv_admit",
+    "src/node/kv/signers.c": "kv_signers_receive",
+    "src/node/kv/session.c": "receive_opening receive_update apply_link_record "
     "receive_link_record receive_open link_of_frame",
     "src/node/messages/link_channel.c": "",
     "src/node/messages/inbox.c": "begin_message finish_message receive_receipt",
@@ -116,6 +119,7 @@ PARTLY = {
     "agent/api/change.c": "read_seeds add_seeds change_tag change_tags change_maintenance send_event",
     "agent/api/kv_read.c": "read_stale",
     "agent/api/kv_write.c": "",
+    "agent/api/kv_endorse.c": "read_endorsing",
     "agent/kv/waits.c": "",
     "agent/api/leader.c": "read_count read_report",
     "agent/api/members.c": "has_name_or_address",

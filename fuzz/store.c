@@ -84,7 +84,9 @@ void store_inject_frame(selkie_node *node, const struct selkie_inet *sender, uns
     const uint32_t session = (link != NULL ? link->session.id : 0) + (flags & FRAME_OF_NEW_SESSION ? 1u : 0u);
     unsigned char frame[10 + STORE_RECORDS_MAX];
     struct selkie_writer out = {frame, sizeof frame, false};
-    kv_put_number(&out, link != NULL && (flags & FRAME_IS_FIRST) == 0 ? link->session.received_count : 0);
+    const bool is_next = link != NULL && (flags & FRAME_IS_FIRST) == 0;
+    kv_put_number(&out,
+                  is_next ? kv_link_position(link, link->session.received_count, link->session.received_hash) : 0);
     FUZZ_MUST(selkie_put(&out, records, size));
     const size_t frame_size = sizeof frame - out.left;
     unsigned char *exact = malloc(frame_size); /* so that reading beyond the end is noticed */

@@ -117,7 +117,7 @@ class StoreWithCredentials(CertifiedCase):
         until(lambda: len(entries(reader, "--orphans")) == 300, reader)
         self.assertIn("web,orphan", kv(ops, "list", "--orphans")[1])
         self.assertIn("some deletes are orphans too", kv(ops, "list", "--orphans")[2])
-        self.assertIn("selkie_kv_orphans 301\n", self.succeed(_selkie.run("stats", "--prometheus", "--socket", ops.socket)))
+        self.assertIn("selkie_kv_orphans 301\n", self.succeed(ops.run("stats", "--prometheus")))
         self.assertIn("would endorse the delete of gone by web\n", self.succeed(kv(ops, "endorse", "--dry-run")))
         newcomer = self.start("newcomer", "store-read", join=ops)
         self.assertEqual(list(entries(newcomer)), ["own"])

@@ -151,12 +151,6 @@ static bool receive_legacy_records(selkie_node *node, struct kv_link *link, stru
 
 /* ---- Receiving frames ---- */
 
-/* P43.14: a machine that was restored from a VM snapshot repeats the counts of its frames, but with other records. So
- * in a salted session, the position of a frame is a hash of the frame before it. */
-static uint64_t frame_position(const struct kv_link *link, uint64_t count, uint64_t hash) {
-    return count > 0 && kv_link_is_salted(link) ? hash >> 1 | 1 : count;
-}
-
 static uint64_t hash_frame(const struct kv_link *link, const void *bytes, size_t size) {
     return link->session.own.salt != 0 ? codec_hash(0, bytes, size) : 0;
 }
@@ -214,7 +208,7 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
         return NULL;
     }
     const bool is_accept = head->first_type == (link->is_legacy ? KV_LEGACY_ACCEPT : KV_ACCEPT);
-    const uint64_t position = frame_position(link, link->session.received_count, link->session.received_hash);
+    const uint64_t position = kv_link_position(link, link->session.received_count, link->session.received_hash);
     if (head->number != position || is_accept != is_opening) { /* P39.14: a frame was lost */
         kv_link_break(node, link, KV_RETRY_US);
     }
@@ -343,7 +337,7 @@ static void send_frames(selkie_node *node, struct kv_link *link, const struct se
             return;
         }
         struct selkie_writer out = {buffer, sizeof node->kv->links.buffer, false};
-        kv_put_number(&out, frame_position(link, session->sent_count, session->sent_hash));
+        kv_put_number(&out, kv_link_position(link, session->sent_count, session->sent_hash));
         const unsigned char *records = out.next;
         session->is_urgent = !fill_frame(node, link, &out);
         SELKIE_ASSERT(!out.failed);

@@ -25,11 +25,9 @@ static bool is_excluded(const selkie_node *node, const void *identity, bool has_
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     size_t size;
     const void *data = selkie_member_data(node->engine, identity, &size);
-    if (node->trust != NULL && is_excluded(node, identity, data != NULL)) {
-        return (struct kv_peer){.kind = KV_PEER_WITHOUT_STORE};
-    }
-    if (data == NULL) {
-        return (struct kv_peer){.kind = KV_PEER_UNKNOWN};
+    const bool is_left_out = node->trust != NULL && is_excluded(node, identity, data != NULL);
+    if (is_left_out || data == NULL) {
+        return (struct kv_peer){.kind = is_left_out ? KV_PEER_WITHOUT_STORE : KV_PEER_UNKNOWN};
     }
     struct selkie_reader section = tags_read_section(data, size, SECTION_KV);
     uint8_t flags;
