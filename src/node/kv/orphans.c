@@ -64,9 +64,11 @@ static bool review_own_entry(selkie_node *node, struct kv_entry *entry) {
 }
 
 static void review_other_entry(selkie_node *node, struct kv_entry *entry) {
-    if (kv_entry_is_orphan(node, entry) ||
-        kv_check_owner(node, kv_entry_member(entry), kv_entry_signer(entry)) == KV_OWNER_FORGED) {
+    const enum kv_ownership ownership = kv_check_owner(node, kv_entry_member(entry), kv_entry_signer(entry));
+    if (kv_entry_is_orphan(node, entry) || ownership == KV_OWNER_FORGED) {
         kv_entries_remove(node, entry);
+    } else if (ownership == KV_OWNER_UNKNOWN) { /* we have dropped the data of its member */
+        kv_ephemeral_hide_entry(node, entry);
     }
 }
 
@@ -154,9 +156,12 @@ int kv_endorse(selkie_node *node, const char *key) {
     }
     copy.signature.endorsements = (uint8_t)min_u64(copy.signature.endorsements + UINT64_C(1), UINT8_MAX);
     copy.signature.revoked_id = signer != NULL && signer->validity == CERTIFICATE_REVOKED ? signer->id : 0;
-    if (kv_put_signed(node, entry, copy) == NULL) {
+    const uint8_t source = entry->source; /* the copy of an early write can still lose (P39.26) */
+    entry = kv_put_signed(node, entry, copy);
+    if (entry == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
+    entry->source = source;
     node->kv->own.count++;
     node->kv->own.revision = node->kv->revision;
     return 0;

@@ -218,6 +218,23 @@ static void a_reissued_member_keeps_its_ephemeral_entries(void **state) {
     assert_int_equal(stores.hosts[0].removals, 1);
 }
 
+/* P39.26 */
+static void an_endorsed_early_write_can_still_fail_its_wait(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("all", "all"), LIMIT);
+    certified_start(0, DAY_S);
+    stores_set(0, "a", "future");
+    stores.network.partition = 1;
+    certified_start(1, 0);
+    stores_set(1, "a", "early");
+    certified_issue(1, 0, "all", 2);
+    certified_revoke(1, 1);
+    assert_int_equal(certified_endorse(1), 1);
+    stores.network.partition = 0;
+    stores_until_equal(SELKIE_S(60));
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_SUPERSEDED);
+}
+
 /* ---- Migration (P43.13) ---- */
 
 enum { MIGRATING = 3 };
@@ -316,6 +333,28 @@ static void a_store_survives_the_replacement_of_its_authority(void **state) {
     check_pass(5);
 }
 
+/* P43.3: member 1 has signed its entry anew, but member 0 has only its former data. */
+static void an_ephemeral_entry_is_hidden_with_the_data_of_its_member(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all"), LIMIT);
+    trust_both(0, 1);
+    trust_both(1, 0);
+    stores_run(SELKIE_S(2));
+    stores.network.partition = 1;
+    trust_both(1, 1);
+    stores_set_ephemeral(1, "e", "1");
+    const struct kv_name name = {"e", 1, node_self(stores_node(1))};
+    struct kv_update update = kv_entry_to_update(stores_node(1), kv_entries_find(stores_node(1), &name));
+    update.signature.signer = kv_signers_add(stores_node(0), &update.signature.signer->certificate);
+    assert_int_equal(kv_merge(stores_node(0), update, NULL), 0);
+    assert_int_equal(stores_status(0).entries, 1);
+    certified_issue(0, 1, "all", 1);
+    stores_run(SELKIE_MS(10));
+    assert_int_equal(stores_status(0).entries, 0);
+    stores.network.partition = 0;
+    STORES_UNTIL(stores_status(0).entries == 1, SELKIE_S(30));
+}
+
 /* P43.8 */
 static void a_member_that_trusts_a_key_has_no_orphans(void **state) {
     (void)state;
@@ -369,8 +408,10 @@ int main(void) {
         STORES_TEST(a_valid_copy_replaces_the_copy_of_a_revoked_endorser),
         STORES_TEST(a_copy_neither_revives_nor_ends_a_value),
         STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries),
+        STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
         STORES_TEST(a_store_survives_the_migration_and_its_rollback),
         STORES_TEST(a_store_survives_the_replacement_of_its_authority),
+        STORES_TEST(an_ephemeral_entry_is_hidden_with_the_data_of_its_member),
         STORES_TEST(a_member_that_trusts_a_key_has_no_orphans),
         STORES_TEST(the_file_of_a_lost_authority_is_merged_and_endorsed),
     };
