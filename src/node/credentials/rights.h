@@ -12,7 +12,7 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
 /* clang-format off */
 #define RIGHTS(X) \
     X(ALL,        "all",        PATTERN_NONE,     "") \
-    X(NONE,       "none",       PATTERN_NONE,     "") \
+    X(NONE,       "none",       PATTERN_NONE,     "events/signing.c") \
     X(SERVICE,    "service:",   PATTERN_ANY_CASE, "kv/signing.c members/data_rights.c") \
     X(TAG,        "tag:",       PATTERN_PREFIX,   "members/data_rights.c") \
     X(EVENT,      "event:",     PATTERN_PREFIX,   "events/signing.c") \

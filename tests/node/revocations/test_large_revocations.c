@@ -3,10 +3,42 @@
 
 #include "node/core/state.h"
 
+#include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 
 #include "common/test.h"
+
+/* All simulated members verify the same signatures, so this process verifies each once. */
+int __real_crypto_sign_verify_detached(const unsigned char *, const unsigned char *, unsigned long long, // NOLINT
+                                       const unsigned char *);
+int __wrap_crypto_sign_verify_detached(const unsigned char *, const unsigned char *, unsigned long long, // NOLINT
+                                       const unsigned char *);
+int __wrap_crypto_sign_verify_detached(const unsigned char *signature, const unsigned char *message, // NOLINT
+                                       unsigned long long size, const unsigned char *signer) {
+    static unsigned char verified[1 << 16][crypto_sign_BYTES];
+    unsigned char *slot = verified[signature[0] << 8 | signature[1]];
+    if (memcmp(slot, signature, crypto_sign_BYTES) != 0) {
+        assert_int_equal(__real_crypto_sign_verify_detached(signature, message, size, signer), 0);
+        memcpy(slot, signature, crypto_sign_BYTES);
+    }
+    return 0;
+}
+
+/* Handshakes would take minutes of CPU time. Their cost in simulated time is the same with this insecure substitute
+ * for X25519, in which the public key is the secret key. */
+int __wrap_crypto_scalarmult_base(unsigned char *, const unsigned char *);                   // NOLINT
+int __wrap_crypto_scalarmult(unsigned char *, const unsigned char *, const unsigned char *); // NOLINT
+int __wrap_crypto_scalarmult_base(unsigned char *public_key, const unsigned char *secret) {  // NOLINT
+    memcpy(public_key, secret, crypto_scalarmult_BYTES);
+    return 0;
+}
+int __wrap_crypto_scalarmult(unsigned char *shared, const unsigned char *secret, const unsigned char *other) { // NOLINT
+    for (unsigned i = 0; i < crypto_scalarmult_BYTES; i++) {
+        shared[i] = secret[i] ^ other[i];
+    }
+    return 0;
+}
 
 static uint32_t held_by(unsigned member) {
     return node_of(member)->trust->authorities[0].revocations.count;
