@@ -110,8 +110,8 @@ struct selkie_node_election {
 
 /* Makes this node a voter and a candidate, or changes its options. A new voter casts its first vote after 3.2 s. A
  * leader keeps its term, unless it stops being a candidate or its quorum changes from or to 0. INVALID: the name,
- * service or priority. TOO_MANY. TOO_LARGE: the member data has no room for 16 bytes, the name and the service.
- * LEAVING, NO_MEMORY. */
+ * service or priority. NOT_ALLOWED, TOO_MANY. TOO_LARGE: the member data has no room for 16 bytes, the name and the
+ * service. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_join_election(selkie_node *node,
                                          const struct selkie_node_election_options *options) SELKIE_CHECK;
 
@@ -138,14 +138,15 @@ SELKIE_API void selkie_node_confirm_stop(selkie_node *node, const char *name, ui
  * candidate. Call it on any member. The request is repeated for 5 s; host.election reports the outcome. If the
  * successor has not won 3 s after the term has ended, any candidate may. Has no effect if `to` leads already.
  *
- * UNKNOWN_ELECTION, NO_LEADER. NOT_CANDIDATE: `to` is no candidate that is alive, or there is no other. LEAVING. */
+ * UNKNOWN_ELECTION, NO_LEADER. NOT_CANDIDATE: `to` is no candidate that is alive, or there is no other. LEAVING,
+ * NOT_ALLOWED, REVOKED. */
 SELKIE_API int selkie_node_transfer_leader(selkie_node *node, const char *name,
                                            const struct selkie_inet *to) SELKIE_CHECK;
 
 /* Makes all future terms higher than `term`. A leader whose term is not higher steps down, and a new election follows
  * within seconds. Call it on any member if the voters have lost their snapshots while their wall clocks were wrong,
  * with the highest term that your database has seen. It cannot be undone. INVALID: `term` is above
- * SELKIE_NODE_RAISED_TERM_MAX. UNKNOWN_ELECTION, LEAVING. */
+ * SELKIE_NODE_RAISED_TERM_MAX. UNKNOWN_ELECTION, LEAVING, NOT_ALLOWED, REVOKED. */
 SELKIE_API int selkie_node_raise_election_term(selkie_node *node, const char *name, uint64_t term) SELKIE_CHECK;
 
 /* Reads an election, and checks the lease at the time of this call. Returns false and leaves *election unchanged if

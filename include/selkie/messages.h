@@ -61,7 +61,8 @@ struct selkie_node_message {
 
 /* Send a message. It is copied, and queued when the call returns.
  *
- * Errors: INVALID, LEAVING, NO_MEMORY. MESSAGE_TOO_LARGE: name and payload take more than SELKIE_NODE_MESSAGE_MAX.
+ * Errors: INVALID, LEAVING, REVOKED, NO_MEMORY. MESSAGE_TOO_LARGE: name and payload take more than
+ * SELKIE_NODE_MESSAGE_MAX.
  *
  *   send           to the member at this address, which can be this node. UNKNOWN_MEMBER: there is none, or it left or
  *                  failed. NO_MESSAGES: it accepts none. BUSY: it is slow, and its send buffer (max_outgoing_bytes)

@@ -49,8 +49,8 @@ struct selkie_node_response {
  * is at most SELKIE_NODE_REQUEST_TIMEOUT_MAX; 0: 5 s. Unless `id` is NULL, *id is set to the request's ID, which is
  * never 0, before any callback runs. On success host.response is called exactly once, possibly during this call.
  *
- * Errors: INVALID, also if the host has no `response`. MESSAGE_TOO_LARGE, LEAVING, NO_MEMORY, NO_REQUESTS. BUSY: the
- * open requests take max_outgoing_bytes, or the send buffer for the receiver is full.
+ * Errors: INVALID, also if the host has no `response`. MESSAGE_TOO_LARGE, LEAVING, REVOKED, NO_MEMORY, NO_REQUESTS.
+ * BUSY: the open requests take max_outgoing_bytes, or the send buffer for the receiver is full.
  *
  *   request        to the member at this address, which can be this node. UNKNOWN_MEMBER
  *   request_owner  to the member that owns a key (selkie/owners.h). If that member leaves, fails, restarts or becomes
