@@ -154,7 +154,7 @@ void events_note_missing(selkie_node *node) {
  * joined has no clock yet, and accepts any.
  *
  * P42.14: with credentials, a hostile member must not block others. It could use up their leaps, and move a sender's
- * clock out of their reach. So all members accept the same times, up to a ceiling that rises faster than events come. */
+ * clock out of their reach. So all members accept the same times, up to a ceiling that outruns any events. */
 bool events_advance_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;

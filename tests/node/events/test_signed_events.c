@@ -117,7 +117,7 @@ static void send_known(unsigned to, uint64_t clock, uint64_t base) {
     send_payload(HOSTILE, to, payload, sizeof payload);
 }
 
-/* P42.7, P42.10 */
+/* Rules: P42.7, P42.10 */
 static void events_and_queries_arrive_with_the_certified_name(void **state) {
     (void)state;
     init(false, "none");
@@ -146,7 +146,7 @@ static void events_and_queries_arrive_with_the_certified_name(void **state) {
     assert_int_equal(selkie_node_send_event(node_of(0), "e", large, 820), 0);
 }
 
-/* P42.9 */
+/* Rules: P42.9 */
 static void calls_name_the_missing_right(void **state) {
     (void)state;
     form("event:deploy");
@@ -177,7 +177,7 @@ static void a_member_without_rights_takes_part_in_markers_repair_and_read_only_q
     RUN_UNTIL(all_have(1), SELKIE_S(20));
 }
 
-/* P42.9 */
+/* Rules: P42.9 */
 static void what_is_not_allowed_is_refused_whoever_relays_it(void **state) {
     (void)state;
     form("event:deploy");
@@ -198,7 +198,7 @@ static void what_is_not_allowed_is_refused_whoever_relays_it(void **state) {
     assert_true(network_logged(&network, 0, "m4 lacks the right event:reboot") > 0);
 }
 
-/* P42.8 */
+/* Rules: P42.8 */
 static void a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event(void **state) {
     (void)state;
     form("none");
@@ -223,7 +223,7 @@ static void a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event(vo
     assert_int_equal(network.members[0].events, 1);
 }
 
-/* P42.11 */
+/* Rules: P42.11 */
 static void the_undelivered_events_of_a_revoked_member_are_dropped(void **state) {
     (void)state;
     form("all");
@@ -240,7 +240,7 @@ static void the_undelivered_events_of_a_revoked_member_are_dropped(void **state)
     assert_true(all_have(0));
 }
 
-/* P42.10 */
+/* Rules: P42.10 */
 static void nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere(void **state) {
     (void)state;
     form("event:load");
@@ -271,7 +271,7 @@ static void nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere(vo
     assert_int_equal(seen[1].answers, 2);
 }
 
-/* P42.12 */
+/* Rules: P42.12 */
 static void a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries(void **state) {
     (void)state;
     form("none");
@@ -288,7 +288,7 @@ static void a_member_without_event_rights_fills_neither_the_log_nor_the_table_of
     RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
 }
 
-/* P42.13 */
+/* Rules: P42.13 */
 static void earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction(void **state) {
     (void)state;
     form("none");
@@ -303,7 +303,7 @@ static void earlier_events_that_keep_coming_hold_back_neither_delivery_nor_evict
     assert_true(event_log_make_space(node_of(0), EVENTS_MAX, 0, EVENT_RETENTION));
 }
 
-/* P42.14 */
+/* Rules: P42.14 */
 static void a_hostile_clock_blocks_nobody(void **state) {
     (void)state;
     form("none");
@@ -325,7 +325,7 @@ static void rejoin(void) {
     node_of(0)->events.joined_at = network.now;
 }
 
-/* P42.15 */
+/* Rules: P42.15 */
 static void a_joiner_prefers_the_base_of_a_member_with_an_event_right(void **state) {
     (void)state;
     form("none");

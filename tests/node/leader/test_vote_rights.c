@@ -54,7 +54,7 @@ static void calls_name_the_missing_right(void **state) {
     assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "operate");
 }
 
-/* P42.17 */
+/* Rules: P42.17 */
 static void requests_without_the_right_have_no_effect(void **state) {
     (void)state;
     const unsigned leader = form();
@@ -77,7 +77,7 @@ static void requests_without_the_right_have_no_effect(void **state) {
     assert_true(network_logged(&network, leader, "m4 lacks the right vote:db") > 0);
 }
 
-/* P42.17 */
+/* Rules: P42.17 */
 static void a_reply_counts_only_from_the_voter_itself_and_with_the_right(void **state) {
     (void)state;
     const unsigned leader = form(), voter = (leader + 1) % VOTERS, other = (leader + 2) % VOTERS;
@@ -99,7 +99,7 @@ static void a_reply_counts_only_from_the_voter_itself_and_with_the_right(void **
     assert_false(round->is_open);
 }
 
-/* P42.19 */
+/* Rules: P42.19 */
 static void the_log_names_the_operator(void **state) {
     (void)state;
     const unsigned first = form();
@@ -117,7 +117,7 @@ static void the_log_names_the_operator(void **state) {
     }
 }
 
-/* P42.18 */
+/* Rules: P42.18 */
 static void a_revoked_leader_steps_down_at_once(void **state) {
     (void)state;
     const unsigned first = form();

@@ -60,7 +60,7 @@ static void send_and_wait(unsigned from, unsigned to, const struct selkie_node_m
     RUN_UNTIL(kept_count > count, SELKIE_S(1));
 }
 
-/* P42.16 */
+/* Rules: P42.16 */
 static void messages_and_requests_have_the_name_of_their_sender(void **state) {
     (void)state;
     init(false);
@@ -115,7 +115,7 @@ static void send_segment(unsigned from, unsigned named, unsigned count) {
     network_run(&network, SELKIE_MS(100));
 }
 
-/* P42.16, P42.11 */
+/* Rules: P42.16, P42.11 */
 static void nothing_arrives_in_the_name_of_another_or_of_a_revoked_member(void **state) {
     (void)state;
     init(false);

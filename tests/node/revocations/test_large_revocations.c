@@ -64,7 +64,7 @@ static void a_revocation_reaches_a_thousand_members_within_three_seconds(void **
     }
 }
 
-/* P42.3 */
+/* Rules: P42.3 */
 static void a_full_set_reaches_a_newcomer_in_limited_steps(void **state) {
     (void)state;
     char name[16];

@@ -90,7 +90,7 @@ static uint64_t bytes_sent_in(uint64_t duration_us) {
     return bytes;
 }
 
-/* P42.1, P42.5 */
+/* Rules: P42.1, P42.5 */
 static void every_host_stores_a_revocation_once(void **state) {
     (void)state;
     init(MEMBERS, true);
@@ -106,7 +106,7 @@ static void every_host_stores_a_revocation_once(void **state) {
     }
 }
 
-/* P42.2 */
+/* Rules: P42.2 */
 static void a_revocation_is_sent_to_members_that_are_considered_failed(void **state) {
     (void)state;
     init(3, true);
@@ -119,7 +119,7 @@ static void a_revocation_is_sent_to_members_that_are_considered_failed(void **st
     RUN_UNTIL(all_hold(1), SELKIE_MS(50));
 }
 
-/* P42.4 */
+/* Rules: P42.4 */
 static void members_without_a_certificate_catch_up(void **state) {
     (void)state;
     init(4, true);
@@ -160,7 +160,7 @@ static const char *ask_member_1(unsigned authority, const char *name_and_before)
     return answer;
 }
 
-/* P42.5, P42.6 */
+/* Rules: P42.5, P42.6 */
 static void a_member_confirms_a_revocation_only_when_its_host_has_stored_it(void **state) {
     (void)state;
     init(2, true);
@@ -220,7 +220,7 @@ static void a_failed_import_has_no_effect(void **state) {
     assert_int_equal(memory.blocks, 0);
 }
 
-/* P42.3 */
+/* Rules: P42.3 */
 static void members_that_trust_different_authorities_fall_silent(void **state) {
     (void)state;
     init(4, true);
@@ -235,7 +235,7 @@ static void members_that_trust_different_authorities_fall_silent(void **state) {
     assert_int_equal(held_by(2), 0);
 }
 
-/* P42.3, P42.4 */
+/* Rules: P42.3, P42.4 */
 static void sessions_repair_the_revocations_of_every_trusted_authority(void **state) {
     (void)state;
     init(4, false);
@@ -271,7 +271,7 @@ static void a_revocation_survives_passes_1_and_2(void **state) {
     assert_true(all_hold(1));
 }
 
-/* P42.3 */
+/* Rules: P42.3 */
 static void a_hostile_peer_draws_limited_replies(void **state) {
     (void)state;
     unsigned char sums[2 + 8 + 4 * REVOCATION_BUCKETS] = {PAYLOAD_REVOCATION_SUMS, 1};
