@@ -862,7 +862,7 @@ def signed_events() -> Seeds:
         return struct.pack(">BBHH", what, number, changed, len(data)) + data
 
     def query(name: bytes) -> bytes:
-        return step(0, 1, name + b"\0" + bytes(8) + b"\0\0\1\1\0\0")
+        return step(0, 1, name + b"\0" + bytes(8) + struct.pack("<I", 5000) + b"\0\0")
 
     event = b"event\0payload"
     yield "events", step(0, 0, event) + step(0, 0, b"other\0") + step(0, 3) + step(0, 9, b"later") + step(4, 20)
