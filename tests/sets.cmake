@@ -25,7 +25,8 @@ selkie_test_set(docs 900 release/site/.*)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
-set(large agent/slow_credential_cluster
+set(large agent/test_revoke
+    agent/slow_credential_cluster
     agent/slow_credentials agent/slow_processes lab/slow_tuning lab/test_help cluster/test_scale
     examples/test_simulated_cache examples/test_simulator node/kv/test_large node/revocations/test_large_revocations)
 list(JOIN large "|" large)
@@ -55,7 +56,7 @@ endforeach()
 selkie_test_set(sanitizers 1800 asan/model/.*)
 
 # The same for tests that start a hundred processes or more. With sanitizers, each start takes 40 ms instead of 3.
-foreach(test agent/test_authority agent/test_credential_install agent/test_credentials_check agent/test_revoke
+foreach(test agent/test_authority agent/test_credential_install agent/test_credentials_check
         agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
         agent/test_processes agent/test_run agent/test_troubles agent/test_wait lab/test_scenarios)
     selkie_test_set(test 900 release/${test})
