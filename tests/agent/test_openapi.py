@@ -186,15 +186,21 @@ class Responses(unittest.TestCase):
         other = self.start("ops-2", f"credential {authority.issue('ops-2')}", join=ops)
         (self.folder / "old-1.revocation").write_text(authority.revoke(ops, "old-1", "--print", "--force")[1])
         with unittest.mock.patch.dict(self.real, {"/run/selkie/agent.sock": str(ops.socket)}):
-            yield other
+            yield authority, other
 
-    def provoke_credential_fields(self, other):
+    def provoke_credential_fields(self, authority, other):
         self.expect("api /v1/agent", '{"credential": {"name": "ops-1"}}')
         self.expect("api '/v1/members?name=ops-2'", '{"members": [{"certified_name": "ops-2"}]}')
         self.post("/v1/event", "{}", name="signed")
         self.post("/v1/monitor", '{"certified_name": "ops-1"}', events=["event:signed"], last=1)
+        other.run("kv", "set", "signed", "on")
+        self.expect("api '/v1/kv?prefix=signed'", '{"entries": [{"author": "ops-2"}]}')
         other.run("leave")
         self.expect("api '/v1/members?status=left'", '{"members": [{"reported_by": "ops-2"}]}')
+        self.post("/v1/revoke", "{}", text=authority.revocation("ops-2"))
+        self.expect("api '/v1/kv?prefix=signed'", '{"entries": [{"orphan": true}]}')
+        self.post("/v1/kv/endorse", '{"records": [{"key": "signed"}]}', signer="ops-2")
+        self.expect("api '/v1/kv?prefix=signed'", '{"entries": [{"endorser": "ops-1"}]}')
 
     def check_inputs(self):
         """The error for an unknown name lists the valid names."""
@@ -210,8 +216,8 @@ class Responses(unittest.TestCase):
         self.call_internal_routes()
         self.provoke_rare_fields()
         certified = [example for example in EXAMPLES if route_of(example[0]) in CREDENTIAL_ROUTES]
-        with self.second_cluster() as other:
-            self.provoke_credential_fields(other)
+        with self.second_cluster() as (authority, other):
+            self.provoke_credential_fields(authority, other)
             for command, output in certified:
                 self.expect(command, output)
         others = [example for example in EXAMPLES if example not in certified]
