@@ -36,7 +36,8 @@ const char *certified_sender_name(const struct certified_sender *sender) {
 bool certified_sender_is_revoked(const selkie_node *node, const struct certified_sender *sender) {
     const struct certificate certificate = {
         .authority = sender->authority, .serial = sender->serial, .name = sender->certificate_name};
-    return sender->name[0] != '\0' && trust_recheck(node, &certificate) == CERTIFICATE_REVOKED;
+    const enum validity validity = sender->name[0] != '\0' ? trust_recheck(node, &certificate) : CERTIFICATE_VALID;
+    return validity == CERTIFICATE_REVOKED || (validity == CERTIFICATE_UNTRUSTED && !trust_accepts_unsigned(node));
 }
 
 bool is_from_other_peer(const selkie_node *node, const struct selkie_inet *address) {

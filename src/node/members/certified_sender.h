@@ -19,6 +19,7 @@ struct certified_sender certified_sender_of(const selkie_node *node, const struc
 /* Returns the name for the host, or NULL. */
 const char *certified_sender_name(const struct certified_sender *sender);
 
+/* Without a shared key, this includes a certificate whose authority is no longer trusted. */
 bool certified_sender_is_revoked(const selkie_node *node, const struct certified_sender *sender);
 
 /* Returns true if the payload that is being handled came in a session with another address than this one. */

@@ -57,11 +57,11 @@ struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const s
 }
 
 /* P42.12. Acknowledged answers stay in the table until their timer runs. */
-bool answers_is_within_share(selkie_node *node, const struct certified_sender *signer) {
+bool answers_is_within_share(selkie_node *node) {
     unsigned count = 0;
     answers_retransmit(node);
     LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
-        count += strcmp(query->signer.certificate_name, signer->certificate_name) == 0;
+        count += query->is_restricted;
     }
     return count < INCOMING_QUERIES_MAX / 2;
 }

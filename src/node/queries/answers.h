@@ -29,6 +29,7 @@ struct incoming_query {
     uint64_t id, ends_at;
     struct selkie_inet asker;
     struct certified_sender signer;
+    bool is_restricted;               /* the signer has no `event` right */
     uint32_t target_count;            /* how many members answer; exact only above ANSWERS_AT_ONCE */
     struct message *answer;           /* NULL: not answered yet */
     bool waits_for_reach;             /* queries/builtin/reach_query.h will supply the answer */
@@ -39,8 +40,8 @@ struct incoming_query {
 struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
                                          uint64_t ends_at);
 
-/* Returns false if this signer's queries already fill half of the table. */
-bool answers_is_within_share(selkie_node *node, const struct certified_sender *signer);
+/* Returns false if the queries of all signers without an `event` right fill half of the table. */
+bool answers_is_within_share(selkie_node *node);
 
 /* Returns NULL if the query has ended or is already answered. */
 struct incoming_query *answers_find_open(const selkie_node *node, uint64_t id);

@@ -417,7 +417,7 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
     }
     const struct certified_sender sender = certified_sender_of(node, event_signer(head), &head->sender);
     text.id = id_of_query(text.id, &head->certificate);
-    if (!may_send_events(event_signer(head)) && !answers_is_within_share(node, &sender)) {
+    if (!may_send_events(event_signer(head)) && !answers_is_within_share(node)) {
         node->stats.queries_ignored++;
         return;
     }
@@ -426,6 +426,7 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
         return;
     }
     incoming->signer = sender;
+    incoming->is_restricted = !may_send_events(event_signer(head));
     incoming->target_count = selkie_inet_same_address(&head->sender, node_self(node)) ? 0 : count_targets(node, &text);
     const struct selkie_node_incoming_query described = {.struct_size = sizeof described,
                                                          .query = text.id,

@@ -240,6 +240,15 @@ static void the_undelivered_events_of_a_revoked_member_are_dropped(void **state)
     assert_true(all_have(0));
 }
 
+static void the_open_queries_of_a_removed_authority_are_dropped(void **state) {
+    (void)state;
+    form("all");
+    assert_int_equal(send_query(HOSTILE, "load"), 0);
+    RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
+    assert_int_equal(selkie_node_set_credential(node_of(0), authority_credential(1, "m0", "all", 1)), 0);
+    assert_int_equal(selkie_node_answer(node_of(0), seen[0].query, "1", 1), SELKIE_NODE_E_UNKNOWN_QUERY);
+}
+
 /* Rules: P42.10 */
 static void nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere(void **state) {
     (void)state;
@@ -274,7 +283,9 @@ static void nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere(vo
 /* Rules: P42.12 */
 static void a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries(void **state) {
     (void)state;
-    form("none");
+    init(false, "none");
+    signers_issue(RELAY, 0, "none");
+    signers_start();
     for (unsigned i = 1; i <= 600; i++) {
         const struct crafted query = craft(HOSTILE, 2, EVENT_KIND_QUERY, "selkie:version", i, i);
         struct event_header head;
@@ -283,6 +294,9 @@ static void a_member_without_event_rights_fills_neither_the_log_nor_the_table_of
     }
     selkie_node_wake(node_of(0));
     assert_in_range(node_of(0)->events.log.bytes, EVENTS_BYTES / 8, EVENTS_BYTES / 8 + 400);
+    const struct crafted of_second_name = craft(RELAY, 2, EVENT_KIND_QUERY, "selkie:version", 601, 1);
+    relay(RELAY, 0, &of_second_name);
+    network_run(&network, SELKIE_S(2));
     assert_int_equal(node_of(0)->queries.incoming_count, INCOMING_QUERIES_MAX / 2);
     assert_int_equal(send_query(1, "load"), 0);
     RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
@@ -375,6 +389,7 @@ int main(void) {
         NETWORK_TEST(what_is_not_allowed_is_refused_whoever_relays_it),
         NETWORK_TEST(a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event),
         NETWORK_TEST(the_undelivered_events_of_a_revoked_member_are_dropped),
+        NETWORK_TEST(the_open_queries_of_a_removed_authority_are_dropped),
         NETWORK_TEST(nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere),
         NETWORK_TEST(a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries),
         NETWORK_TEST(earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction),
