@@ -74,8 +74,14 @@ bool lan_is_own_id(const selkie_node *node, uint64_t id) {
 }
 
 void lan_receive_answer(selkie_node *node, const struct selkie_inet *from, const struct opened *answer) {
-    if (lan_is_own_id(node, answer->discovery_id) && node->seeds.lan.retries < LAN_ANSWERS) {
-        node->seeds.lan.retries++;
+    struct lan *lan = &node->seeds.lan;
+    for (uint32_t i = 0; i < lan->retries; i++) {
+        if (memcmp(lan->retried[i].ip, from->ip, sizeof from->ip) == 0) { /* one machine must not take all places */
+            return;
+        }
+    }
+    if (lan_is_own_id(node, answer->discovery_id) && lan->retries < LAN_ANSWERS) {
+        lan->retried[lan->retries++] = *from;
         who_ask(node, from, answer->discovery_id, NULL);
     }
 }

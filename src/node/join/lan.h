@@ -21,7 +21,8 @@ struct lan {
     uint32_t asked;                  /* requests sent */
     uint64_t answered[LAN_ANSWERS];  /* sessions that replied to the latest request; 0: none */
     uint32_t answers;
-    uint32_t retries;  /* that have answered under the gate key since the latest request */
+    struct selkie_inet retried[LAN_ANSWERS]; /* who has answered under the gate key since the latest request */
+    uint32_t retries;
     uint32_t received; /* requests of other nodes since received_since */
     uint64_t received_since;
 };

@@ -211,6 +211,9 @@ int keys_remove(selkie_node *node, const void *key) {
         swap_keys(keys, found, found + 1);
     }
     sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE); /* P31.12 */
+    if (keys->count == 0) {
+        node->plaintext = SELKIE_PLAINTEXT_REFUSE; /* or it would return with the next key */
+    }
     node->needs_review = true;
     keys->revision++;
     snapshot_change(node, true);

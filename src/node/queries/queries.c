@@ -229,6 +229,7 @@ static struct query_target *find_target(struct query *query, uint32_t slot, cons
 
 static void deliver_reply(selkie_node *node, const struct selkie_node_reply *reply) {
     if (node->host.replied != NULL) {
+        node->peer = NULL; /* the host may call the node, which may close the session */
         node->host.replied(node->host.ctx, reply);
     }
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "node/core/codec.h"
 #include "node/credentials/trust.h"
 #include "node/transport/pairwise/session.h"
 #include "node_swarm/world.h"
@@ -88,8 +89,11 @@ static void send_gated(struct world *world, const struct datagram *cause, bool i
 }
 
 static void forge_reset(struct world *world, const struct datagram *datagram) {
-    unsigned char reset[GATED_PAIR_SIZE] = {GATED_RESET};
-    memcpy(reset + 1, datagram->bytes + 1, sizeof reset - 1);
+    unsigned char reset[GATED_RESET_SIZE] = {GATED_RESET};
+    const struct selkie_inet receiver = network_inet(world, datagram->to);
+    memcpy(reset + 1, datagram->bytes + 1, GATED_PAIR_SIZE - 1);
+    selkie_put_u64(&(struct selkie_writer){reset + GATED_PAIR_SIZE, ID_SIZE, false},
+                   codec_hash(0, &receiver, SELKIE_INET_ADDR_SIZE));
     send_gated(world, datagram, true, reset, sizeof reset, "a forged Reset");
 }
 

@@ -12,6 +12,7 @@
 #define ID_PURPOSE "selkie session id 1"
 
 _Static_assert(GATED_HEAD + NOISE_SECOND_OVERHEAD + INTRODUCTION_MAX <= GATED_MAX, "the largest Reply fits");
+_Static_assert(1 + HELLO_COOKIES * COOKIE_SIZE + NOISE_FIRST_OVERHEAD + INTRODUCTION_MAX <= GATED_MAX, "and Hello");
 _Static_assert(1 + REVOCATION_MAX <= GATED_HEAD + NOISE_FIRST_OVERHEAD + 2 * PUBLIC_KEY_SIZE + SIGNATURE_SIZE,
                "Revoked is smaller than the Hello or Reply that draws it");
 
@@ -39,14 +40,30 @@ void gate_send(selkie_node *node, uint64_t authority, const struct selkie_inet *
     }
 }
 
-void gate_send_pair(selkie_node *node, uint64_t authority, const struct selkie_inet *to, enum gated_kind kind,
-                    uint64_t id, uint64_t number) {
+void gate_send_retry(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id,
+                     uint64_t cookie) {
     unsigned char message[GATED_PAIR_SIZE];
     struct selkie_writer writer = {message, sizeof message, false};
-    selkie_put_u8(&writer, (uint8_t)kind);
+    selkie_put_u8(&writer, GATED_RETRY);
     selkie_put_u64(&writer, id);
-    selkie_put_u64(&writer, number);
+    selkie_put_u64(&writer, cookie);
     gate_send(node, authority, to, message, sizeof message);
+}
+
+void gate_send_reset(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id,
+                     uint64_t counter) {
+    unsigned char message[GATED_RESET_SIZE];
+    struct selkie_writer writer = {message, sizeof message, false};
+    selkie_put_u8(&writer, GATED_RESET);
+    selkie_put_u64(&writer, id);
+    selkie_put_u64(&writer, counter);
+    selkie_put_u64(&writer, codec_hash(0, node_self(node), SELKIE_INET_ADDR_SIZE));
+    gate_send(node, authority, to, message, sizeof message);
+}
+
+bool gate_is_reset_from(const struct gated *reset, const struct selkie_inet *address) {
+    return reset->size >= GATED_RESET_SIZE &&
+           gated_number(reset, GATED_PAIR_SIZE) == codec_hash(0, address, SELKIE_INET_ADDR_SIZE);
 }
 
 bool gate_open(selkie_node *node, const unsigned char *datagram, size_t size, unsigned char *buffer,

@@ -1,10 +1,10 @@
 /* Messages outside a session. They are encrypted under an authority's gate key, which all its members have, and revoked
  * members keep. So they prove nothing: the gate only hides them from outsiders, and keeps the packets of outsiders cheap.
  *
- *     Hello      1, cookie 8, first Noise message, padding
+ *     Hello      1, cookie 8, first Noise message, six more cookies, padding
  *     Reply      2, the Hello's ID 8, second Noise message
  *     Retry      3, the ID of the Hello or the Discover 8, cookie 8
- *     Reset      4, ID 8, counter 8
+ *     Reset      4, ID 8, counter 8, hash of the sender's advertised address 8
  *     Revoked    5, revocation
  *     Discover   6, ID 8, flags 1, padding
  *
@@ -21,7 +21,10 @@ enum gated_kind { GATED_HELLO = 1, GATED_REPLY, GATED_RETRY, GATED_RESET, GATED_
 enum {
     GATED_MAX = CREDENTIALS_DATAGRAM_MIN - SEALED_OVERHEAD, /* of all kinds but Discover */
     GATED_HEAD = 1 + 8,                                     /* the kind, and a cookie or an ID */
-    GATED_PAIR_SIZE = GATED_HEAD + 8,                       /* of Retry and Reset */
+    GATED_PAIR_SIZE = GATED_HEAD + 8,                       /* of Retry */
+    GATED_RESET_SIZE = GATED_PAIR_SIZE + 8,
+    HELLO_COOKIES = 7,
+    COOKIE_SIZE = 8,
     INTRODUCTION_MAX = 8 + 25 + CERTIFICATE_MAX
 };
 
@@ -40,8 +43,17 @@ void gate_seal(selkie_node *node, uint64_t authority, unsigned char *datagram, c
 
 /* These send nothing if the authority is no longer trusted. */
 void gate_send(selkie_node *node, uint64_t authority, const struct selkie_inet *to, const void *message, size_t size);
-void gate_send_pair(selkie_node *node, uint64_t authority, const struct selkie_inet *to, enum gated_kind kind,
-                    uint64_t id, uint64_t number);
+void gate_send_retry(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id, uint64_t cookie);
+void gate_send_reset(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id,
+                     uint64_t counter);
+
+/* Returns true if this Reset is from the member that advertises this address. */
+bool gate_is_reset_from(const struct gated *reset, const struct selkie_inet *address);
+
+/* Returns where one of the cookies is in a Hello whose Noise message has this size. */
+static inline size_t hello_cookie_offset(size_t first_size, size_t index) {
+    return index == 0 ? 1 : GATED_HEAD + first_size + (index - 1) * COOKIE_SIZE;
+}
 
 /* Decrypts a datagram into `buffer`, which holds size - SEALED_OVERHEAD bytes, and sets all but gated->from. */
 bool gate_open(selkie_node *node, const unsigned char *datagram, size_t size, unsigned char *buffer,

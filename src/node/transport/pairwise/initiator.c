@@ -10,7 +10,7 @@
 #define REPEAT_AFTER SELKIE_MS(100)
 #define PAYLOAD_TIMEOUT SELKIE_S(2)
 
-enum { WAITING_MAX = 16, PADDING = 56 }; /* with the cookie, a Hello has 64 bytes beyond its Noise message */
+enum { WAITING_MAX = 16, PADDING = 56 }; /* with its first cookie, a Hello has 64 bytes beyond its Noise message */
 
 struct waiting_payload {
     struct list_link link;
@@ -30,6 +30,7 @@ struct started_handshake {
     uint64_t id, authority;
     struct own_claim own;
     uint64_t repeat_after, retry_after;
+    size_t retries, retries_at_hello; /* how many have arrived, and had when the last Hello was sent */
     unsigned char ephemeral_secret[NOISE_KEY_SIZE];
     unsigned char hello[GATED_MAX];
 };
@@ -124,6 +125,7 @@ void pairwise_initiator_free(selkie_node *node) {
 static void send_hello(selkie_node *node, struct started_handshake *handshake) {
     const size_t size = min_size(GATED_HEAD + handshake->first_size + PADDING, GATED_MAX);
     handshake->repeat_after = node->now + REPEAT_AFTER;
+    handshake->retries_at_hello = handshake->retries;
     gate_send(node, handshake->authority, &handshake->address, handshake->hello, size);
 }
 
@@ -193,14 +195,18 @@ void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to,
     }
 }
 
-/* P40.8 */
+/* P40.8: forged Retries cannot displace the real cookie, because each cookie is in a Hello before it is overwritten. */
 bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *retry) {
     struct started_handshake *handshake = find_by_id(node, retry);
     if (handshake == NULL) {
         return false;
     }
-    memcpy(handshake->hello + 1, retry->bytes + GATED_HEAD, GATED_PAIR_SIZE - GATED_HEAD);
-    if (has_current_hello(node, handshake) && node->now >= handshake->retry_after) {
+    if (!has_current_hello(node, handshake)) {
+        return true;
+    }
+    const size_t offset = hello_cookie_offset(handshake->first_size, handshake->retries++ % HELLO_COOKIES);
+    memcpy(handshake->hello + offset, retry->bytes + GATED_HEAD, COOKIE_SIZE);
+    if (node->now >= handshake->retry_after || handshake->retries - handshake->retries_at_hello == HELLO_COOKIES) {
         handshake->retry_after = node->now + REPEAT_AFTER;
         send_hello(node, handshake);
     }

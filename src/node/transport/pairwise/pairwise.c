@@ -15,7 +15,7 @@
 #define SILENCE_MAX SELKIE_S(2)
 #define BUDGET_PERIOD SELKIE_MS(100)
 
-enum { BUDGET_PER_CALL = 16, BUDGET_PER_PERIOD = 80 };
+enum { BUDGET_PER_CALL = 16, BUDGET_PER_PERIOD = 80, REVOKED_PER_PERIOD = 4 };
 
 /* Nodes with only a shared key never get here, and so draw no random numbers for sessions. */
 static void draw_secrets(selkie_node *node) {
@@ -54,14 +54,14 @@ bool pairwise_is_silent(const selkie_node *node, const struct selkie_inet *to) {
 
 /* Starts a handshake that replaces the session, at most once a second. The payload waits for it, unless `size` is 0. */
 static void renew_session(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
-                          size_t size) {
+                          size_t size, bool is_contact) {
     if (!pairwise_initiator_is_connecting(node, &session->address)) {
         if (node->now < session->renew_after) {
             return;
         }
         session->renew_after = node->now + RENEW_INTERVAL;
     }
-    pairwise_initiator_connect(node, &session->address, payload, size, payload_is_contact(payload));
+    pairwise_initiator_connect(node, &session->address, payload, size, is_contact);
 }
 
 static bool needs_renewal(const selkie_node *node, const struct pairwise_session *session) {
@@ -78,12 +78,12 @@ void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsign
         return;
     }
     if (!pairwise_session_carries(node, session, payload)) { /* the member may have a new certificate */
-        renew_session(node, session, payload, size);
+        renew_session(node, session, payload, size, false);
         return;
     }
     pairwise_session_send(node, session, payload, size);
     if (needs_renewal(node, session)) {
-        renew_session(node, session, payload, 0);
+        renew_session(node, session, NULL, 0, payload_is_contact(payload));
     }
 }
 
@@ -93,13 +93,15 @@ void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsign
 static void receive_reset(selkie_node *node, const struct gated *reset) {
     const uint64_t id = gated_number(reset, 1), counter = gated_number(reset, GATED_HEAD);
     struct pairwise_session *session = pairwise_session_by_remote_id(node, id, &reset->from);
-    unsigned char payload[PAYLOAD_MAX] = {0};
+    unsigned char payload[PAYLOAD_MAX];
     if (session == NULL) {
         return;
     }
-    const size_t size = sent_take_for_session(node, id + counter, &session->address, payload);
+    /* An outsider can draw a Reset from another member with a copy of a datagram that the peer has handled. */
+    const bool is_from_peer = gate_is_reset_from(reset, &session->peer.address);
+    const size_t size = is_from_peer ? sent_take_for_session(node, id + counter, &session->address, payload) : 0;
     if (session->is_current) {
-        renew_session(node, session, payload, size);
+        renew_session(node, session, payload, size, !is_from_peer || !session->is_direct);
     } else if (size > 0) {
         pairwise_send(node, &session->address, payload, size);
     }
@@ -119,7 +121,7 @@ static void queue_revoked(selkie_node *node, const struct gated *gated) {
     struct revocation revocation;
     if (read_revoked(node, gated, &revocation) != NULL) {
         const uint64_t hash = pairwise_hash(node, &gated->from, gated->bytes, gated->size);
-        fair_queue_push(node, &node->pairwise.replies, gated, hash);
+        fair_queue_push(node, &node->pairwise.revoked, gated, hash);
     }
 }
 
@@ -187,8 +189,8 @@ static void send_reset(selkie_node *node, const struct selkie_inet *to, uint64_t
     const struct authority *authority = gate_authority_of_id(node, id);
     if (authority == NULL) {
         problem_report(node, PROBLEM_NO_KEY, to, "its session is not known");
-    } else if (size >= SEALED_OVERHEAD + GATED_PAIR_SIZE) {
-        gate_send_pair(node, authority->id, to, GATED_RESET, id, counter);
+    } else if (size >= SEALED_OVERHEAD + GATED_RESET_SIZE) {
+        gate_send_reset(node, authority->id, to, id, counter);
     }
 }
 
@@ -206,6 +208,13 @@ static void reject_replay(selkie_node *node, const struct selkie_inet *from, con
     }
 }
 
+static void note_answer(struct pairwise_session *asked, const struct pairwise_session *answered) {
+    if (asked != NULL && node_same_identity(&asked->peer.address, &answered->peer.address) &&
+        strcmp(asked->peer.certificate.name, answered->peer.certificate.name) == 0) {
+        asked->unanswered_since = NEVER;
+    }
+}
+
 static void note_received(selkie_node *node, struct pairwise_session *session, const struct datagram_head *head) {
     if (session->window.highest - head->counter < PAIRWISE_RECENT) {
         session->randoms[head->counter % PAIRWISE_RECENT] = (uint16_t)head->random;
@@ -214,10 +223,10 @@ static void note_received(selkie_node *node, struct pairwise_session *session, c
         pairwise_responder_confirm(node, session);
         pairwise_initiator_adopt(node, session);
     }
-    struct pairwise_session *current =
-        session->is_current ? session : pairwise_session_at(node, &session->address, session->is_direct);
-    if (current != NULL) {
-        current->unanswered_since = NEVER;
+    session->unanswered_since = NEVER;
+    if (!session->is_current || !session->is_direct) { /* the peer may answer in another session than we asked in */
+        note_answer(pairwise_session_at(node, &session->address, false), session);
+        note_answer(pairwise_session_at(node, &session->peer.address, true), session);
     }
 }
 
@@ -308,6 +317,11 @@ static bool may_handle_hello(const struct pairwise *pairwise) {
            pairwise->budget.hellos + pairwise->budget.replies < BUDGET_PER_PERIOD;
 }
 
+/* Anybody with the gate key can send Revoked blindly, so it must not use up the budget of Replies. */
+static bool may_handle_revoked(const struct pairwise *pairwise) {
+    return fair_queue_length(&pairwise->revoked) > 0 && pairwise->budget.revoked < REVOKED_PER_PERIOD;
+}
+
 /* P40.9. Writing a Hello costs a fraction of the other two steps, and has a budget of its own. */
 static void run_key_operations(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
@@ -322,13 +336,13 @@ static void run_key_operations(selkie_node *node) {
     }
     while (done < BUDGET_PER_CALL && may_handle_reply(pairwise) &&
            fair_queue_pop(node, &pairwise->replies, buffer, &gated)) {
-        if (gated.bytes[0] == GATED_REPLY) {
-            pairwise_initiator_handle_reply(node, &gated);
-        } else {
-            handle_revoked(node, &gated);
-        }
+        pairwise_initiator_handle_reply(node, &gated);
         pairwise->budget.replies++;
         done++;
+    }
+    while (may_handle_revoked(pairwise) && fair_queue_pop(node, &pairwise->revoked, buffer, &gated)) {
+        handle_revoked(node, &gated);
+        pairwise->budget.revoked++;
     }
     for (unsigned i = 0; i < BUDGET_PER_CALL && may_start(pairwise) && pairwise_initiator_send_next(node); i++) {
         pairwise->budget.starts++;
@@ -341,7 +355,7 @@ static uint64_t next_key_operation(const selkie_node *node) {
         return node->now;
     }
     const bool is_idle = list_is_empty(&pairwise->started.unsent) && fair_queue_length(&pairwise->replies) == 0 &&
-                         fair_queue_length(&pairwise->hellos) == 0;
+                         fair_queue_length(&pairwise->hellos) == 0 && fair_queue_length(&pairwise->revoked) == 0;
     return is_idle ? NEVER : pairwise->budget.ends_at;
 }
 
@@ -394,6 +408,7 @@ void pairwise_free(selkie_node *node) {
     pairwise_responder_free(node);
     fair_queue_free(node, &pairwise->hellos);
     fair_queue_free(node, &pairwise->replies);
+    fair_queue_free(node, &pairwise->revoked);
     LIST_EACH_SAFE (session, &pairwise->sessions.by_age, struct pairwise_session, by_age) {
         pairwise_session_close(node, session);
     }

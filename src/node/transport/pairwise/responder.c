@@ -73,13 +73,8 @@ static uint64_t cookie_of(const selkie_node *node, const struct selkie_inet *add
     return codec_secret_hash(node->pairwise.cookie_secret, input, sizeof input);
 }
 
-static bool has_cookie(const selkie_node *node, const struct gated *hello) {
-    const uint64_t period = node->now / COOKIE_PERIOD, cookie = gated_number(hello, 1);
-    return cookie == cookie_of(node, &hello->from, period) || cookie == cookie_of(node, &hello->from, period - 1);
-}
-
 void pairwise_responder_send_retry(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id) {
-    gate_send_pair(node, authority, to, GATED_RETRY, id, cookie_of(node, to, node->now / COOKIE_PERIOD));
+    gate_send_retry(node, authority, to, id, cookie_of(node, to, node->now / COOKIE_PERIOD));
 }
 
 /* ---- Hello ---- */
@@ -105,9 +100,23 @@ static bool read_hello(const selkie_node *node, const struct gated *gated, struc
     return true;
 }
 
+static bool has_cookie(const selkie_node *node, const struct gated *gated, const struct hello *hello) {
+    const uint64_t period = node->now / COOKIE_PERIOD;
+    const uint64_t current = cookie_of(node, &gated->from, period), former = cookie_of(node, &gated->from, period - 1);
+    for (size_t i = 0; i < HELLO_COOKIES; i++) {
+        const size_t offset = hello_cookie_offset(hello->first.size, i);
+        if (offset + COOKIE_SIZE <= gated->size &&
+            (gated_number(gated, offset) == current || gated_number(gated, offset) == former)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if this Reply to an unverified address would amplify traffic. */
-static bool is_too_large(const selkie_node *node, const struct gated *hello, size_t reply_size) {
-    return reply_size > hello->size && !has_cookie(node, hello);
+static bool is_too_large(const selkie_node *node, const struct gated *gated, const struct hello *hello,
+                         size_t reply_size) {
+    return reply_size > gated->size && !has_cookie(node, gated, hello);
 }
 
 static size_t own_reply_size(const selkie_node *node) {
@@ -128,8 +137,8 @@ void pairwise_responder_receive_hello(selkie_node *node, const struct gated *gat
     }
     const struct answered_hello *answered = find_answered(node, &hello);
     const bool is_busy = answered == NULL && fair_queue_length(&node->pairwise.hellos) >= QUEUED_WITHOUT_COOKIE;
-    if (is_too_large(node, gated, answered != NULL ? answered->reply_size : own_reply_size(node)) ||
-        (is_busy && !has_cookie(node, gated))) {
+    if (is_too_large(node, gated, &hello, answered != NULL ? answered->reply_size : own_reply_size(node)) ||
+        (is_busy && !has_cookie(node, gated, &hello))) {
         pairwise_responder_send_retry(node, gated->authority, &gated->from, hello.introduction.id);
     } else if (answered != NULL) { /* P40.6 */
         gate_send(node, gated->authority, &gated->from, answered->reply, answered->reply_size);
@@ -175,7 +184,7 @@ static struct answered_hello *add_answered(selkie_node *node, const struct hello
 /* Our credential may have grown while the Hello was queued, so the size is checked again. */
 void pairwise_responder_handle_hello(selkie_node *node, const struct gated *gated) {
     struct hello hello;
-    if (!read_hello(node, gated, &hello) || is_too_large(node, gated, own_reply_size(node)) ||
+    if (!read_hello(node, gated, &hello) || is_too_large(node, gated, &hello, own_reply_size(node)) ||
         !introduction_verify(node, &hello.introduction, hello.first.bytes + NOISE_KEY_SIZE, gated)) {
         return;
     }

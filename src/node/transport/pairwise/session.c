@@ -154,11 +154,22 @@ static void replace_sessions(selkie_node *node, struct pairwise_session *session
     }
 }
 
+/* P40.14: one member can open sessions from many ports, which must not displace those of the others. */
+static struct pairwise_session *least_needed_session(const selkie_node *node) {
+    struct selkie_member member;
+    LIST_EACH (session, &node->pairwise.sessions.by_age, struct pairwise_session, by_age) {
+        if (!node_find_active(node, &session->address, &member)) {
+            return session;
+        }
+    }
+    return LIST_FRONT(&node->pairwise.sessions.by_age, struct pairwise_session, by_age);
+}
+
 void pairwise_session_confirm(selkie_node *node, struct pairwise_session *session) {
     struct pairwise *pairwise = &node->pairwise;
     replace_sessions(node, session);
     if (pairwise->sessions.by_address.count >= 2 * (size_t)selkie_member_count(node->engine) + SPARE_SESSIONS) {
-        pairwise_session_close(node, LIST_FRONT(&pairwise->sessions.by_age, struct pairwise_session, by_age));
+        pairwise_session_close(node, least_needed_session(node));
     }
     session->is_current = true;
     const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);

@@ -33,11 +33,11 @@ struct pairwise {
         struct list by_age;
     } answered; /* the unconfirmed handshakes of others: responder.c */
 
-    struct fair_queue hellos, replies;
+    struct fair_queue hellos, replies, revoked;
 
     struct {
         uint64_t ends_at;
-        unsigned starts, hellos, replies;
+        unsigned starts, hellos, replies, revoked;
     } budget;
 };
 

@@ -1,0 +1,305 @@
+/* The handshakes of pairwise sessions, step by step. */
+#include "pairs.h"
+
+/* Rules: P40.2, P40.3 */
+static void one_handshake_serves_both_directions(void **state) {
+    (void)state;
+    assert_int_equal(ping(A, B), 1);
+    assert_int_equal(ping(B, A), 1);
+    assert_int_equal(seen[A][GATED_HELLO].count + seen[B][GATED_HELLO].count, 1);
+    assert_int_equal(seen[B][GATED_REPLY].count, 1);
+    assert_true(seen[B][GATED_REPLY].size <= seen[A][GATED_HELLO].size);
+    assert_string_equal(session_of(B, A)->peer.certificate.name, "a");
+    assert_string_equal(session_of(A, B)->peer.certificate.name, "b");
+    assert_memory_equal(&session_of(B, A)->peer.address, node_self(node_of(A)), sizeof(struct selkie_inet));
+}
+
+/* Rules: P40.3 */
+static void other_authorities_and_clusters_get_no_reply(void **state) {
+    (void)state;
+    start_as(A, authority_credential(1, "a", "all", 1));
+    network.options.cluster = "other";
+    start_member(C);
+    assert_int_equal(ping(A, B) + ping(C, B), 0);
+    assert_int_equal(network.members[B].sent, 0);
+    assert_true(network_logged(&network, B, "Does this member trust its authority") > 0);
+}
+
+/* Member A presents the certificate of C, or one that it has signed itself. Returns how many pings succeed. */
+static unsigned ping_with_certificate(const char *text) {
+    static struct credential presented;
+    uint32_t line;
+    assert_null(credential_parse(&presented, text, &line));
+    struct certificate *own = &node_of(A)->trust->own;
+    own->bytes = presented.certificate;
+    own->size = presented.certificate_size;
+    return ping(A, B) + ping(C, A);
+}
+
+/* Rules: P40.4 */
+static void a_copied_certificate_is_refused(void **state) {
+    (void)state;
+    assert_int_equal(ping_with_certificate(authority_credential(0, "victim", "all", 1)), 0);
+    assert_int_equal(network_logged(&network, B, "the certificate of victim belongs to another key"), 1);
+    assert_int_equal(network_logged(&network, C, "the certificate of victim belongs to another key"), 1);
+}
+
+/* Rules: P40.1 */
+static void a_copied_certificate_with_its_public_key_opens_no_session(void **state) {
+    static struct credential copied;
+    uint32_t line;
+    (void)state;
+    assert_null(credential_parse(&copied, authority_credential(0, "victim", "all", 1), &line));
+    node_of(A)->trust->own = credential_certificate(&copied);
+    assert_int_equal(ping(A, B) + ping(C, A), 0);
+    assert_null(session_of(B, A));
+    assert_null(session_of(C, A));
+}
+
+/* Rules: P40.4 */
+static void a_changed_certificate_is_refused(void **state) {
+    (void)state;
+    node_of(A)->trust->credential->certificate[1] ^= 2; /* its serial */
+    assert_int_equal(ping(A, B) + ping(C, A), 0);
+    assert_int_equal(network_logged(&network, B, "the certificate of a is not from a trusted authority"), 1);
+    assert_int_equal(network_logged(&network, C, "the certificate of a is not from a trusted authority"), 1);
+}
+
+/* Rules: P40.4, P40.19 */
+static void a_revoked_peer_gets_only_handshakes_and_its_revocation(void **state) {
+    (void)state;
+    assert_int_equal(ping(A, B), 1);
+    assert_int_equal(selkie_node_revoke(node_of(B), authority_revocation(0, "a", 2)), 0);
+    assert_int_equal(selkie_node_revoke(node_of(B), authority_revocation(0, "c", 2)), 0);
+    const unsigned before = seen[B][IN_SESSION].count;
+    assert_int_equal(ping(A, B) + ping(B, C), 0);
+    assert_int_equal(seen[B][IN_SESSION].count, before);
+    assert_true(trust_is_revoked(node_of(A)) && trust_is_revoked(node_of(C)));
+    assert_int_equal(network_logged(&network, B, "the certificate of a is revoked"), 1);
+    assert_int_equal(selkie_node_set_credential(node_of(A), authority_credential(0, "a", "all", 2)), 0);
+    assert_int_equal(ping(A, B) > 0, true);
+}
+
+/* Starts a handshake of A with B, and returns its Hello, which does not arrive. */
+static struct datagram withhold_hello(void) {
+    pairwise_session_close(node_of(A), session_of(A, B));
+    dropped_kind = GATED_HELLO;
+    send_ping(A, B);
+    selkie_node_wake(node_of(A));
+    return seen[A][GATED_HELLO].last;
+}
+
+/* Rules: P40.4 */
+static void a_hello_that_is_passed_to_another_member_opens_no_session(void **state) {
+    (void)state;
+    join_all();
+    const struct datagram hello = withhold_hello();
+    const unsigned replies = seen[C][GATED_REPLY].count;
+    inject(address_of(A), C, hello.bytes, hello.size);
+    assert_int_equal(run_and_count(A, SELKIE_MS(10)), 0);
+    assert_int_equal(seen[C][GATED_REPLY].count, replies + 1);
+    replay(&hello);
+    assert_int_equal(run_and_count(A, SELKIE_MS(10)), 1);
+    assert_string_equal(session_of(A, B)->peer.certificate.name, "b");
+}
+
+/* Rules: P40.14 */
+static void a_handshake_that_is_relayed_from_another_address_replaces_no_session(void **state) {
+    (void)state;
+    join_all();
+    const uint64_t id = session_of(B, C)->id;
+    const struct datagram hello = withhold_hello();
+    inject(address_of(C), B, hello.bytes, hello.size);
+    network_run(&network, SELKIE_MS(10));
+    inject(address_of(B), A, seen[B][GATED_REPLY].last.bytes, seen[B][GATED_REPLY].last.size);
+    network_run(&network, SELKIE_MS(10));
+    assert_string_equal(pairwise_session_at(node_of(B), address_of(C), false)->peer.certificate.name, "a");
+    assert_true(session_of(B, C)->id == id);
+}
+
+/* Rules: P40.5 */
+static void a_replayed_hello_replaces_no_session(void **state) {
+    (void)state;
+    assert_int_equal(ping(A, B), 1);
+    const uint64_t id = session_of(B, A)->id;
+    const struct datagram first = seen[A][IN_SESSION].last;
+    replay(&seen[A][GATED_HELLO].last);
+    network_run(&network, SELKIE_MS(50));
+    replay(&first);
+    assert_int_equal(run_and_count(A, SELKIE_MS(50)), 0);
+    assert_int_equal(seen[B][GATED_REPLY].count, 2);
+    assert_true(session_of(B, A)->id == id);
+    network_run(&network, HANDSHAKE_TIMEOUT);
+    assert_int_equal(node_of(B)->pairwise.sessions.by_id.count, 1);
+}
+
+/* Rules: P40.6 */
+static void a_repeated_hello_draws_the_stored_reply(void **state) {
+    (void)state;
+    dropped_kind = GATED_REPLY;
+    assert_int_equal(ping(A, B) + ping(A, B), 0);
+    assert_int_equal(seen[A][GATED_HELLO].count, 1);
+    const struct seen first = seen[B][GATED_REPLY];
+    dropped_kind = 0;
+    network_run(&network, SELKIE_MS(10));
+    assert_int_equal(ping(A, B), 3);
+    assert_memory_equal(seen[B][GATED_REPLY].message, first.message, first.size);
+}
+
+/* Rules: P40.6 */
+static void sixteen_payloads_wait_for_two_seconds(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < 20; i++) {
+        send_ping(A, B);
+    }
+    assert_int_equal(run_and_count(A, SELKIE_MS(50)), 16);
+    dropped_kind = GATED_REPLY;
+    assert_int_equal(ping(A, C), 0);
+    network_run(&network, SELKIE_S(2));
+    replay(&seen[C][GATED_REPLY].last);
+    assert_int_equal(run_and_count(A, SELKIE_MS(50)), 0);
+    assert_non_null(session_of(C, A)); /* an empty datagram has confirmed it */
+}
+
+/* Rules: P40.6 */
+static void an_invalid_reply_ends_no_handshake(void **state) {
+    (void)state;
+    dropped_kind = GATED_REPLY;
+    assert_int_equal(ping(A, B), 0);
+    struct seen changed = seen[B][GATED_REPLY];
+    changed.message[changed.size - 1] ^= 1;
+    forge(address_of(B), A, changed.message, changed.size);
+    forge(address_of(B), A, changed.message, GATED_PAIR_SIZE);
+    assert_int_equal(run_and_count(A, SELKIE_MS(50)), 0);
+    replay(&changed.last);
+    assert_int_equal(run_and_count(A, SELKIE_MS(50)), 1);
+}
+
+/* Rules: P40.7 */
+static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
+    char name[CERTIFIED_NAME_MAX + 1] = {0};
+    (void)state;
+    start_as(B, authority_credential(0, memset(name, 'b', CERTIFIED_NAME_MAX), long_rights(), 1));
+    assert_int_equal(ping(A, B), 1);
+    assert_int_equal(seen[B][GATED_RETRY].count, 1);
+    const struct datagram hello = seen[A][GATED_HELLO].last;
+    inject(address_of(C), B, hello.bytes, hello.size);
+    network_run(&network, SELKIE_S(240));
+    replay(&hello);
+    network_run(&network, SELKIE_MS(50));
+    assert_int_equal(seen[B][GATED_RETRY].count, 3);
+    assert_int_equal(seen[B][GATED_REPLY].count, 1);
+    assert_int_equal(ping(B, C), 1);
+    assert_in_range(seen[B][GATED_HELLO].last.size, 1, CREDENTIALS_DATAGRAM_MIN);
+}
+
+/* Rules: P40.8 */
+static void retries_draw_one_hello_for_seven(void **state) {
+    (void)state;
+    dropped_kind = GATED_HELLO;
+    assert_int_equal(ping(A, B), 0);
+    for (unsigned i = 0; i < 700; i++) {
+        forge_pair(address_of(B), A, GATED_RETRY, hello_id(A), i);
+        network_run(&network, SELKIE_MS(1));
+    }
+    assert_in_range(seen[A][GATED_HELLO].count, 100, 102);
+}
+
+/* Rules: P40.8 */
+static void forged_retries_do_not_displace_the_cookie(void **state) {
+    (void)state;
+    start_as(B, authority_credential(0, "b", long_rights(), 1));
+    send_ping(A, B);
+    selkie_node_wake(node_of(A));
+    for (unsigned i = 0; i < 1000; i++) {
+        forge_pair(address_of(B), A, GATED_RETRY, hello_id(A), i);
+        network_run(&network, 50);
+    }
+    assert_int_equal(network.members[A].answers, 1);
+}
+
+/* Rules: P40.9 */
+static void forged_revocations_do_not_delay_replies(void **state) {
+    unsigned char revoked[1 + 8 + 2 + SIGNATURE_SIZE] = {GATED_REVOKED, 9, [9] = 'a'};
+    struct selkie_inet from = network_address("10.1.0.0:1");
+    (void)state;
+    for (uint16_t i = 0; i < 2 * FAIR_QUEUE_MAX; i++) {
+        memcpy(from.ip + 14, &i, sizeof i);
+        forge(&from, A, revoked, sizeof revoked);
+    }
+    network_run(&network, SELKIE_MS(10));
+    assert_int_equal(ping(A, B), 1);
+    assert_false(trust_is_revoked(node_of(A)));
+}
+
+static bool count_replies(struct network *where, struct datagram *datagram) {
+    unsigned char message[DATAGRAM_MAX];
+    struct gated gated;
+    if (is_forging || datagram->to.ip[15] != 99) {
+        return observe(where, datagram);
+    }
+    assert_true(gate_open(node_of(B), datagram->bytes, datagram->size, message, &gated));
+    if (message[0] == GATED_RETRY) { /* the flooder receives at its address, and returns the cookie */
+        struct seen hello = seen[C][GATED_HELLO];
+        memcpy(hello.message + 1, message + GATED_HEAD, 8);
+        forge(&datagram->to, B, hello.message, hello.size);
+    }
+    seen[C][message[0]].count++;
+    return false;
+}
+
+/* Rules: P40.9 */
+static void a_flood_of_hellos_is_bounded_and_takes_turns(void **state) {
+    struct selkie_inet flooder = network_address("10.0.0.99:1");
+    (void)state;
+    dropped_kind = GATED_HELLO;
+    assert_int_equal(ping(C, B), 0);
+    dropped_kind = 0;
+    network.on_datagram = count_replies;
+    for (uint16_t port = 1; port <= 2000; port++) {
+        selkie_inet_set_port(&flooder, port);
+        forge(&flooder, B, seen[C][GATED_HELLO].message, seen[C][GATED_HELLO].size);
+    }
+    network_run(&network, SELKIE_MS(50));
+    assert_int_equal(seen[C][GATED_REPLY].count, 40);
+    assert_in_range(fair_queue_length(&node_of(B)->pairwise.hellos), FAIR_QUEUE_MAX - 40, FAIR_QUEUE_MAX);
+    assert_int_equal(ping(B, C), 1);
+    send_ping(A, B);
+    assert_int_equal(run_and_count(A, SELKIE_MS(120)), 1);
+    assert_in_range(seen[C][GATED_REPLY].count, 41, 3 * 40);
+}
+
+/* Rules: P40.10 */
+static void members_discover_each_other_under_the_gate_key(void **state) {
+    (void)state;
+    for (unsigned member = 0; member < MEMBERS; member++) {
+        assert_int_equal(selkie_node_join(node_of(member), "lan"), 0);
+    }
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    assert_true(seen[A][GATED_DISCOVER].count > 0 && seen[A][WITH_KEY].count == 0);
+    assert_int_equal(network.members[A].answers, 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        WITH_MEMBERS(one_handshake_serves_both_directions),
+        WITH_MEMBERS(other_authorities_and_clusters_get_no_reply),
+        WITH_MEMBERS(a_copied_certificate_is_refused),
+        WITH_MEMBERS(a_copied_certificate_with_its_public_key_opens_no_session),
+        WITH_MEMBERS(a_changed_certificate_is_refused),
+        WITH_MEMBERS(a_revoked_peer_gets_only_handshakes_and_its_revocation),
+        WITH_MEMBERS(a_hello_that_is_passed_to_another_member_opens_no_session),
+        WITH_MEMBERS(a_handshake_that_is_relayed_from_another_address_replaces_no_session),
+        WITH_MEMBERS(a_replayed_hello_replaces_no_session),
+        WITH_MEMBERS(a_repeated_hello_draws_the_stored_reply),
+        WITH_MEMBERS(sixteen_payloads_wait_for_two_seconds),
+        WITH_MEMBERS(an_invalid_reply_ends_no_handshake),
+        WITH_MEMBERS(a_larger_reply_needs_a_cookie_of_the_source_address),
+        WITH_MEMBERS(retries_draw_one_hello_for_seven),
+        WITH_MEMBERS(forged_retries_do_not_displace_the_cookie),
+        WITH_MEMBERS(forged_revocations_do_not_delay_replies),
+        WITH_MEMBERS(a_flood_of_hellos_is_bounded_and_takes_turns),
+        WITH_MEMBERS(members_discover_each_other_under_the_gate_key),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
