@@ -28,7 +28,8 @@ selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
 set(large agent/test_revoke
     agent/slow_credential_cluster
     agent/slow_credentials agent/slow_processes lab/slow_tuning lab/test_help cluster/test_scale
-    examples/test_simulated_cache examples/test_simulator node/kv/test_large node/revocations/test_large_revocations)
+    examples/test_simulated_cache examples/test_simulator node/kv/test_large node/revocations/test_large_revocations
+    node/transport/test_large_forgery)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
