@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../tests/common/authority.h"
-#include "../tests/common/network.h"
 #include "bench/common.h"
+#include "common/authority.h"
+#include "common/network.h"
 
 enum { OPERATOR, AUTHOR, NEWCOMER, MEMBERS, EPHEMERAL_COUNT = 1000, ENDORSEMENTS_PER_STEP = 128 };
 

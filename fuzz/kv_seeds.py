@@ -274,7 +274,8 @@ def signed_records() -> Seeds:
     writes = b"".join(bytes([OWN_WRITE, key + (0, delete, ttl)[key % 3]]) for key in range(8)) + moment
     yield "rights", writes + sign(*((key, late) for key in range(8)))
     yield "ephemeral", sign(*((key + ephemeral + who, late) for key in (0, 3, 7) for who in (64, 128, 0)))
-    yield "times", sign((0, 8 * 31), (0 + 128, late), (delete, late), (1 + ttl, late + 2), (2 + ttl, late + 4), (2 + ttl, late + 5))
+    yield "forged", sign((0, 8 * 31), (128, late))
+    yield "ends", sign((delete, late), (1 + ttl, late + 2), (2 + ttl, late + 4), (2 + ttl, late + 5))
     endorsed = sign((0, late), (1 + delete, late), (2 + ttl, late)) + bytes([REVOKE]) + moment
     yield "revoked", endorsed + bytes([ENDORSE, 0, ENDORSE, 1, ENDORSE, 2]) + sign((0, late + 8))
     expired = bytes([OWN_WRITE, 4 + ttl + kept, WAIT, 150])

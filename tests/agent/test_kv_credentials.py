@@ -7,6 +7,7 @@ import select
 import subprocess
 import unittest
 
+import _manual
 from _agents import _selkie, request, until
 from _certified import CertifiedCase, until_joined
 
@@ -126,6 +127,8 @@ class StoreWithCredentials(CertifiedCase):
         self.refuse(result, "lacks the right for 300 of the records")
         self.assertIn("endorsed many/0 by web\nmay not endorse many/1 by web\n", result[1])
         self.assertEqual(len(json.loads(self.succeed(kv(ops, "endorse", "--wait", "--json")))["records"]), 300)
+        for line in _manual.block("docs/kv.md", "selkie kv list --orphans").splitlines():
+            self.assertIn(self.succeed(kv(ops, *line.split()[2:])), ("", "no record needs an endorsement\n"))
         self.assertEqual(len(entries(newcomer)), 301)
         self.assertEqual(entries(reader, "--orphans"), {})
         self.assertIn("web,endorser=ops", self.succeed(kv(newcomer, "list", "many/1")))

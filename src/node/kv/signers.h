@@ -41,7 +41,7 @@ uint64_t kv_signer_id(const struct certificate *certificate);
 /* Sets the signer of an update that was read. Returns false if it is signed, and we lack the certificate. */
 bool kv_signers_resolve(const selkie_node *node, struct kv_signature *signature);
 
-/* Finds or adds a signer. Returns NULL if out of memory. Follow it with a reference, or with kv_signer_free_if_unused. */
+/* Finds or adds a signer. Returns NULL if out of memory. Call kv_signer_free_if_unused afterwards. */
 struct kv_signer *kv_signers_add(selkie_node *node, const struct certificate *certificate);
 void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer);
 

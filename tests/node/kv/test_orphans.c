@@ -14,7 +14,7 @@ static void start_newcomer(unsigned member) {
     STORES_UNTIL(selkie_node_kv_is_synced(stores_node(member)), SELKIE_S(60));
 }
 
-/* P43.8, P43.9 */
+/* Rules: P43.8, P43.9 */
 static void after_revoking_the_author_of_all_entries_old_and_new_members_agree(void **state) {
     (void)state;
     for (unsigned loss = 0; loss <= 10; loss += 10) {
@@ -56,7 +56,7 @@ static void after_revoking_the_author_of_all_entries_old_and_new_members_agree(v
     }
 }
 
-/* P43.8 */
+/* Rules: P43.8 */
 static void an_accomplice_cannot_add_records_of_a_revoked_member(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "store:*", "store:*"), LIMIT);
@@ -94,7 +94,7 @@ static void revoke_and_heal(void) {
     stores_run(SELKIE_S(10));
 }
 
-/* P43.10 */
+/* Rules: P43.10 */
 static void a_copy_replaces_later_orphans_of_its_certificate(void **state) {
     (void)state;
     leave_later_orphan(0);
@@ -108,7 +108,7 @@ static void a_copy_replaces_later_orphans_of_its_certificate(void **state) {
     assert_string_equal(stores_get(2, "a"), "1");
 }
 
-/* P43.12: a tombstone is in no digest, so only a new session brings it again. */
+/* Rules: P43.12. A tombstone is in no digest, so only a new session brings it again. */
 static void a_copy_that_overtakes_its_revocation_arrives_again(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "store-read", "store:*"), LIMIT);
@@ -129,7 +129,7 @@ static void a_copy_that_overtakes_its_revocation_arrives_again(void **state) {
     STORES_UNTIL(stores_update(1, "a").signature.endorsements == 1, SELKIE_S(1));
 }
 
-/* P43.10 */
+/* Rules: P43.10 */
 static void a_copy_replaces_no_later_write_and_an_old_write_no_orphan(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "all", "store:*"), LIMIT);
@@ -153,7 +153,7 @@ static void a_copy_replaces_no_later_write_and_an_old_write_no_orphan(void **sta
     stores_expect_everywhere("a=new b=2");
 }
 
-/* P43.11 */
+/* Rules: P43.11 */
 static void an_orphan_from_the_future_pins_no_key(void **state) {
     (void)state;
     leave_later_orphan(YEAR_S);
@@ -162,7 +162,7 @@ static void an_orphan_from_the_future_pins_no_key(void **state) {
     stores_expect_everywhere("a=3");
 }
 
-/* P43.10 */
+/* Rules: P43.10 */
 static void a_valid_copy_replaces_the_copy_of_a_revoked_endorser(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("store-read", "all", "all", "store:*"), LIMIT);
@@ -183,7 +183,7 @@ static void a_valid_copy_replaces_the_copy_of_a_revoked_endorser(void **state) {
     assert_string_equal(stores_entry(0, "a").endorser, "m2");
 }
 
-/* P43.10 */
+/* Rules: P43.10 */
 static void a_copy_neither_revives_nor_ends_a_value(void **state) {
     (void)state;
     for (unsigned has_expired = 0; has_expired < 2; has_expired++) {
@@ -203,7 +203,7 @@ static void a_copy_neither_revives_nor_ends_a_value(void **state) {
     }
 }
 
-/* P43.12 */
+/* Rules: P43.12 */
 static void a_reissued_member_keeps_its_ephemeral_entries(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "store:*"), LIMIT);
@@ -218,7 +218,7 @@ static void a_reissued_member_keeps_its_ephemeral_entries(void **state) {
     assert_int_equal(stores.hosts[0].removals, 1);
 }
 
-/* P39.26 */
+/* Rules: P39.26 */
 static void an_endorsed_early_write_can_still_fail_its_wait(void **state) {
     (void)state;
     certified_init(RIGHTS_OF("all", "all"), LIMIT);
@@ -235,7 +235,7 @@ static void an_endorsed_early_write_can_still_fail_its_wait(void **state) {
     assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_SUPERSEDED);
 }
 
-/* ---- Migration (P43.13) ---- */
+/* ---- Migration ---- */
 
 enum { MIGRATING = 3 };
 
@@ -264,6 +264,7 @@ static void write_first_entries(void) {
     check_pass(0);
 }
 
+/* Rules: P43.12, P43.13 */
 static void a_store_survives_the_migration_and_its_rollback(void **state) {
     (void)state;
     certified_init(RIGHTS_OF("", "", ""), LIMIT);
@@ -333,7 +334,7 @@ static void a_store_survives_the_replacement_of_its_authority(void **state) {
     check_pass(5);
 }
 
-/* P43.3: member 1 has signed its entry anew, but member 0 has only its former data. */
+/* Rules: P43.3. Member 1 has signed its entry anew, but member 0 has only its former data. */
 static void an_ephemeral_entry_is_hidden_with_the_data_of_its_member(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
@@ -355,7 +356,7 @@ static void an_ephemeral_entry_is_hidden_with_the_data_of_its_member(void **stat
     STORES_UNTIL(stores_status(0).entries == 1, SELKIE_S(30));
 }
 
-/* P43.8 */
+/* Rules: P43.8 */
 static void a_member_that_trusts_a_key_has_no_orphans(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);

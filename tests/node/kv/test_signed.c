@@ -23,7 +23,7 @@ static void note_deleter(unsigned member, const struct selkie_kv_entry *entry) {
     }
 }
 
-/* P43.1, P43.2 */
+/* Rules: P43.1, P43.2 */
 static void records_reach_all_members_and_files_with_their_author(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("store-read", "store:flags/*", "all"), LIMIT);
@@ -53,7 +53,7 @@ static void records_reach_all_members_and_files_with_their_author(void **state) 
     assert_int_equal(stores_stats(1).refused_unauthentic, 0);
 }
 
-/* P43.3 */
+/* Rules: P43.3 */
 static const struct {
     const char *key;
     bool is_ephemeral, is_allowed;
@@ -99,7 +99,7 @@ static void a_member_writes_only_what_its_rights_cover(void **state) {
     assert_int_not_equal(stores_logged(0, "m1 lacks the right store:"), 0);
 }
 
-/* P43.1, P43.4: member 1 changes each field of a record that member 2 has missed. */
+/* Rules: P43.1, P43.4. Member 1 changes each field of a record that member 2 has missed. */
 static void a_relay_cannot_change_a_signed_field(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
@@ -134,7 +134,7 @@ static void a_relay_cannot_change_a_signed_field(void **state) {
     assert_string_equal(stores_get(0, "a"), "1");
 }
 
-/* P43.1 */
+/* Rules: P43.1 */
 static void a_relay_cannot_give_a_value_an_end(void **state) {
     (void)state;
     for (unsigned is_tombstone = 0; is_tombstone < 2; is_tombstone++) {
@@ -152,7 +152,7 @@ static void a_relay_cannot_give_a_value_an_end(void **state) {
     }
 }
 
-/* P43.3, P43.5 */
+/* Rules: P43.3, P43.5 */
 static void a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "store:*", "all"), LIMIT);
@@ -173,7 +173,7 @@ static void a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time(vo
     assert_string_equal(stores_get(0, "d"), "2");
 }
 
-/* P43.3 */
+/* Rules: P43.3 */
 static void an_ephemeral_entry_that_was_forged_in_advance_never_appears(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "store:*", "all"), LIMIT);
@@ -190,7 +190,7 @@ static void an_ephemeral_entry_that_was_forged_in_advance_never_appears(void **s
     stores_expect_everywhere("real@2=1");
 }
 
-/* P43.2 */
+/* Rules: P43.2 */
 static void a_member_without_the_right_gets_no_records(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "store-read"), LIMIT);
@@ -220,7 +220,7 @@ static void forget_tombstones(void) {
     assert_int_equal(stores_status(0).tombstones, 0);
 }
 
-/* P43.6 */
+/* Rules: P43.6 */
 static void only_a_writer_can_return_a_value_whose_delete_is_forgotten(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("store-read", "store:other", "all"), LIMIT);
@@ -247,7 +247,7 @@ static void only_a_writer_can_return_a_value_whose_delete_is_forgotten(void **st
     STORES_UNTIL(strcmp(stores_get(2, "a"), "1") == 0, SELKIE_S(20));
 }
 
-/* P43.6 */
+/* Rules: P43.6 */
 static void a_relay_cannot_revive_an_expired_value(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("store-read", "store-read", "all"), LIMIT);
@@ -272,7 +272,7 @@ static void a_relay_cannot_revive_an_expired_value(void **state) {
     assert_int_not_equal(stores_logged(0, "is old, and its sender may not write the key"), 0);
 }
 
-/* P43.5 */
+/* Rules: P43.5 */
 static void a_relay_cannot_shorten_a_value_or_a_delete_for_good(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("store-read", "store-read", "all"), LIMIT);
@@ -291,7 +291,7 @@ static void a_relay_cannot_shorten_a_value_or_a_delete_for_good(void **state) {
     STORES_UNTIL(strcmp(stores_get(0, "ban"), "1") == 0, SELKIE_S(30));
 }
 
-/* P43.4: compare P39.16. */
+/* Rules: P43.4. Compare P39.16. */
 static void only_the_horizon_of_an_unrestricted_member_drops_entries(void **state) {
     (void)state;
     for (unsigned is_restricted = 0; is_restricted < 2; is_restricted++) {
@@ -311,7 +311,7 @@ static void only_the_horizon_of_an_unrestricted_member_drops_entries(void **stat
     }
 }
 
-/* P43.14 */
+/* Rules: P43.14 */
 static void a_writer_cannot_hide_a_record_behind_an_equal_hash(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "store:x"), LIMIT);
@@ -329,7 +329,7 @@ static void a_writer_cannot_hide_a_record_behind_an_equal_hash(void **state) {
     stores_expect_everywhere("a=1 x=1");
 }
 
-/* P43.14: the restored machine has sent another frame with the same count. */
+/* Rules: P43.14. The restored machine has sent another frame with the same count. */
 static void a_link_notices_frames_from_a_lost_past(void **state) {
     (void)state;
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
@@ -345,8 +345,9 @@ static void a_link_notices_frames_from_a_lost_past(void **state) {
     assert_string_equal(stores_get(0, "lost"), "2");
 }
 
-/* ---- Limits (P43.7) ---- */
+/* ---- Limits ---- */
 
+/* Rules: P43.7 */
 static void restricted_writers_leave_a_quarter_of_the_limit(void **state) {
     (void)state;
     enum { SMALL_LIMIT = 8000, VALUE = 1000 - SELKIE_KV_ENTRY_COST - 6 };
@@ -382,7 +383,7 @@ static void a_flood_of_deletes_evicts_only_its_own(void **state) {
     assert_true(stores_update(0, "kept").is_tombstone);
 }
 
-/* P43.5 */
+/* Rules: P43.5 */
 static void clocks_at_1970_and_2100_lock_nobody_out(void **state) {
     (void)state;
     certified_init(RIGHTS_OF("all", "all", "store:c"), LIMIT);
