@@ -75,11 +75,25 @@ static void a_hook_refuses_updates(void **state) {
     assert_int_equal(selkie_member_count(f->engine), 1);
 }
 
+/* Each answer would draw the same notice again, as fast as the network allows. */
+/* Rules: P18.28 */
+static void a_notice_that_a_hook_refuses_is_not_answered(void **state) {
+    struct fixture *f = *state;
+    f->config.refutable_down = true;
+    with_data(f);
+    set_hooks(f);
+    know(f, "B1@0 alive, C1@0 down");
+    hear(f, "gossip from B1@0 (A2@0 alive)");
+    hear(f, "gossip from C1@0 (A2@0 alive)");
+    assert_int_equal(count_lines(f, "> "), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         test_of_one(hooks_sign_our_data_and_refuse_that_of_others),
         test_of_one(with_hooks_answers_begin_with_different_data),
         test_of_one(a_hook_refuses_updates),
+        test_of_one(a_notice_that_a_hook_refuses_is_not_answered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
