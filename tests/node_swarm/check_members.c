@@ -9,6 +9,8 @@
 /* The documented ten seconds, and a second for a slow clock and for the retry after a failed allocation. */
 #define REPORT_DELAY_MAX_US SELKIE_S(11)
 
+#define CALM_LATENCY_MAX_US SELKIE_MS(40)
+
 bool members_is_live(enum selkie_member_status status) {
     return status == SELKIE_MEMBER_ALIVE || status == SELKIE_MEMBER_SUSPECT;
 }
@@ -98,6 +100,18 @@ static void apply_change(struct member_view *view, enum selkie_node_change chang
     }
 }
 
+static bool disturbs_calm(const struct world *world, enum selkie_node_change change,
+                          const struct selkie_node_member *member) {
+    if (world->phase != PHASE_CALM || !world->plan->credentials.is_on || intruders_can_accuse(world) ||
+        network_process_at(world, network_address(&member->address)) == NULL) {
+        return false;
+    }
+    if (change == SELKIE_NODE_SUSPECTED) {
+        return world->plan->latency_us <= CALM_LATENCY_MAX_US;
+    }
+    return change == SELKIE_NODE_RESTARTED || !members_is_live(member->status);
+}
+
 void members_on_change(struct process *process, enum selkie_node_change change,
                        const struct selkie_node_member *member) {
     struct world *world = process->world;
@@ -116,8 +130,7 @@ void members_on_change(struct process *process, enum selkie_node_change change,
     if (change == SELKIE_NODE_FAILED && network_process_at(world, address) != NULL) {
         count_situation(world, LIVE_MEMBER_FAILED);
     }
-    if (world->phase == PHASE_CALM && world->plan->credentials.is_on && network_process_at(world, address) != NULL &&
-        (change == SELKIE_NODE_SUSPECTED || change == SELKIE_NODE_RESTARTED || !members_is_live(member->status))) {
+    if (disturbs_calm(world, change, member)) {
         violate(world, MEMBERS_CALM, NO_SUBJECTS, "%s is told \"%s\" of %s, without any fault", process->name,
                 selkie_node_change_name(change), network_name(world, address));
     }

@@ -5,8 +5,9 @@
  *                     generation, status, name, tags and services. Reports may wait ten seconds for a member's data,
  *                     and for as long as allocations fail.
  *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data.
- *   members-calm      In a settled cluster with credentials, no member is suspected or goes down: not by the operator's
- *                     procedures, the renewal of sessions, or anything that an outsider replays or forges. */
+ *   members-calm      In a settled cluster with credentials, no member goes down: not by the operator's procedures,
+ *                     the renewal of sessions, an intruder that is alone, or anything that an outsider replays or
+ *                     forges. With a latency of up to 40 ms, none is even suspected. */
 #ifndef NODE_SWARM_CHECK_MEMBERS_H
 #define NODE_SWARM_CHECK_MEMBERS_H
 

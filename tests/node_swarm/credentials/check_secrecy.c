@@ -62,6 +62,7 @@ void secrecy_history_free(struct world *world) {
 static struct {
     unsigned char key[SELKIE_KEY_SIZE], nonce[NONCE_SIZE];
     size_t size;
+    unsigned kind; /* of the payload, in a session */
 } latest_encryption;
 
 WRAP(int, crypto_aead_xchacha20poly1305_ietf_encrypt, unsigned char *ciphertext, unsigned long long *ciphertext_size,
@@ -71,6 +72,7 @@ WRAP(int, crypto_aead_xchacha20poly1305_ietf_encrypt, unsigned char *ciphertext,
     memcpy(latest_encryption.key, key, SELKIE_KEY_SIZE);
     memcpy(latest_encryption.nonce, nonce, NONCE_SIZE);
     latest_encryption.size = size;
+    latest_encryption.kind = size > PAIRWISE_DIGEST_SIZE ? text[PAIRWISE_DIGEST_SIZE] : 0;
     return __real_crypto_aead_xchacha20poly1305_ietf_encrypt(ciphertext, ciphertext_size, text, size, associated,
                                                              associated_size, unused, nonce, key);
 }
@@ -97,6 +99,7 @@ static void check_session_key(struct process *sender, unsigned to, const unsigne
     struct secrecy_history *history = &world->secrecy;
     uint64_t session = hash_bytes(hash_number(sender->index + 1, to), datagram + 1, SESSION_ID_SIZE);
     size_t known = history->session_by_key.count;
+    trace(world, TOPIC_DATAGRAMS, sender, "that is a payload of kind %u in a session", latest_encryption.kind);
     count_check(world, SECRECY_SESSIONS);
     if (memcmp(latest_encryption.nonce, datagram + 1, NONCE_SIZE) != 0 ||
         latest_encryption.size != size - PAIRWISE_HEAD - NOISE_TAG_SIZE) {

@@ -63,6 +63,10 @@ bool intruders_could_relay_since(const struct world *world, uint64_t since_us) {
     return can_relay_now(world) || (world->intruder_relayed_us != 0 && world->intruder_relayed_us >= since_us);
 }
 
+bool intruders_can_accuse(const struct world *world) {
+    return world->intruders[INTRUDERS_MAX - 1].plan != NULL;
+}
+
 /* ---- The host ---- */
 
 static uint64_t read_clock(void *ctx) {

@@ -60,6 +60,9 @@ struct intruder *intruder_of_member(struct world *world, const struct selkie_nod
 /* Returns true if some process may have linked its store with an intruder's since this time. */
 bool intruders_could_relay_since(const struct world *world, uint64_t since_us);
 
+/* Returns true if an accomplice has run in the settled cluster. It relays the suspicions of a principal that all refuse. */
+bool intruders_can_accuse(const struct world *world);
+
 /* Is called before a process may exclude an intruder, or ends. */
 void intruders_sample(struct world *world);
 

@@ -94,6 +94,8 @@ void credentials_print(const struct plan *plan) {
     printf("  credentials: %s; as bits, group %" PRIx64 "%s, second authority %" PRIx64 "; %u%% restarts\n",
            credentials->starts_with_key ? "by migration" : "from the start", credentials->group,
            credentials->renames_group ? " (renamed)" : "", credentials->of_second, credentials->restart_percent);
+    printf("  when settled:%s%s%s\n", credentials->has_calm_procedure ? " a procedure" : "",
+           credentials->has_outsider ? " an outsider" : "", credentials->outlasts_sessions ? " an hour" : "");
     printf("  intruders: %s amid faults, %s when settled\n",
            intruder_kind_name(credentials->amid_faults.principal.kind),
            intruder_kind_name(credentials->when_settled.principal.kind));
