@@ -100,7 +100,8 @@ static void event_queue_free(selkie_node *node) {
 #define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock may advance this far at any time, */
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and this far once per CLOCK_LEAP_INTERVAL */
 #define CLOCK_LEAP_INTERVAL SELKIE_S(600)
-#define CLOCK_CEILING (UINT64_C(1) << 60) /* with credentials, plus the wall clock */
+#define CLOCK_CEILING (UINT64_C(1) << 60)  /* with credentials, plus the wall clock */
+#define CLOCK_PUSH_MAX (UINT64_C(1) << 32) /* what members without an event right can add at once */
 
 enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spreads in about a second */
 
@@ -149,20 +150,54 @@ void events_note_missing(selkie_node *node) {
 
 /* ---- Receiving ---- */
 
+static bool is_below_ceiling(const selkie_node *node, uint64_t clock, uint64_t ceiling) {
+    return clock <= ceiling + node_date(node, node->now) * 1000;
+}
+
+/* Members without an event right advance every clock at the same limited rate, whatever the wall clocks say. We pass
+ * each advance on in Known, so the others keep up. Whoever uses up their allowance has only brought them closer. */
+static bool push_clock(selkie_node *node, uint64_t clock) {
+    struct events *events = &node->events;
+    events->pushed -= min_u64(events->pushed, node->now - events->pushed_at);
+    events->pushed_at = node->now;
+    const uint64_t step = min_u64(clock - events->clock, CLOCK_PUSH_MAX - events->pushed);
+    events->pushed += step;
+    events->clock += step;
+    events->received_at = node->now;
+    schedule_repair(node);
+    return events->clock == clock;
+}
+
+/* P42.14: a hostile member could use up the leaps of P32.16, and so move a sender's clock out of the others' reach.
+ *
+ * A joiner with an event right may find only members without one. It can take their clock, because all will follow its
+ * own. The lower ceiling keeps it within the reach of any wall clock. */
+static bool follow_certified_clock(selkie_node *node, uint64_t clock, const struct certificate *source) {
+    struct events *events = &node->events;
+    if (may_send_events(source)) {
+        events->clock = is_below_ceiling(node, clock, CLOCK_CEILING) ? clock : events->clock;
+        return events->clock == clock;
+    }
+    if (push_clock(node, clock)) {
+        return true;
+    }
+    if (!events->knows_clock && may_send_events(trust_own(node)) && is_below_ceiling(node, clock, CLOCK_CEILING / 2)) {
+        events->clock = clock;
+        events->must_spread_clock = true;
+    }
+    return events->clock == clock;
+}
+
 /* A malicious member could move the clock to its maximum, after which no event can be sent. With rate-limited leaps
  * that takes a year. Other members follow a clock that is far ahead as fast as it got there. A node that has just
- * joined has no clock yet, and accepts any.
- *
- * P42.14: with credentials, a hostile member must not block others. It could use up their leaps, and move a sender's
- * clock out of their reach. So all members accept the same times, up to a ceiling that outruns any events. */
-bool events_advance_clock(selkie_node *node, uint64_t clock) {
+ * joined has no clock yet, and accepts any. */
+bool events_advance_clock(selkie_node *node, uint64_t clock, const struct certificate *source) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
     if (!trust_accepts_unsigned(node)) {
-        if (ahead > 0 && clock > CLOCK_CEILING + node_date(node, node->now) * 1000) {
-            return false;
-        }
-    } else if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
+        return ahead == 0 || follow_certified_clock(node, clock, source);
+    }
+    if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
         if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) { /* P32.16 */
             return false;
         }
@@ -189,7 +224,7 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
         problem_report(node, PROBLEM_NOT_ALLOWED, NULL, "a member without an event right sends too many queries");
         return SELKIE_KNOWN;
     }
-    if (!events_advance_clock(node, head->time)) {
+    if (!events_advance_clock(node, head->time, event_signer(head))) {
         return trust_accepts_unsigned(node) ? SELKIE_REFUSED : SELKIE_KNOWN;
     }
     return SELKIE_NEW;
@@ -432,7 +467,9 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
             event_log_mark_delivered(&events->log, events->log.events[i]);
         }
     }
-    if (events->base > base) { /* we would ignore the others' next events; an event of ours advances their clocks */
+    /* With a higher base we would ignore the others' next events. An event of ours advances their clocks. */
+    if (events->base > base || events->must_spread_clock) {
+        events->must_spread_clock = false;
         (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER); /* P32.25 */
     }
 }

@@ -131,10 +131,14 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     selkie_get_u8(&reader, &flags);
     selkie_get_u64(&reader, &clock);
     selkie_get_u64(&reader, &base);
-    if (!selkie_get_u64(&reader, &ours.salt) || !events_advance_clock(node, clock)) {
+    if (!selkie_get_u64(&reader, &ours.salt)) {
         return;
     }
-    if ((flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
+    const bool has_clock = events_advance_clock(node, clock, node->peer != NULL ? &node->peer->certificate : NULL);
+    if (!has_clock && trust_accepts_unsigned(node)) { /* otherwise the signer of each event decides (P42.14) */
+        return;
+    }
+    if (has_clock && (flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
         receive_base(node, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
     }
     if ((flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {

@@ -1,5 +1,6 @@
 #include "node/leader/leader.h"
 
+#include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
 #include "node/members/certified_sender.h"
@@ -48,9 +49,6 @@ static bool would_vote(const selkie_node *node, const struct election *election)
 }
 
 static void receive_release(selkie_node *node, struct election *election, const struct leader_request *release) {
-    if (release->term > election->terms.highest && release->campaign == 0 && release->successor == 0) {
-        voters_log_raised_term(node, election, false, release->term);
-    }
     terms_note_leader(node, election, release->term);
     if (release->campaign != 0) {
         vote_release(node, election, release->campaign);
@@ -101,7 +99,7 @@ static void restore_terms(selkie_node *node, const struct terms_record *record) 
         election = table_add_election(node, record->name);
     }
     if (election == NULL) {
-        terms_forget(node, record->floor);
+        node->leader.forgotten_floor = max_u64(node->leader.forgotten_floor, record->floor);
         return;
     }
     election->terms.floor = record->floor;
@@ -137,6 +135,20 @@ static bool peer_may_request(selkie_node *node, const char *name, const struct l
     return peer_may_vote(node, name);
 }
 
+/* P42.19: logs a term that the peer has just made us accept, unless it is that of an ordinary campaign. */
+static void log_new_term(selkie_node *node, struct election *election, const struct terms *before,
+                         const struct leader_request *request) {
+    const struct terms *terms = &election->terms;
+    const bool is_release = request != NULL && request->type == REQUEST_RELEASE;
+    if (terms->highest > before->highest && is_release && request->campaign == 0 && request->successor == 0) {
+        voters_log_raised_term(node, election, false, terms->highest);
+    } else if (terms->highest > (is_release ? before->highest : before->floor)) {
+        voters_log_announced_term(node, election, terms->highest);
+    } else if (terms->floor > max_u64(before->floor + 1, terms_now(node))) {
+        voters_log_announced_term(node, election, terms->floor);
+    }
+}
+
 void leader_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                             size_t size) {
     struct leader_request request;
@@ -146,7 +158,9 @@ void leader_receive_request(selkie_node *node, const struct selkie_inet *from, c
     }
     struct election *election = table_find(node, name);
     if (election != NULL && peer_may_request(node, name, &request)) {
+        const struct terms before = election->terms;
         answer_request(node, election, from, &request);
+        log_new_term(node, election, &before, &request);
     }
 }
 
@@ -157,7 +171,9 @@ void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, con
     struct election *election = leader_wire_read_reply(name, &reply, payload, size) ? table_find(node, name) : NULL;
     (void)from;
     if (election != NULL && !is_from_other_peer(node, &reply.voter) && peer_may_vote(node, name)) {
+        const struct terms before = election->terms;
         election_receive_reply(node, election, reply);
+        log_new_term(node, election, &before, NULL);
     }
 }
 

@@ -1,10 +1,15 @@
 #include "node/leader/table.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
+#include "node/members/certified_sender.h"
+
+/* P42.20: the places in the list that one certificate name can take. */
+enum { MEMBER_SHARE = 4 * SELKIE_NODE_ELECTIONS_MAX, GROUP_SHARE = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / 2 };
 
 /* The scores are those of the owners of a key, all with the weight 1. Each election has its own, which spreads the
  * leaders over the members. */
@@ -74,13 +79,36 @@ static bool is_election_in_use(const selkie_node *node, const struct election *e
            election->campaign.must_release || election->told.term != 0 || voters_count(node, election).voters != 0;
 }
 
+static void forget_election(selkie_node *node, struct election *election) {
+    terms_forget(node, election->terms.floor);
+    remove_election(node, election);
+}
+
+/* Drops an unused election that this certificate name has added, if it has its share. Returns false if there is none. */
+static bool make_room_in_share(selkie_node *node, const char *certified_name) {
+    const uint64_t added_by = certified_name_hash(certified_name);
+    uint32_t count = 0;
+    FOR_EACH_ELECTION(node, election) {
+        count += election->added_by == added_by;
+    }
+    if (certified_name == NULL || count < (certified_name[0] == '*' ? GROUP_SHARE : MEMBER_SHARE)) {
+        return true;
+    }
+    FOR_EACH_ELECTION(node, election) {
+        if (election->added_by == added_by && !is_election_in_use(node, election)) {
+            forget_election(node, election);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool table_make_room(selkie_node *node) {
     struct leader *leader = &node->leader;
     LIST_EACH_SAFE (election, &leader->elections, struct election, link) {
         bool is_full = leader->named_count >= SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
         if (is_full && election != &leader->unnamed && !is_election_in_use(node, election)) { /* P36.30 */
-            terms_forget(node, election->terms.floor);
-            remove_election(node, election);
+            forget_election(node, election);
         }
     }
     return leader->named_count < SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
@@ -172,21 +200,44 @@ static void note_missing_election(selkie_node *node) {
     }
 }
 
-/* While elections are missing, only the rescan adds any: looking for room takes long in a list that is full. */
+static void warn_of_share(selkie_node *node, const char *certified_name) {
+    char details[CERTIFIED_NAME_MAX + 64];
+    snprintf(details, sizeof details, "%s has too many elections, and this member ignores the rest", certified_name);
+    problem_report(node, PROBLEM_NOT_ALLOWED, NULL, details);
+}
+
+static bool add_announced_election(selkie_node *node, const char *name, const char *certified_name) {
+    if (!table_make_room(node)) {
+        warn_of_limit(node);
+        return false;
+    }
+    struct election *election = known_add_election(node, name);
+    if (election == NULL) {
+        problem_report(node, PROBLEM_MEMORY, NULL, "this member learns late of an election");
+        return false;
+    }
+    election->added_by = certified_name_hash(certified_name);
+    return true;
+}
+
+/* While room is lacking, only the rescan adds elections: looking for room takes long in a list that is full. */
 void known_add_elections_of(selkie_node *node, const struct selkie_member *member) {
     size_t size = 0;
     const void *data = member->state != SELKIE_DOWN ? selkie_member_data(node->engine, member->identity, &size) : NULL;
     struct selkie_reader section = tags_read_section(data, data != NULL ? size : 0, SECTION_ELECTIONS);
     struct voter_entry entry;
-    while (node->leader.rescan_at == NEVER && entry_next(&section, &entry)) {
+    const char *certified_name = signed_data_certified_name(node, member);
+    while (!node->leader.lacks_room && entry_next(&section, &entry)) {
         if (table_find(node, entry.name) != NULL) {
             continue;
         }
-        if (!table_make_room(node)) {
-            warn_of_limit(node);
+        if (!make_room_in_share(node, certified_name)) {
+            warn_of_share(node, certified_name);
             note_missing_election(node);
-        } else if (known_add_election(node, entry.name) == NULL) {
-            problem_report(node, PROBLEM_MEMORY, NULL, "this member learns late of an election");
+            return;
+        }
+        if (!add_announced_election(node, entry.name, certified_name)) {
+            node->leader.lacks_room = true;
             note_missing_election(node);
         }
     }
@@ -200,6 +251,7 @@ void known_add_missing_elections(selkie_node *node) {
         return;
     }
     node->leader.rescan_at = NEVER;
+    node->leader.lacks_room = false;
     while (selkie_next(node->engine, &cursor, &member)) {
         known_add_elections_of(node, &member);
     }

@@ -68,6 +68,7 @@ struct election {
     struct published_entry published;
     struct leadership told; /* to host.election */
     uint64_t logs_free_at;  /* the rate limit of voters_log_request */
+    uint64_t added_by;      /* certified_name_hash of the member whose data added it to the list, or 0 */
     uint64_t timers[ELECTION_TIMER_COUNT];
 };
 
@@ -79,6 +80,7 @@ struct leader {
     uint64_t clock_floor;     /* the wall-clock time of the start in microseconds: replaces a floor that was lost */
     uint64_t forgotten_floor; /* the highest floor of the elections that were dropped from the list */
     uint64_t rescan_at;       /* after an election could not be added: when to try again; NEVER: none is missing */
+    bool lacks_room;          /* until then: the list is full, or there is no memory */
     bool has_warned_of_limit; /* since no election was last missing */
     uint64_t data_revision;   /* of our member data, when the instances were last read */
     struct publisher publisher;

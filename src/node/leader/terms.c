@@ -9,12 +9,18 @@ static uint64_t term_of_date(uint64_t date_ms) {
     return date_ms <= SELKIE_NODE_RAISED_TERM_MAX / 1000 ? date_ms * 1000 : 0;
 }
 
-void terms_init(selkie_node *node) {
-    node->leader.clock_floor = term_of_date(selkie_inet_generation(node_self(node)));
+uint64_t terms_now(const selkie_node *node) {
+    return term_of_date(node_date(node, node->now));
 }
 
+void terms_init(selkie_node *node) {
+    node->leader.clock_floor = term_of_date(snapshot_start_date(node));
+}
+
+/* P42.20: the right to one election must not use up the terms of others. */
 void terms_forget(selkie_node *node, uint64_t floor) {
-    node->leader.forgotten_floor = max_u64(node->leader.forgotten_floor, floor);
+    const uint64_t limit = node->trust != NULL ? terms_now(node) : SELKIE_NODE_TERM_MAX;
+    node->leader.forgotten_floor = max_u64(node->leader.forgotten_floor, min_u64(floor, limit));
 }
 
 void terms_raise_floor(selkie_node *node, struct election *election, uint64_t term) {
@@ -45,5 +51,5 @@ uint64_t terms_next(const selkie_node *node, const struct election *election) {
     if (next > SELKIE_NODE_TERM_MAX) {
         return 0;
     }
-    return election->quorum != 0 ? next : max_u64(next, term_of_date(node_date(node, node->now)));
+    return election->quorum != 0 ? next : max_u64(next, terms_now(node));
 }

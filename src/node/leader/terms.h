@@ -16,11 +16,14 @@ struct terms {
     uint64_t given, stored; /* the floor in the latest snapshot that the host has been given, and has stored */
 };
 
+/* Returns the wall-clock time as a term. */
+uint64_t terms_now(const selkie_node *node);
+
 /* Sets the floor of the wall clock. */
 void terms_init(selkie_node *node);
 
 /* An election with this floor is dropped. Every election that is added later starts with that floor, in case it is the
- * same. */
+ * same. With a credential, the floor counts only up to the wall clock. */
 void terms_forget(selkie_node *node, uint64_t floor);
 
 /* A member leads or has led in this term. */

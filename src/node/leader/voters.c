@@ -150,7 +150,7 @@ bool voters_next(const selkie_node *node, const struct election *election, struc
 
 /* A failed member counts, because it may be running on the other side of a partition. */
 static bool may_be_running(const selkie_node *node, const struct selkie_member *member) {
-    bool has_left = member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) != 0;
+    bool has_left = member_has_left(node, member);
     return !has_left && !duplicate_names_is_replaced(node, member->slot) &&
            !selkie_inet_same_address(member->identity, node_self(node));
 }
@@ -276,4 +276,10 @@ void voters_log_raised_term(selkie_node *node, struct election *election, bool i
     char action[64];
     snprintf(action, sizeof action, "raised the term to %" PRIu64, term);
     voters_log_request(node, election, is_own, action);
+}
+
+void voters_log_announced_term(selkie_node *node, struct election *election, uint64_t term) {
+    char action[64];
+    snprintf(action, sizeof action, "announced the term %" PRIu64, term);
+    voters_log_request(node, election, false, action);
 }

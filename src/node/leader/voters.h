@@ -92,5 +92,6 @@ bool voters_may_operate(const selkie_node *node, const char *name);
  * certificate it logs nothing. */
 void voters_log_request(selkie_node *node, struct election *election, bool is_own, const char *action);
 void voters_log_raised_term(selkie_node *node, struct election *election, bool is_own, uint64_t term);
+void voters_log_announced_term(selkie_node *node, struct election *election, uint64_t term);
 
 #endif

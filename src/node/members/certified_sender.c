@@ -1,7 +1,9 @@
 #include "node/members/certified_sender.h"
 
 #include <stdio.h>
+#include <string.h>
 
+#include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
 
@@ -38,6 +40,18 @@ bool certified_sender_is_revoked(const selkie_node *node, const struct certified
         .authority = sender->authority, .serial = sender->serial, .name = sender->certificate_name};
     const enum validity validity = sender->name[0] != '\0' ? trust_recheck(node, &certificate) : CERTIFICATE_VALID;
     return validity == CERTIFICATE_REVOKED || (validity == CERTIFICATE_UNTRUSTED && !trust_accepts_unsigned(node));
+}
+
+uint64_t certified_name_hash(const char *name) {
+    return name != NULL ? codec_hash(0, name, strlen(name)) | 1 : 0;
+}
+
+/* P42.21. In a migration, the member may have got its first certificate since. */
+bool certified_sender_was_asked(const selkie_node *node, const struct certified_sender *sender, uint64_t name_hash) {
+    if (certified_sender_name(sender) == NULL) {
+        return true;
+    }
+    return name_hash != 0 ? name_hash == certified_name_hash(sender->certificate_name) : trust_accepts_unsigned(node);
 }
 
 bool is_from_other_peer(const selkie_node *node, const struct selkie_inet *address) {

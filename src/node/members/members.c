@@ -6,10 +6,14 @@
 #include "node/core/state.h"
 #include "node/members/instance_list.h"
 
+bool member_has_left(const selkie_node *node, const struct selkie_member *member) {
+    return member->state == SELKIE_DOWN &&
+           ((member->flags & SELKIE_LEFT) != 0 || signed_data_is_revoked(node, member->slot)); /* P41.9 */
+}
+
 static enum selkie_member_status status_of(const selkie_node *node, const struct selkie_member *member) {
     if (member->state == SELKIE_DOWN) {
-        const bool has_left = (member->flags & SELKIE_LEFT) != 0 || signed_data_is_revoked(node, member->slot);
-        return has_left ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
+        return member_has_left(node, member) ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
     }
     return member->state == SELKIE_SUSPECT ? SELKIE_MEMBER_SUSPECT : SELKIE_MEMBER_ALIVE;
 }

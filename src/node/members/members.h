@@ -19,4 +19,7 @@ void members_finish_notify(selkie_node *node, const struct selkie_notification *
 
 void member_slots_free(selkie_node *node);
 
+/* Returns true if the member is down, and has said so itself or is revoked. */
+bool member_has_left(const selkie_node *node, const struct selkie_member *member);
+
 #endif

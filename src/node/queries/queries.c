@@ -83,8 +83,9 @@ struct query {
     uint32_t reported;       /* index of the next target to report as silent, unless it has answered */
     struct query_target {
         struct selkie_inet address;
-        uint32_t slot; /* in ascending order */
         bool answered; /* or was reported as silent */
+        uint32_t slot; /* in ascending order */
+        uint64_t name; /* certified_name_hash */
     } targets[];
 };
 
@@ -109,8 +110,9 @@ static void list_targets(const selkie_node *node, const struct query_text *text,
         if (is_target(text, next)) {
             bool is_known = more && selkie_find(node->engine, &next->address, &found);
             SELKIE_ASSERT(query->count < capacity);
-            query->targets[query->count++] =
-                (struct query_target){.address = next->address, .slot = is_known ? found.slot : SELKIE_NO_SLOT};
+            query->targets[query->count++] = (struct query_target){.address = next->address,
+                                                                   .slot = is_known ? found.slot : SELKIE_NO_SLOT,
+                                                                   .name = certified_name_hash(next->certified_name)};
         }
     }
 }
@@ -244,8 +246,8 @@ static struct query *find_outgoing_query(const selkie_node *node, uint64_t id) {
 }
 
 /* P32.28: only the first answer of each target counts. */
-static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_inet *member, const void *answer,
-                           size_t size, unsigned flags) {
+static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_inet *member,
+                           const struct certified_sender *sender, const void *answer, size_t size, unsigned flags) {
     struct query *query = find_outgoing_query(node, id);
     struct selkie_member found = {.slot = SELKIE_NO_SLOT};
     if (query == NULL) {
@@ -255,7 +257,7 @@ static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_i
         return;
     }
     struct query_target *target = find_target(query, found.slot, member);
-    if (target == NULL || target->answered) {
+    if (target == NULL || target->answered || !certified_sender_was_asked(node, sender, target->name)) {
         return;
     }
     SELKIE_ASSERT(query->pending > 0);
@@ -277,7 +279,8 @@ static void receive_channel_answer(selkie_node *node, struct received *received)
     struct selkie_reader reader = {(const unsigned char *)received->bytes + 1, received->size - 1, false};
     uint64_t query = 0;
     selkie_get_u64(&reader, &query);
-    receive_answer(node, query, &received->sender, reader.next, reader.left, received->number);
+    receive_answer(node, query, &received->sender, intake_sender(node, received), reader.next, reader.left,
+                   received->number);
     inbox_finish(node, received);
 }
 
@@ -357,7 +360,7 @@ static int answer_query(selkie_node *node, struct incoming_query *incoming, cons
     struct selkie_inet self = *node_self(node);
     uint64_t id = incoming->id;
     answers_remove_query(node, incoming);
-    receive_answer(node, id, &self, bytes != NULL ? bytes : "", given, flags);
+    receive_answer(node, id, &self, &(struct certified_sender){0}, bytes != NULL ? bytes : "", given, flags);
     return 0;
 }
 
@@ -501,7 +504,9 @@ void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, c
     selkie_put_u8(&writer, PAYLOAD_RECEIPT);
     selkie_put_u64(&writer, id);
     envelope_send(node, from, receipt, sizeof receipt);
-    receive_answer(node, id, &member, reader.next, reader.left, flags);
+    const struct certified_sender sender =
+        certified_sender_of(node, node->peer != NULL ? &node->peer->certificate : NULL, &member);
+    receive_answer(node, id, &member, &sender, reader.next, reader.left, flags);
 }
 
 void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,

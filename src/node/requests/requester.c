@@ -23,7 +23,13 @@ struct outgoing_request {
     struct selkie_inet to;  /* the latest receiver. Before that the given address, or zeros */
     uint64_t as_generation; /* SENT: of this node */
     bool is_local;          /* SENT: to this node */
+    uint64_t to_name;       /* certified_name_hash of the latest receiver */
+    uint64_t owner_names[]; /* and of each of message_owners */
 };
+
+static size_t request_size(const struct message *message) {
+    return sizeof(struct outgoing_request) + message->owners_max * sizeof(uint64_t);
+}
 
 static struct outgoing_request *request_of(struct request_entry *entry) {
     return CONTAINER_OF(entry, struct outgoing_request, entry);
@@ -37,7 +43,7 @@ static bool is_for_owner(const struct outgoing_request *request) {
 
 /* The table may be a quarter full. */
 static size_t request_cost(const struct message *message) {
-    return heap_cost(message_size(message)) + heap_cost(sizeof(struct outgoing_request)) + 8 * sizeof(void *);
+    return heap_cost(message_size(message)) + heap_cost(request_size(message)) + 8 * sizeof(void *);
 }
 
 /* The first ID is random, so that a process does not repeat those of its predecessor. */
@@ -53,13 +59,13 @@ static uint64_t next_request_id(selkie_node *node) {
 /* Takes a reference to the message. Returns NULL if out of memory. */
 static struct outgoing_request *add_request(selkie_node *node, struct message *message, uint64_t id, uint64_t due) {
     struct requests *requests = &node->requests;
-    struct outgoing_request *request = node_allocate(node, sizeof *request);
+    struct outgoing_request *request = node_allocate(node, request_size(message));
     if (request == NULL) {
         return NULL;
     }
     *request = (struct outgoing_request){.message = message};
     if (!request_table_add(node, &requests->outgoing, &request->entry, id, due)) {
-        node_release(node, request, sizeof *request);
+        node_release(node, request, request_size(message));
         return NULL;
     }
     message->references++;
@@ -74,8 +80,9 @@ static void remove_request(selkie_node *node, struct outgoing_request *request) 
     requests->outgoing_bytes -= request_cost(request->message);
     list_remove(&requests->outgoing_by_age, &request->link);
     request_table_remove(node, &requests->outgoing, &request->entry);
+    const size_t size = request_size(request->message);
     message_release(node, request->message);
-    node_release(node, request, sizeof *request);
+    node_release(node, request, size);
 }
 
 static void fail_request(selkie_node *node, struct outgoing_request *request, int error) {
@@ -115,7 +122,7 @@ static int find_receiver(const selkie_node *node, const struct selkie_inet *to, 
         return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_UNKNOWN_MEMBER;
     }
     const void *data = selkie_member_data(node->engine, to, &size);
-    if (data == NULL) {
+    if (data == NULL || signed_data_is_missing(node, member)) {
         return MUST_WAIT;
     }
     return tags_know_requests(data, size) && tags_accept_messages(data, size) ? 0 : SELKIE_NODE_E_NO_REQUESTS;
@@ -164,6 +171,7 @@ static int dispatch_request(selkie_node *node, struct outgoing_request *request)
     if (error == 0) {
         request->state = REQUEST_SENT;
         request->to = is_local ? *node_self(node) : node_identity_of(&member);
+        request->to_name = is_local ? 0 : certified_name_hash(signed_data_certified_name(node, &member));
         request->as_generation = selkie_inet_generation(node_self(node));
         request->is_local = is_local;
     }
@@ -258,6 +266,7 @@ static void give_up_on_receiver(selkie_node *node, struct outgoing_request *requ
     }
     if (may_have_arrived) {
         SELKIE_ASSERT(message->owner_count < message->owners_max);
+        request->owner_names[message->owner_count] = request->to_name;
         message_owners(message)[message->owner_count++] = request->to;
         message->was_local |= request->is_local;
     }
@@ -327,11 +336,31 @@ static void end_with_error(selkie_node *node, struct outgoing_request *request, 
     end_request(node, request, (struct selkie_node_response){.error = error, .responder = request->to, .payload = ""});
 }
 
-/* The response of an earlier owner is as good as any, but its refusal is out of date. */
-static void receive_response(selkie_node *node, const struct selkie_inet *sender, bool is_local,
+/* P42.21: any member can guess an ID. Under a shared key it could claim any identity as well. */
+static bool is_from_receiver(const selkie_node *node, const struct outgoing_request *request,
+                             const struct received *received) {
+    const struct certified_sender *certified = intake_sender(node, received);
+    if (certified_sender_name(certified) == NULL) {
+        return true;
+    }
+    for (unsigned i = 0; i < request->message->owner_count; i++) {
+        if (node_same_identity(&received->sender, &message_owners(request->message)[i]) &&
+            certified_sender_was_asked(node, certified, request->owner_names[i])) {
+            return true;
+        }
+    }
+    return node_same_identity(&received->sender, &request->to) &&
+           certified_sender_was_asked(node, certified, request->to_name);
+}
+
+/* The response of an earlier owner is as good as any, but its refusal is out of date. `received` is NULL for our own
+ * response. */
+static void receive_response(selkie_node *node, const struct selkie_inet *sender, const struct received *received,
                              struct selkie_node_response response) {
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, response.request));
-    if (request == NULL || request->state == REQUEST_FAILED) {
+    const bool is_local = received == NULL;
+    if (request == NULL || request->state == REQUEST_FAILED ||
+        (!is_local && !is_from_receiver(node, request, received))) {
         return;
     }
     if (response.error != SELKIE_NODE_E_LEAVING) {
@@ -349,10 +378,10 @@ static bool deliver_response(selkie_node *node) {
     if (local != NULL) {
         const unsigned char *frame = local->message->frame;
         const struct frame_header head = wire_get_frame(frame);
-        receive_response(node, &local->to, true, frames_read_response(frame + FRAME_HEAD, head.size, head.number));
+        receive_response(node, &local->to, NULL, frames_read_response(frame + FRAME_HEAD, head.size, head.number));
         delivery_free(node, local);
     } else if (received != NULL) {
-        receive_response(node, &received->sender, false,
+        receive_response(node, &received->sender, received,
                          frames_read_response(received->bytes, received->size, received->number));
         inbox_finish(node, received);
     }

@@ -25,7 +25,7 @@ static enum presence find_requester(const selkie_node *node, const struct selkie
     if (member->state != SELKIE_DOWN) {
         return REQUESTER_LIVE;
     }
-    return (member->flags & SELKIE_LEFT) != 0 ? REQUESTER_GONE : REQUESTER_ABSENT;
+    return member_has_left(node, member) ? REQUESTER_GONE : REQUESTER_ABSENT;
 }
 
 /* Returns the bytes in the queue that the next response to this process would join. */

@@ -93,7 +93,7 @@ bool remembered_next_former(const selkie_node *node, size_t *offset, struct reme
  * after it had failed, or left long ago. */
 static bool describe_member(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
     const struct member_history *history = history_find(node, member->slot);
-    bool is_down = member->state == SELKIE_DOWN, has_left = is_down && (member->flags & SELKIE_LEFT) != 0;
+    bool is_down = member->state == SELKIE_DOWN, has_left = member_has_left(node, member);
     uint64_t since = is_down && history != NULL && history->since_us != 0 ? history->since_us : node->now;
     memcpy(&described->identity, member->identity, sizeof described->identity);
     described->status = SELKIE_MEMBER_ALIVE;
@@ -390,9 +390,12 @@ bool snapshot_deliver(selkie_node *node) {
 }
 
 /* P41.7: the stored generation may have outbid a forged one, which must not set the clock and the terms of elections. */
+uint64_t snapshot_start_date(const selkie_node *node) {
+    return node->trust != NULL ? node->snapshot.started_ms : selkie_inet_generation(node_self(node));
+}
+
 void snapshot_init(selkie_node *node) {
-    const uint64_t now_ms = node->trust != NULL ? node->snapshot.started_ms : selkie_inet_generation(node_self(node));
-    node->epoch_ms = now_ms - node->created_at / 1000;
+    node->epoch_ms = snapshot_start_date(node) - node->created_at / 1000;
     key_dates_init(node);
     snapshot_change(node, true);
 }

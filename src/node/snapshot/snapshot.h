@@ -72,6 +72,9 @@ struct snapshot {
  * memory. */
 bool snapshot_read(selkie_node *node, const void *bytes, size_t size);
 
+/* Returns the wall-clock time of this start in milliseconds. Call it while the node is created. */
+uint64_t snapshot_start_date(const selkie_node *node);
+
 /* Call once the node has its identity and keys. Sets the wall clock and the keys' times, and stores the new
  * generation. */
 void snapshot_init(selkie_node *node);

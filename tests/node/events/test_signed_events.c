@@ -320,7 +320,7 @@ static void earlier_events_that_keep_coming_hold_back_neither_delivery_nor_evict
 /* Rules: P42.14 */
 static void a_hostile_clock_blocks_nobody(void **state) {
     (void)state;
-    form("none");
+    form("event:other");
     for (unsigned i = 0; i < HOSTILE; i++) {
         send_known(i, UINT64_C(1) << (i == 1 ? 47 : 21), 0);
         send_known(i, UINT64_MAX, 0);
@@ -331,6 +331,58 @@ static void a_hostile_clock_blocks_nobody(void **state) {
     RUN_UNTIL(all_have(1), SELKIE_S(5));
     assert_int_equal(send_event(2, "deploy"), 0);
     RUN_UNTIL(all_have(2), SELKIE_S(5));
+}
+
+/* Member 1 has a wall clock that is decades ahead. The hostile member pushes its clock in both ways. */
+static void push_the_member_with_the_fastest_wall_clock(const char *its_rights) {
+    init(false, "none");
+    signers_issue(1, 0, its_rights);
+    selkie_inet_set_generation(&network.members[1].address, UINT64_C(4102444800000));
+    signers_start();
+    for (unsigned bits = 20; bits <= 60; bits++) {
+        const uint64_t time = (UINT64_C(1) << bits) + (bits < 59 ? 0 : node_date(node_of(1), network.now) * 1000);
+        const struct crafted empty = craft(HOSTILE, HOSTILE, EVENT_KIND_EMPTY, "", time, 0);
+        send_known(1, time, 0);
+        relay(HOSTILE, 1, &empty);
+    }
+    signers_revoke(0, HOSTILE);
+    network_crash(&network, HOSTILE);
+    network_run(&network, SELKIE_S(10));
+    network_crash(&network, 1);
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(10));
+}
+
+/* Rules: P42.14 */
+static void a_member_without_event_rights_cannot_move_a_clock_out_of_reach(void **state) {
+    (void)state;
+    for (unsigned sender = 0; sender <= 1; sender++) {
+        push_the_member_with_the_fastest_wall_clock(sender == 1 ? "all" : "none");
+        assert_int_equal(send_event(sender, "deploy"), 0);
+        RUN_UNTIL(all_have(1), SELKIE_S(3));
+        assert_int_equal(send_query(1, "selkie:version"), 0);
+        RUN_UNTIL(seen[1].answers == HOSTILE, SELKIE_S(3));
+        network_free(&network);
+    }
+}
+
+/* Rules: P42.14 */
+static void a_sender_that_joins_gets_a_high_clock_from_members_without_event_rights(void **state) {
+    (void)state;
+    init(false, "none");
+    for (unsigned i = 1; i < HOSTILE; i++) {
+        signers_issue(i, 0, "none");
+    }
+    signers_start();
+    network_crash(&network, 0);
+    for (unsigned i = 1; i < HOSTILE; i++) {
+        node_of(i)->events.clock = node_of(i)->events.base = UINT64_C(1) << 50;
+    }
+    network_start(&network, 0, "10.0.0.2");
+    network_run(&network, SELKIE_S(5));
+    assert_true(node_of(HOSTILE)->events.clock > UINT64_C(1) << 50);
+    assert_int_equal(send_event(0, "deploy"), 0);
+    RUN_UNTIL(all_have(1), SELKIE_S(3));
 }
 
 /* Makes member 0 wait for its base again, as when it has just joined. */
@@ -397,6 +449,8 @@ int main(void) {
         NETWORK_TEST(a_joiner_prefers_the_base_of_a_member_with_an_event_right),
         NETWORK_TEST(a_base_that_is_too_high_soon_raises_the_clocks_of_the_others),
         NETWORK_TEST(members_of_a_migration_get_each_others_events),
+        NETWORK_TEST(a_member_without_event_rights_cannot_move_a_clock_out_of_reach),
+        NETWORK_TEST(a_sender_that_joins_gets_a_high_clock_from_members_without_event_rights),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

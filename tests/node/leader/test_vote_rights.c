@@ -1,6 +1,7 @@
 /* Elections with credentials: who may vote, hand over and raise a term. */
 #include "node/signers.h"
 
+#include "node/call.h"
 #include "node/core/state.h"
 
 #include <sodium.h>
@@ -33,7 +34,7 @@ static unsigned form(void) {
         signers_issue(i, 0, "vote:db");
     }
     signers_issue(OPERATOR, 0, "operate");
-    signers_issue(HOSTILE, 0, "vote:web");
+    signers_issue(HOSTILE, 0, "vote:web-*");
     signers_start();
     for (unsigned i = 0; i < VOTERS; i++) {
         assert_int_equal(join(i, "DB"), 0);
@@ -133,6 +134,57 @@ static void a_revoked_leader_steps_down_at_once(void **state) {
     assert_int_equal(selkie_node_set_credential(node_of(first), authority_credential(0, name, "none", 2)), 0);
 }
 
+/* Rules: P42.19 */
+static void no_form_of_request_raises_a_term_without_a_line_in_the_log(void **state) {
+    (void)state;
+    const unsigned voter = form(), observer = (voter + 1) % VOTERS;
+    const uint64_t term = seen_by(voter).term;
+    const struct leader_request requests[] = {{.type = REQUEST_RELEASE, .successor = 1, .term = term + 100},
+                                              {.type = REQUEST_RELEASE, .campaign = 1, .term = term + 200},
+                                              {.type = REQUEST_RENEW, .campaign = 1, .term = term + 300}};
+    char line[64];
+    for (unsigned i = 0; i < 3; i++) {
+        const unsigned sender = i == 0 ? OPERATOR : voter;
+        leader_wire_send_request(node_of(sender), &network.members[observer].address, "db", &requests[i]);
+        network_run(&network, SELKIE_MS(50));
+        snprintf(line, sizeof line, "m%u announced the term %llu ", sender, (unsigned long long)requests[i].term);
+        assert_int_equal(network_logged(&network, observer, line), 1);
+    }
+}
+
+/* The hostile member claims to lead these elections in the last term. */
+static void announce_elections(unsigned first, unsigned count) {
+    unsigned char section[700];
+    struct selkie_writer writer = {section, sizeof section, false};
+    char name[16];
+    for (unsigned i = first; i < first + count; i++) {
+        snprintf(name, sizeof name, "web-%u", i);
+        entry_put(&writer, &(struct voter_entry){.name = name, .service = "", .term = SELKIE_NODE_TERM_MAX});
+    }
+    selkie_node *node = call_begin(node_of(HOSTILE));
+    assert_int_equal(tags_set_section(node, SECTION_ELECTIONS, section, sizeof section - writer.left), 0);
+    (void)selkie_gossip(node->engine);
+    call_end(node, 0);
+    network_run(&network, SELKIE_S(1));
+}
+
+/* Rules: P42.20 */
+static void the_right_to_some_elections_takes_neither_the_places_nor_the_terms_of_others(void **state) {
+    (void)state;
+    signers_init(MEMBERS, 1, false);
+    signers_issue(HOSTILE, 0, "vote:web-*");
+    signers_start();
+    for (unsigned first = 0; first < 300; first += 25) {
+        announce_elections(first, 25);
+    }
+    for (unsigned i = 0; i < VOTERS; i++) {
+        assert_in_range(node_of(i)->leader.named_count, 25, 32);
+        assert_int_equal(join(i, "db"), 0);
+    }
+    wait_for_leader(0);
+    assert_true(seen_by(OPERATOR).term < SELKIE_NODE_RAISED_TERM_MAX);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(calls_name_the_missing_right),
@@ -140,6 +192,8 @@ int main(void) {
         NETWORK_TEST(a_reply_counts_only_from_the_voter_itself_and_with_the_right),
         NETWORK_TEST(the_log_names_the_operator),
         NETWORK_TEST(a_revoked_leader_steps_down_at_once),
+        NETWORK_TEST(no_form_of_request_raises_a_term_without_a_line_in_the_log),
+        NETWORK_TEST(the_right_to_some_elections_takes_neither_the_places_nor_the_terms_of_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

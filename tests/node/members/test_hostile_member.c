@@ -6,6 +6,9 @@
 #include "common/test.h"
 #include "node/call.h"
 #include "node/core/codec.h"
+#include "node/messages/outbox.h"
+#include "node/requests/frames.h"
+#include "node/transport/envelope.h"
 #include "selkie/data_hooks.h"
 
 #define MARGIN (UINT64_C(1) << 47)
@@ -202,6 +205,119 @@ static void members_recover_within_a_minute_of_the_revocation(void **state) {
     }
 }
 
+/* ---- Answers in the place of another member ---- */
+
+static unsigned answers;
+
+static void count_answer(struct member *member, const struct selkie_node_reply *reply) {
+    (void)member;
+    answers += reply->kind == SELKIE_REPLY_ANSWER;
+}
+
+static void ignore_query(struct member *member, const struct selkie_node_incoming_query *query) {
+    (void)member, (void)query;
+}
+
+static void ignore_request(void *ctx, const struct selkie_node_message *request) {
+    (void)ctx, (void)request;
+}
+
+static void count_response(void *ctx, const struct selkie_node_response *response) {
+    (void)ctx;
+    answers += response->error == 0;
+}
+
+static void take_requests(struct member *member, struct selkie_host *host) {
+    (void)member;
+    host->request = ignore_request;
+    host->response = count_response;
+}
+
+/* Only the victim can own keys. */
+static void form_without_answers(void) {
+    answers = 0;
+    network_init(&network, 3, 1);
+    network.on_message = ignore_message;
+    network.on_host = take_requests;
+    network.on_reply = count_answer;
+    network.on_question = ignore_query;
+    for (unsigned i = 0; i < 3; i++) {
+        signer_issue(i, i == VICTIM ? "owner" : i == HOSTILE ? "none" : "event:*");
+    }
+    network_start_all(&network, "10.0.0.1");
+    signers_agree(SELKIE_S(10));
+    network_run(&network, SELKIE_S(3));
+}
+
+static void respond(unsigned member, uint64_t request) {
+    selkie_node *node = call_begin(node_of(member));
+    struct selkie_member requester;
+    assert_true(selkie_find(node->engine, &network.members[0].address, &requester));
+    struct message *response = frames_new_response(node, request, 0, "yes", 3);
+    assert_int_equal(outbox_add(node, outbox_for(node, &requester, CHANNEL_ANSWERS), response), 0);
+    message_release(node, response);
+    call_end(node, 0);
+    network_run(&network, SELKIE_MS(200));
+}
+
+/* Rules: P42.21 */
+static void only_a_member_that_was_asked_can_respond(void **state) {
+    (void)state;
+    const struct selkie_node_message hello = {.struct_size = sizeof hello, .name = "hello"};
+    uint64_t ids[2];
+    form_without_answers();
+    assert_int_equal(selkie_node_request(node_of(0), &network.members[VICTIM].address, &hello, 0, &ids[0]), 0);
+    assert_int_equal(selkie_node_request_owner(node_of(0), "k", 1, NULL, &hello, 0, &ids[1]), 0);
+    for (unsigned i = 0; i < 2; i++) {
+        respond(HOSTILE, ids[i]);
+        assert_int_equal(answers, i);
+        respond(VICTIM, ids[i]);
+        assert_int_equal(answers, i + 1);
+    }
+}
+
+/* Rules: P42.21 */
+static void a_member_that_occupies_the_address_of_a_target_cannot_answer_for_it(void **state) {
+    (void)state;
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "q", .names = "m1\0"};
+    unsigned char answer[64] = {PAYLOAD_ANSWER};
+    struct selkie_writer writer = {answer + 2, sizeof answer - 2, false};
+    uint64_t id;
+    form_without_answers();
+    assert_int_equal(selkie_node_send_query(node_of(0), &query, &id), 0);
+    network_run(&network, SELKIE_MS(100));
+    const struct selkie_inet occupied = with_generation(VICTIM, generation_held(0, VICTIM) + 1);
+    const struct forged_data data = data_forge(node_of(HOSTILE), occupied, 1, "m2", NULL);
+    selkie_put_u64(&writer, id);
+    codec_put_identity(&writer, node_self(node_of(VICTIM)));
+    network.members[VICTIM].paused_until = network.now + SELKIE_MS(300);
+    selkie_node *hostile = call_begin(node_of(HOSTILE));
+    assert_int_equal(selkie_change_identity(hostile->engine, &occupied), 0);
+    (void)selkie_announce(hostile->engine, &network.members[0].address);
+    call_end(hostile, 0);
+    network_run(&network, SELKIE_MS(30));
+    data_relay(HOSTILE, 0, NULL, &data);
+    network_run(&network, SELKIE_MS(30));
+    assert_string_equal(signer_seen(0, VICTIM).certified_name, "m2");
+    envelope_send(hostile, &network.members[0].address, answer, sizeof answer - writer.left);
+    selkie_node_wake(hostile);
+    network_run(&network, SELKIE_MS(30));
+    assert_int_equal(answers, 0);
+}
+
+/* Rules: P41.7 */
+static void a_forged_generation_does_not_use_up_the_terms_of_elections(void **state) {
+    (void)state;
+    signers_form(3, "all", 0);
+    update_relay(HOSTILE, 0, with_generation(VICTIM, SELKIE_NODE_RAISED_TERM_MAX / 1000 - 10));
+    network_run(&network, SELKIE_S(10));
+    network_crash(&network, VICTIM);
+    network_start(&network, VICTIM, "10.0.0.1");
+    const selkie_node *victim = node_of(VICTIM);
+    assert_true(selkie_inet_generation(node_self(victim)) > SELKIE_NODE_RAISED_TERM_MAX / 2000);
+    assert_true(terms_floor(victim, &victim->leader.unnamed) <= node_date(victim, network.now) * 1000);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(an_identity_keeps_its_first_certified_name),
@@ -213,6 +329,9 @@ int main(void) {
         NETWORK_TEST(clocks_at_1970_and_2100_lock_nobody_out),
         NETWORK_TEST(a_forged_status_names_the_peer_that_reported_it),
         NETWORK_TEST(members_recover_within_a_minute_of_the_revocation),
+        NETWORK_TEST(only_a_member_that_was_asked_can_respond),
+        NETWORK_TEST(a_member_that_occupies_the_address_of_a_target_cannot_answer_for_it),
+        NETWORK_TEST(a_forged_generation_does_not_use_up_the_terms_of_elections),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,7 +35,7 @@ static uint32_t list_others(const selkie_node *node, struct reach *reach) {
     struct selkie_member member;
     uint32_t size = 0;
     while (selkie_next(node->engine, &cursor, &member)) {
-        if (member.state == SELKIE_DOWN && (member.flags & SELKIE_LEFT) != 0) {
+        if (member_has_left(node, &member)) {
             continue;
         }
         size = max_u32(size, member.slot + 1);
