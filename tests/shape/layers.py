@@ -46,6 +46,7 @@ MAY = {
     "tests/parts": ({"parts", "common"} | PUBLIC, None),
     "tests/node": ({"node", "common", "base"} | PUBLIC, None),
     "tests/node_swarm": ({"node_swarm", "node", "swarm", "common"} | PUBLIC, None),
+    "tests/network": ({"node"} | PUBLIC, None),
     "tests/uv": ({"uv", "common", "base"} | PUBLIC, None),
     "tests/thread": ({"thread", "base", "common"} | PUBLIC, None),
     "tests/sim": ({"sim", "common"} | PUBLIC, None),
