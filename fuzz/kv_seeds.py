@@ -281,6 +281,7 @@ def signed_records() -> Seeds:
     expired = bytes([OWN_WRITE, 4 + ttl + kept, WAIT, 150])
     yield "replays", expired + b"".join(bytes([REPLAY, position, 4]) + moment for position in (255, 1, 5, 22, 60))
     yield "late-replay", bytes([SIGN, 0, 0]) + moment + sign((1 + ttl, 8))
+    yield "lists", send(listing())
     yield "untrusted", b"".join(map(send, (*SIGNED_UPDATES, update(b"b", b"unsigned", time=LATE))))
     for name, invalid in (
         ("author", update(b"a", flags=SIGNED) + signature(author=b"\n")),

@@ -120,7 +120,7 @@ static void endorse_when_synced(struct agent *agent, struct http_request *reques
     serve_endorse(agent, request, NULL);
 }
 
-/* The copy of an outdated record would replace the later orphans of its signer on all members. */
+/* A store that is not synced may lack records, or have outdated ones, which new members would then get. */
 void post_kv_endorse(struct agent *agent, struct http_request *request) {
     serve_endorse(agent, request, endorse_when_synced);
 }

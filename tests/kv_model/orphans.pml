@@ -15,8 +15,8 @@ mtype = { X, Y, HONEST };
 
 /* Records count from 1. `write` is the record that a copy stems from, and stands for the tag and the value. */
 byte time[RECORDS + 1], write[RECORDS + 1], count[RECORDS + 1];
-mtype signer[RECORDS + 1], replaces[RECORDS + 1]; /* the revoked certificate that a copy names */
-bool after_revocation[RECORDS + 1];
+mtype signer[RECORDS + 1];
+bool is_copy_of_orphan[RECORDS + 1];
 byte records, now = 1;
 
 bool revoked;
@@ -44,12 +44,12 @@ hidden byte nothing_new, keeps_valid, keeps_orphan, converged, endorsed, unpinne
 #define WINS_TIE(m, r) (count[r] > count[held[m]] || ORPHAN(m, held[m]))
 #endif
 
-#if defined(NO_SAME_CERTIFICATE)
-#define NAMES(m, r) false
+#if defined(COPY_REPLACES_LATER_ORPHANS)
+#define GOES_BACK(m, r) is_copy_of_orphan[r]
 #elif defined(ANY_VALID_RECORD)
-#define NAMES(m, r) true
+#define GOES_BACK(m, r) true
 #else
-#define NAMES(m, r) (replaces[r] == signer[held[m]])
+#define GOES_BACK(m, r) false
 #endif
 
 #if defined(FUTURE_ORPHANS_STAY)
@@ -61,7 +61,7 @@ hidden byte nothing_new, keeps_valid, keeps_orphan, converged, endorsed, unpinne
 #endif
 
 #define TAKES(m, r) (r != NONE && r != held[m] && ADMITS(m, r) && (LATER(r, held[m]) || \
-    (SAME(r, held[m]) && WINS_TIE(m, r)) || (ORPHAN(m, held[m]) && (NAMES(m, r) || UNPINS(m, r)))))
+    (SAME(r, held[m]) && WINS_TIE(m, r)) || (ORPHAN(m, held[m]) && (GOES_BACK(m, r) || UNPINS(m, r)))))
 #define OFFERS(from, to) (!ORPHAN(from, held[from]) && TAKES(to, held[from]))
 #define QUIET (informed[0] && informed[1] && !OFFERS(0, 1) && !OFFERS(1, 0))
 
@@ -70,7 +70,6 @@ inline add_record(who, at, original) {
     signer[records] = who;
     time[records] = at;
     write[records] = original;
-    after_revocation[records] = revoked;
     rewritten = false
 }
 
@@ -93,9 +92,8 @@ inline receive(m, r) {
     keeps_valid = held[m] == NONE || ORPHAN(m, held[m]) || !LATER(write[held[m]], write[r]);
     assert(keeps_valid);
 
-    /* Revocation deletes nothing: an orphan with a right time only gives way to an earlier write if somebody has
-     * endorsed that since the revocation. */
-    keeps_orphan = !LATER(held[m], r) || time[held[m]] >= FUTURE || (after_revocation[r] && count[r] > 0);
+    /* Revocation deletes nothing: an orphan with a right time never gives way to an earlier write. */
+    keeps_orphan = !LATER(held[m], r) || time[held[m]] >= FUTURE;
     assert(keeps_orphan);
     held[m] = r
 }
@@ -104,9 +102,8 @@ inline check_quiet(m, other) {
     converged = ORPHAN(m, held[m]) || ORPHAN(other, held[other]) || SAME(held[m], held[other]);
     assert(converged);
 
-    /* An endorsement ends the orphans of its write, and those of its certificate. */
-    endorsed = !ORPHAN(m, held[m]) || signer[held[other]] != HONEST ||
-               !(SAME(held[m], held[other]) || replaces[held[other]] == signer[held[m]]);
+    /* An endorsement ends the orphans of its write, and all earlier ones. */
+    endorsed = !ORPHAN(m, held[m]) || signer[held[other]] != HONEST || LATER(held[m], held[other]);
     assert(endorsed);
 
     /* A write ends all orphans, whatever their time is. */
@@ -131,11 +128,7 @@ inline member_step(m) {
         records < RECORDS && held[m] != NONE && signer[held[m]] != HONEST ->
         copied = held[m];
         add_copy(HONEST, copied);
-#ifdef COPY_ALWAYS_NAMES
-        replaces[records] = signer[copied];
-#else
-        replaces[records] = (informed[m] -> signer[copied] : 0);
-#endif
+        is_copy_of_orphan[records] = informed[m];
         held[m] = records
     }
     :: d_step { records >= 1 && TAKES(m, 1) -> receive(m, 1) }

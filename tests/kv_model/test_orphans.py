@@ -37,8 +37,7 @@ class Orphans(unittest.TestCase):
             ("COPY_IS_NEW_WRITE", "keeps_(valid|orphan)"),
             ("ANY_VALID_RECORD", "keeps_orphan"),
             ("ANY_ORPHAN_YIELDS", "keeps_orphan"),
-            ("COPY_ALWAYS_NAMES", "keeps_orphan"),
-            ("NO_SAME_CERTIFICATE", "endorsed"),
+            ("COPY_REPLACES_LATER_ORPHANS", "keeps_orphan"),
             ("COUNT_ALONE", "endorsed"),
             ("FUTURE_ORPHANS_STAY", "unpinned"),
         ):

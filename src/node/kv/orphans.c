@@ -105,9 +105,6 @@ bool kv_replaces_later_orphan(const selkie_node *node, const struct kv_entry *ou
     if (signer == NULL || signer->validity != CERTIFICATE_REVOKED || !kv_entry_is_orphan(node, ours)) {
         return false;
     }
-    if (theirs->signature.endorsements > 0 && theirs->signature.revoked_id == signer->id) { /* P43.10 */
-        return true;
-    }
 
     /* P43.11: otherwise a time in the future would pin the key against members that lack the orphan. */
     const struct authority *authority = trust_find_authority(node, signer->certificate.authority);
@@ -155,7 +152,6 @@ int kv_endorse(selkie_node *node, const char *key) {
         copy.signature = describe_unsigned_write(node, &copy);
     }
     copy.signature.endorsements = (uint8_t)min_u64(copy.signature.endorsements + UINT64_C(1), UINT8_MAX);
-    copy.signature.revoked_id = signer != NULL && signer->validity == CERTIFICATE_REVOKED ? signer->id : 0;
     const uint8_t source = entry->source; /* the copy of an early write can still lose (P39.26) */
     entry = kv_put_signed(node, entry, copy);
     if (entry == NULL) {

@@ -21,7 +21,8 @@ bool kv_reconcile_write(const selkie_node *node, struct kv_link *link, struct se
 /* Returns false if there are more sums than buckets. */
 bool kv_reconcile_receive_sums(const selkie_node *node, struct kv_link *link, struct selkie_reader sums);
 
-void kv_reconcile_receive_list(selkie_node *node, struct kv_link *link, struct kv_range range,
+/* Returns false if the List is out of order. */
+bool kv_reconcile_receive_list(selkie_node *node, struct kv_link *link, struct kv_range range,
                                struct selkie_reader hashes);
 void kv_reconcile_receive_lists_end(const selkie_node *node, struct kv_link *link);
 

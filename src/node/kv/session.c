@@ -40,7 +40,7 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
     link->session.peer = *opening;
     link->is_child = opening->is_child;
     if (!kv_is_unrestricted(node, &link->peer)) { /* P43.4 */
-        link->session.claimed_horizon = opening->horizon;
+        link->session.peer.claimed_horizon = max_u64(opening->claimed_horizon, opening->horizon);
         link->session.peer.horizon = 0;
     }
     if (!link->is_legacy) {
@@ -62,11 +62,19 @@ static void receive_certificate(selkie_node *node, struct kv_link *link, const s
     }
 }
 
+/* P43.7: such a signer must not stall us, which would hold up all other members. */
+static bool is_restricted_update(const selkie_node *node, const struct kv_update *update) {
+    return trust_own(node) != NULL && update->signature.signer != NULL && update->signature.signer->is_restricted;
+}
+
 static void receive_update(selkie_node *node, struct kv_link *link, struct kv_update update) {
     const uint64_t applied_before = node->stats.kv_writes_received;
     (void)kv_signers_resolve(node, &update.signature);
     const int error = kv_merge(node, update, link);
-    if (error == SELKIE_NODE_E_KV_FULL) {
+    if (error == SELKIE_NODE_E_KV_FULL && is_restricted_update(node, &update)) {
+        problem_report(node, PROBLEM_KV_STALL, NULL, "members without store:* have written more than their share");
+        kv_withhold_marks(node, link, update.signature.signer);
+    } else if (error == SELKIE_NODE_E_KV_FULL) {
         kv_stall_refuse(node, link, &update);
     } else if (error == SELKIE_NODE_E_NO_MEMORY) {
         note_lack_of_memory(node, link);
@@ -93,13 +101,13 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
     case KV_SUMS:
         return kv_reconcile_receive_sums(node, link, record->hashes);
     case KV_LIST:
-        kv_reconcile_receive_list(node, link, record->range, record->hashes);
-        return true;
+        return kv_reconcile_receive_list(node, link, record->range, record->hashes);
     case KV_LISTS_END:
         kv_reconcile_receive_lists_end(node, link);
         return true;
     case KV_MARK:
-        if (kv_link_is_complete(link)) { /* P39.24: otherwise we may lack what the mark stands for */
+        /* P39.24, P43.16: otherwise we may lack what the mark stands for. */
+        if (kv_link_is_complete(link) && !kv_is_mark_withheld(node, link, &record->mark.member)) {
             kv_marks_raise(node, &record->mark, kv_link_bit(link));
         }
         return true;
@@ -268,6 +276,7 @@ static void write_opening(const selkie_node *node, const struct kv_link *link, s
     record.opening.was_synced = kv->file.has_matched && !kv_is_incomplete(node) && !kv->stall.is_stalled;
     record.opening.is_partial = kv_is_partial(node) && !kv_is_synced(node) && !kv->file.has_matched;
     record.opening.horizon = kv_is_incomplete(node) ? 0 : kv_tombstones_proven_horizon(node);
+    record.opening.claimed_horizon = kv->tombstones.claimed_horizon;
     kv_record_write(out, &record, 0);
 }
 

@@ -4,6 +4,8 @@
 
 #include "node/kv/store.h"
 
+enum { KV_LIMIT_PER_SIGNER = 4096, KV_UNTRUSTED_SIGNERS_MIN = 256 };
+
 uint64_t kv_signer_id(const struct certificate *certificate) {
     unsigned char hash[crypto_generichash_BYTES_MIN];
     uint64_t id = 0;
@@ -47,7 +49,7 @@ struct kv_signer *kv_signers_add(selkie_node *node, const struct certificate *ce
 
 void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer) {
     struct kv_signers *signers = &node->kv->signers;
-    if (signer == NULL || signer->references > 0 || signer->received_from != 0) {
+    if (signer == NULL || signer->references > 0 || signer->received_from != 0 || signer->horizon != 0) {
         return;
     }
     kv_tree_remove(&signers->by_id, &signer->by_id, &signer->id, order_by_id);
@@ -56,13 +58,26 @@ void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer) {
     node_release(node, signer, sizeof *signer + signer->certificate.size);
 }
 
-/* Anybody can make up untrusted certificates, so a link cannot fill our memory with them. */
+void kv_signers_free(selkie_node *node) {
+    LIST_EACH_SAFE (signer, &node->kv->signers.all, struct kv_signer, link) {
+        signer->horizon = 0;
+        kv_signer_free_if_unused(node, signer);
+    }
+}
+
+/* P43.2: anybody can make up untrusted certificates, so their number is limited. */
+static bool may_keep_untrusted(const selkie_node *node, const struct kv_signer *signer) {
+    const uint64_t count_max = max_u64(node->kv->limit / KV_LIMIT_PER_SIGNER, KV_UNTRUSTED_SIGNERS_MIN);
+    const bool is_known = signer->references > 0 || signer->received_from != 0;
+    return trust_accepts_unsigned(node) && (is_known || node->kv->signers.count <= count_max);
+}
+
 bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t source) {
     struct kv_signer *signer = kv_signers_add(node, certificate);
     if (signer == NULL) {
         return false;
     }
-    if (source == KV_FILE_BIT || signer->validity != CERTIFICATE_UNTRUSTED || trust_accepts_unsigned(node)) {
+    if (source == KV_FILE_BIT || signer->validity != CERTIFICATE_UNTRUSTED || may_keep_untrusted(node, signer)) {
         signer->received_from |= source;
     }
     kv_signer_free_if_unused(node, signer);

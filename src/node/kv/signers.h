@@ -18,6 +18,7 @@ struct kv_signer {
     enum validity validity;
     bool is_restricted;  /* it lacks `store:*` */
     uint64_t references; /* entries, including those that only wait for their report */
+    uint64_t horizon;    /* the latest time of its deletes that we have forgotten early; above 0, it stays */
 
     /* Receivers of the queue, as bits. */
     uint64_t sent_to;
@@ -44,6 +45,9 @@ bool kv_signers_resolve(const selkie_node *node, struct kv_signature *signature)
 /* Finds or adds a signer. Returns NULL if out of memory. Call kv_signer_free_if_unused afterwards. */
 struct kv_signer *kv_signers_add(selkie_node *node, const struct certificate *certificate);
 void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer);
+
+/* Call this after the entries and links are freed. */
+void kv_signers_free(selkie_node *node);
 
 /* A link or a file, given as a bit, has brought a certificate. Returns false if out of memory. */
 bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t source);

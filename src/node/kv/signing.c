@@ -10,6 +10,7 @@
 #include "node/members/signed_data.h"
 
 #define KV_TIME_AHEAD_MAX (UINT64_C(1) << 61)
+#define KV_WITHHOLD_US SELKIE_S(60) /* the repair has had a dozen tries by then */
 
 /* ---- Rights (P43.3) ---- */
 
@@ -56,7 +57,7 @@ static const char *terminate_key(char key[SELKIE_KV_KEY_MAX + 1], const struct k
     return key;
 }
 
-static bool allows_update(const char *rights, const char *member, const struct kv_update *update) {
+bool kv_rights_allow(const char *rights, const char *member, const struct kv_update *update) {
     char key[SELKIE_KV_KEY_MAX + 1];
     terminate_key(key, update);
     if (!rights_allow(rights, RIGHT_STORE_READ, NULL)) {
@@ -69,7 +70,7 @@ static bool allows_update(const char *rights, const char *member, const struct k
 }
 
 bool kv_may_write(const selkie_node *node, const struct kv_update *update) {
-    return trust_own(node) == NULL || allows_update(trust_own(node)->rights, kv_own_name(node), update);
+    return trust_own(node) == NULL || kv_rights_allow(trust_own(node)->rights, kv_own_name(node), update);
 }
 
 int kv_require_write(selkie_node *node, const struct kv_update *update) {
@@ -191,47 +192,11 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
     if (update->time > KV_TIME_AHEAD_MAX + kv_wall_clock(node)) { /* P43.5 */
         return refuse_update(node, link, update, "has a time that no clock has");
     }
-    return allows_update(certificate->rights, signature->author, update) ||
+    return kv_rights_allow(certificate->rights, signature->author, update) ||
            trust_check_right(node, certificate, RIGHT_STORE, terminate_key(key, update));
 }
 
-/* Returns the time of a delete, or when a value expires, by its author's clock. */
-static uint64_t signed_end(const struct kv_update *update) {
-    return update->time + update->signature.ttl_us;
-}
-
-/* P43.6: a signature stays valid after we have forgotten the tombstone that ended its record. Ephemeral entries need no
- * such rule, because their member deletes those that return. */
-static bool may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
-    const struct kv_tombstones *tombstones = &node->kv->tombstones;
-    const bool has_ttl = update->signature.ttl_us != 0;
-    if (!kv_is_synced(node) || update->is_ephemeral || (ours != NULL && update->is_tombstone)) {
-        return false;
-    }
-    if (ours != NULL && kv_entry_has_version(ours, update)) {
-        return ours->is_tombstone && has_ttl && signed_end(update) <= kv_wall_clock(node);
-    }
-    const bool has_long_expired = has_ttl && signed_end(update) + tombstones->brief_us <= kv_wall_clock(node);
-    return has_long_expired || update->time <= max_u64(tombstones->horizon, tombstones->claimed_horizon);
-}
-
-/* P43.5: the time that is left is not signed, so our clock limits what a neighbour without the right can do with it. */
-static void correct_time_left(const selkie_node *node, const struct kv_entry *ours, struct kv_update *update) {
-    const uint64_t end = signed_end(update);
-    const uint64_t wall_clock = kv_wall_clock(node);
-    const uint64_t expected_us = end - min_u64(end, wall_clock);
-    if (update->is_tombstone) {
-        const uint64_t lifetime_us = kv_tombstone_lifetime(node, update);
-        const uint64_t age_us = min_u64(wall_clock - min_u64(end, wall_clock), lifetime_us);
-        update->ttl_us = min_u64(max_u64(update->ttl_us, lifetime_us - age_us), lifetime_us);
-    } else if (update->ttl_us != 0 && update->ttl_us + KV_CLOCK_SKEW_US < expected_us) {
-        update->is_estimated = true; /* so another member can return the value (P39.6) */
-    } else if (ours != NULL && ours->is_tombstone && kv_entry_has_version(ours, update) && expected_us > 0) {
-        update->ttl_us = min_u64(update->ttl_us, expected_us);
-    }
-}
-
-bool kv_admit(selkie_node *node, const struct kv_link *link, const struct kv_entry *ours, struct kv_update *update) {
+bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ours, struct kv_update *update) {
     const struct kv_signature *signature = &update->signature;
     if (link != NULL && kv_signer_is_orphaned(node, signature->signer)) { /* P43.8 */
         const enum validity validity = signature->signer != NULL ? signature->signer->validity : CERTIFICATE_UNTRUSTED;
@@ -247,12 +212,41 @@ bool kv_admit(selkie_node *node, const struct kv_link *link, const struct kv_ent
     if (!update->is_tombstone) {
         update->ttl_us = min_u64(update->ttl_us, signature->ttl_us); /* P43.5 */
     }
-    if (link == NULL || trust_accepts_unsigned(node) || allows_update(rights_of(node, &link->peer), NULL, update)) {
+    if (link == NULL || kv_is_unrestricted(node, &link->peer)) {
         return true;
     }
-    if (may_be_replay(node, ours, update)) {
+    const bool is_from_owner = update->is_ephemeral && node_same_identity(&link->peer, &update->member);
+    const bool is_from_writer = is_from_owner || kv_rights_allow(rights_of(node, &link->peer), NULL, update);
+    if (!is_from_writer && kv_may_be_replay(node, ours, update)) {
+        if (kv_link_has_received(link, KV_CHECKED)) { /* before that, it may be a stale store that stays so */
+            kv_withhold_marks(node, link, signature->signer);
+        }
         return refuse_update(node, link, update, "is old, and its sender may not write the key");
     }
-    correct_time_left(node, ours, update);
+    if (update->is_tombstone) {
+        kv_correct_tombstone(node, update);
+    } else if (!is_from_writer) {
+        kv_correct_value(node, ours, update);
+    }
     return true;
+}
+
+/* ---- Marks (P43.16) ---- */
+
+static uint64_t name_bit(const char *name) {
+    return UINT64_C(1) << fnv64_add(FNV64_INIT, name, strlen(name)) % 61;
+}
+
+void kv_withhold_marks(const selkie_node *node, struct kv_link *link, const struct kv_signer *signer) {
+    struct kv_session *session = &link->session;
+    session->refused_names = node->now < session->refused_until ? session->refused_names : 0;
+    session->refused_names |= name_bit(signer->certificate.name);
+    session->refused_until = node->now + KV_WITHHOLD_US;
+}
+
+bool kv_is_mark_withheld(const selkie_node *node, const struct kv_link *link, const struct selkie_inet *member) {
+    struct signed_data data;
+    return node->now < link->session.refused_until && !node_same_identity(member, node_self(node)) &&
+           signed_data_find(node, member, &data) &&
+           (link->session.refused_names & name_bit(data.certificate.name)) != 0;
 }

@@ -1,10 +1,13 @@
 /* Signs our records, and decides whether a record from elsewhere is authentic and allowed. All checks of the rights to
- * write keys are here (P43.1, P43.3 to P43.6). */
+ * write keys are here (P43.1, P43.3, P43.4). */
 #ifndef SELKIE_NODE_KV_SIGNING_H
 #define SELKIE_NODE_KV_SIGNING_H
 
 #include "node/kv/entry.h"
 #include "node/kv/link.h"
+
+/* Returns true if these rights allow the key. `member` is the name of the author, or NULL. */
+bool kv_rights_allow(const char *rights, const char *member, const struct kv_update *update);
 
 /* Returns true if this node may write the key of the update, or has no certificate. */
 bool kv_may_write(const selkie_node *node, const struct kv_update *update);
@@ -18,7 +21,7 @@ struct kv_entry *kv_put_signed(selkie_node *node, struct kv_entry *old, struct k
 
 /* Returns true if an update that would replace `ours`, which may be NULL, is valid, and otherwise logs why not. It also
  * corrects the unsigned fields. `link` has brought it; NULL: a file that is merged on purpose. */
-bool kv_admit(selkie_node *node, const struct kv_link *link, const struct kv_entry *ours, struct kv_update *update);
+bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ours, struct kv_update *update);
 
 /* P43.3: whether the data of a member has the certified name that has signed one of its ephemeral entries. */
 enum kv_ownership { KV_OWNER_CONFIRMED, KV_OWNER_UNKNOWN, KV_OWNER_FORGED };
@@ -27,5 +30,10 @@ enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_in
 
 /* Returns true if this neighbour has `store:*`, or we accept unsigned records from anybody. */
 bool kv_is_unrestricted(const selkie_node *node, const struct selkie_inet *neighbour);
+
+/* We have refused an authentic record of this signer. So for a while, the marks of its members prove nothing on this
+ * link. */
+void kv_withhold_marks(const selkie_node *node, struct kv_link *link, const struct kv_signer *signer);
+bool kv_is_mark_withheld(const selkie_node *node, const struct kv_link *link, const struct selkie_inet *member);
 
 #endif

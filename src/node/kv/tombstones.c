@@ -13,7 +13,7 @@ void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     }
 }
 
-static uint64_t limit_horizon(const selkie_node *node, uint64_t horizon) {
+uint64_t kv_tombstones_limit_horizon(const selkie_node *node, uint64_t horizon) {
     const uint64_t lasting_us = node->kv->tombstones.lasting_us;
     const uint64_t wall_clock = kv_wall_clock(node);
     return wall_clock > lasting_us ? min_u64(horizon, wall_clock - lasting_us) : 0;
@@ -21,14 +21,11 @@ static uint64_t limit_horizon(const selkie_node *node, uint64_t horizon) {
 
 void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
-    tombstones->claimed_horizon = max_u64(tombstones->claimed_horizon, limit_horizon(node, time));
+    tombstones->claimed_horizon = max_u64(tombstones->claimed_horizon, kv_tombstones_limit_horizon(node, time));
 }
 
-/* Nobody drops an entry for the horizon of a restricted member, so such a member can pass on what others claim. */
 uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
-    const struct kv_tombstones *tombstones = &node->kv->tombstones;
-    const bool is_restricted = !trust_accepts_unsigned(node) && !trust_allows(node, RIGHT_STORE, "");
-    return limit_horizon(node, max_u64(tombstones->horizon, is_restricted ? tombstones->claimed_horizon : 0));
+    return kv_tombstones_limit_horizon(node, node->kv->tombstones.horizon);
 }
 
 /* ---- Values ---- */
@@ -53,6 +50,7 @@ static void end_values(selkie_node *node) {
             return;
         }
         if (kv_entry_hidden_until(entry) <= node->now) {
+            kv_replays_note_abandoned(node, entry);
             kv_entries_remove(node, entry);
         } else if (!expire_value(node, entry)) {
             kv_wake_at(node, node->now + KV_RETRY_US);
@@ -65,9 +63,7 @@ static void end_values(selkie_node *node) {
 /* ---- Tombstones ---- */
 
 static void collect_tombstone(selkie_node *node, struct kv_entry *entry) {
-    if (entry->is_lasting) {
-        kv_tombstones_raise_horizon(node, entry->time);
-    }
+    kv_replays_note_collected(node, entry);
     kv_entries_remove(node, entry);
 }
 
@@ -75,7 +71,7 @@ static void collect_tombstone(selkie_node *node, struct kv_entry *entry) {
  * lose to the copy of a member that was off. */
 static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
     const bool is_abandoned = kv_entry_hidden_until(entry) <= node->now;
-    if (!is_abandoned && entry->time >= kv_wall_clock(node)) { /* P39.7 */
+    if (!is_abandoned && (entry->time >= kv_wall_clock(node) || kv_replays_need_tombstone(node, entry))) { /* P39.7 */
         kv_entries_set_end(node, entry, node->now + node->kv->tombstones.brief_us, kv_entry_hidden_until(entry));
     } else {
         collect_tombstone(node, entry);

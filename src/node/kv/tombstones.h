@@ -19,7 +19,10 @@ struct kv_tombstones {
 /* Raises the horizon, but not into our future. */
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time);
 
-/* P43.4: the same for claimed_horizon, but not within the lifetime of a lasting tombstone. */
+/* Returns this time, but none within the lifetime of a lasting tombstone. */
+uint64_t kv_tombstones_limit_horizon(const selkie_node *node, uint64_t horizon);
+
+/* P43.4: raises claimed_horizon, within that limit. */
 void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time);
 
 /* Returns the horizon, but no time within the lifetime of a lasting tombstone. Evictions raise the horizon early, and

@@ -93,7 +93,11 @@ void certified_disable_own_checks(unsigned member) {
 }
 
 void certified_capture(unsigned member, const char *key) {
-    struct kv_record record = {.type = KV_UPDATE, .update = stores_update(member, key)};
+    const selkie_node *node = stores_node(member);
+    const struct kv_entry *entry = kv_entries_find(node, &(struct kv_name){key, strlen(key), NULL});
+    entry = entry != NULL ? entry : kv_entries_find(node, &(struct kv_name){key, strlen(key), node_self(node)});
+    assert_non_null(entry);
+    struct kv_record record = {.type = KV_UPDATE, .update = kv_entry_to_update(node, entry)};
     struct selkie_writer out = {captured.bytes, sizeof captured.bytes, false};
     captured.certificate = certificate_copy(&record.update.signature.signer->certificate, captured.certificate_bytes);
     kv_record_write(&out, &record, 0);
@@ -111,6 +115,15 @@ void certified_replay(unsigned member) {
     assert_non_null(kv_entries_put(node, kv_entries_find_for(node, &update), &update, KV_ALL_LINKS));
     call_end(node, 0);
     stores_run(SELKIE_MS(100));
+}
+
+int certified_merge(unsigned member, unsigned sender) {
+    selkie_node *node = call_begin(stores_node(member));
+    struct kv_link *link = stores_link(member, sender);
+    struct kv_update update = captured.update;
+    assert_true(kv_signers_receive(node, &captured.certificate, kv_link_bit(link)));
+    assert_true(kv_signers_resolve(node, &update.signature));
+    return call_end(node, kv_merge(node, update, link));
 }
 
 void certified_forge(unsigned member, struct kv_update update) {

@@ -36,10 +36,14 @@ extern struct captured {
     unsigned char bytes[KV_RECORD_MAX], certificate_bytes[CERTIFICATE_MAX];
 } captured;
 
+/* Takes the shared entry, or else the member's own ephemeral entry. */
 void certified_capture(unsigned member, const char *key);
 
 /* The member puts the captured record into its own store, whatever that has, and so sends it to its neighbours. */
 void certified_replay(unsigned member);
+
+/* Gives a member the captured record as if its link to `sender` had brought it. Returns the error of kv_merge. */
+int certified_merge(unsigned member, unsigned sender);
 
 /* The member signs any update, and sends it. */
 void certified_forge(unsigned member, struct kv_update update);

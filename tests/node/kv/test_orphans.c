@@ -74,59 +74,30 @@ static void an_accomplice_cannot_add_records_of_a_revoked_member(void **state) {
     assert_int_equal(stores_try(2, "a", "2", 0, false), SELKIE_NODE_E_REVOKED);
 }
 
-/* Member 3 writes a=1, and then "2" with this clock, which reaches only member 2. Then it is revoked. */
-static void leave_later_orphan(int64_t clock_error_s) {
-    certified_form(RIGHTS_OF("all", "all", "store-read", "store:*"), LIMIT);
-    stores_set(3, "a", "1");
-    stores_until_equal(SELKIE_S(1));
-    stores.network.partition = 2;
-    stores.hosts[3].clock_error_s = clock_error_s;
-    stores_set(3, "a", "2");
-    certified_capture(3, "a");
-    stores_crash(3);
-    certified_replay(2);
-}
-
-static void revoke_and_heal(void) {
-    certified_revoke(0, 3);
-    certified_revoke(2, 3);
-    stores.network.partition = 0;
-    stores_run(SELKIE_S(10));
-}
-
 /* Rules: P43.10 */
-static void a_copy_replaces_later_orphans_of_its_certificate(void **state) {
+static void an_endorser_that_is_behind_takes_back_no_write(void **state) {
     (void)state;
-    leave_later_orphan(0);
-    revoke_and_heal();
-    assert_string_equal(stores_get(2, "a"), "2");
-    assert_int_equal(certified_endorse(1), 1);
+    certified_form(RIGHTS_OF("store-read", "all", "store:*"), LIMIT);
+    stores_set(2, "a", "1");
+    stores_set(2, "b", "1");
+    assert_int_equal(stores_wait(2, 3), 0);
+    stores_crash(1);
+    stores_run(SELKIE_S(30));
+    stores_set(2, "a", "2");
+    stores_delete(2, "b");
+    assert_int_equal(stores_wait(2, 0), 0);
+    certified_issue(2, 0, "store:*", 2);
+    stores_run(SELKIE_S(2));
+    certified_revoke(0, 2);
+    certified_start(1, 0);
+    STORES_UNTIL(selkie_node_kv_is_synced(stores_node(1)) && stores_status(1).orphans == 2, SELKIE_S(20));
+    assert_int_equal(certified_endorse(1), 2);
+    stores_run(SELKIE_S(6));
+    assert_string_equal(stores_list(0), "a=2");
+    expect_records(0, 2, 0, 2);
+    assert_int_equal(certified_endorse(2), 2);
     stores_until_equal(SELKIE_S(1));
-    stores_expect_everywhere("a=1");
-    stores_run(SELKIE_S(1));
-    certified_restart(2);
-    assert_string_equal(stores_get(2, "a"), "1");
-}
-
-/* Rules: P43.12. A tombstone is in no digest, so only a new session brings it again. */
-static void a_copy_that_overtakes_its_revocation_arrives_again(void **state) {
-    (void)state;
-    certified_form(RIGHTS_OF("all", "store-read", "store:*"), LIMIT);
-    stores_delete(2, "a");
-    stores_run(SELKIE_MS(100));
-    stores_cut(0, 2);
-    stores_set_ttl(2, "a", "1", SELKIE_MS(1));
-    stores_run(SELKIE_MS(10));
-    certified_capture(2, "a");
-    stores_crash(2);
-    struct kv_signer *signer = kv_entry_signer(kv_entries_find_for(stores_node(0), &captured.update));
-    signer->validity = CERTIFICATE_REVOKED; /* so member 1 does not know it yet */
-    certified_replay(1);
-    assert_int_equal(certified_endorse(0), 1);
-    stores_run(SELKIE_MS(100));
-    assert_int_equal(stores_update(1, "a").time, captured.update.time);
-    certified_revoke(1, 2);
-    STORES_UNTIL(stores_update(1, "a").signature.endorsements == 1, SELKIE_S(1));
+    stores_expect_everywhere("a=2");
 }
 
 /* Rules: P43.10 */
@@ -156,9 +127,18 @@ static void a_copy_replaces_no_later_write_and_an_old_write_no_orphan(void **sta
 /* Rules: P43.11 */
 static void an_orphan_from_the_future_pins_no_key(void **state) {
     (void)state;
-    leave_later_orphan(YEAR_S);
+    certified_form(RIGHTS_OF("all", "all", "store-read", "store:*"), LIMIT);
+    stores.network.partition = 2;
+    stores.hosts[3].clock_error_s = YEAR_S;
+    stores_set(3, "a", "2");
+    certified_capture(3, "a");
+    stores_crash(3);
+    certified_replay(2);
     stores_set(0, "a", "3");
-    revoke_and_heal();
+    certified_revoke(0, 3);
+    certified_revoke(2, 3);
+    stores.network.partition = 0;
+    stores_run(SELKIE_S(10));
     stores_expect_everywhere("a=3");
 }
 
@@ -324,7 +304,6 @@ static void a_store_survives_the_replacement_of_its_authority(void **state) {
     }
     expect_records(0, 0, 0, 3);
     assert_int_equal(certified_endorse(0), 3);
-    assert_int_equal(stores_update(0, "a").signature.revoked_id, 0); /* P43.10: its author may still write */
     check_pass(3);
     for (unsigned i = 0; i < MIGRATING; i++) {
         certified_issue(i, 1, "all", 1);
@@ -402,8 +381,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(after_revoking_the_author_of_all_entries_old_and_new_members_agree),
         STORES_TEST(an_accomplice_cannot_add_records_of_a_revoked_member),
-        STORES_TEST(a_copy_replaces_later_orphans_of_its_certificate),
-        STORES_TEST(a_copy_that_overtakes_its_revocation_arrives_again),
+        STORES_TEST(an_endorser_that_is_behind_takes_back_no_write),
         STORES_TEST(a_copy_replaces_no_later_write_and_an_old_write_no_orphan),
         STORES_TEST(an_orphan_from_the_future_pins_no_key),
         STORES_TEST(a_valid_copy_replaces_the_copy_of_a_revoked_endorser),

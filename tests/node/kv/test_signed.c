@@ -285,10 +285,8 @@ static void a_relay_cannot_shorten_a_value_or_a_delete_for_good(void **state) {
     certified_capture(2, "ban");
     captured.update.ttl_us = SELKIE_MS(50);
     certified_replay(1);
-    assert_int_equal(stores_status(0).tombstones, 2);
     assert_true(stores_update(0, "gone").ttl_us > DAYS(29));
-    stores_cut(0, 0);
-    STORES_UNTIL(strcmp(stores_get(0, "ban"), "1") == 0, SELKIE_S(30));
+    assert_true(stores_entry(0, "ban").ttl_us > HOURS(1) - SELKIE_S(2));
 }
 
 /* Rules: P43.4. Compare P39.16. */
@@ -362,7 +360,7 @@ static void restricted_writers_leave_a_quarter_of_the_limit(void **state) {
     stores_fill(1, 6, 14, VALUE);
     stores_run(SELKIE_MS(100));
     assert_int_equal(stores_status(0).size, 12000);
-    assert_int_equal(stores_logged(0, "members without store:* have 3/4"), 1);
+    assert_int_equal(stores_logged(0, "more than their share"), 1);
     stores_fill(0, 100, 2, VALUE);
     assert_int_equal(stores_try(0, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
 }

@@ -1,0 +1,143 @@
+#include "node/kv/replays.h"
+
+#include "node/kv/signing.h"
+#include "node/kv/store.h"
+
+enum { KV_MEMBER_HORIZONS_FIRST = 16 };
+
+/* ---- Horizons (P43.15) ---- */
+
+void kv_member_horizons_free(selkie_node *node) {
+    struct kv_member_horizons *horizons = &node->kv->member_horizons;
+    node_release(node, horizons->by_slot, horizons->capacity * sizeof *horizons->by_slot);
+}
+
+static struct kv_member_horizon *find_member_horizon(const selkie_node *node, const struct selkie_inet *identity) {
+    const struct kv_member_horizons *horizons = &node->kv->member_horizons;
+    struct selkie_member member;
+    const bool has_slot = selkie_find(node->engine, identity, &member) && member.slot < horizons->capacity;
+    return has_slot && node_same_identity(&horizons->by_slot[member.slot].member, identity)
+               ? &horizons->by_slot[member.slot]
+               : NULL;
+}
+
+/* Without memory, a replayed entry appears until its member deletes it again. */
+static void raise_member_horizon(selkie_node *node, const struct selkie_inet *identity, uint64_t time) {
+    struct kv_member_horizons *horizons = &node->kv->member_horizons;
+    const struct kv_member_horizon *former = find_member_horizon(node, identity);
+    const struct kv_member_horizon raised = {*identity, max_u64(time, former != NULL ? former->time : 0)};
+    struct selkie_member member;
+    if (!kv_find_active(node, identity, &member)) {
+        return;
+    }
+    struct kv_member_horizon *by_slot = node_grow_array(node, horizons->by_slot, &horizons->capacity, sizeof *by_slot,
+                                                        member.slot, KV_MEMBER_HORIZONS_FIRST);
+    if (by_slot != NULL) {
+        horizons->by_slot = by_slot;
+        by_slot[member.slot] = raised;
+    }
+}
+
+void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombstone) {
+    struct kv_signer *signer = kv_entry_signer(tombstone);
+    if (tombstone->is_ephemeral) {
+        if (signer != NULL && !kv_entry_is_hidden(tombstone)) {
+            raise_member_horizon(node, kv_entry_member(tombstone), min_u64(tombstone->time, kv_wall_clock(node)));
+        }
+        return;
+    }
+    if (!tombstone->is_lasting) {
+        return;
+    }
+
+    /* A restricted signer can have its recent deletes evicted, which must not hold up the writes of others. */
+    const bool is_restricted = signer != NULL && signer->is_restricted && signer->validity != CERTIFICATE_UNTRUSTED;
+    const uint64_t time = is_restricted ? kv_tombstones_limit_horizon(node, tombstone->time) : tombstone->time;
+    kv_tombstones_raise_horizon(node, time);
+    if (is_restricted && time < tombstone->time) {
+        signer->horizon = max_u64(signer->horizon, min_u64(tombstone->time, kv_wall_clock(node)));
+    }
+}
+
+void kv_replays_note_abandoned(selkie_node *node, const struct kv_entry *value) {
+    struct kv_member_horizon *horizon = find_member_horizon(node, kv_entry_member(value));
+    if (horizon != NULL && value->time <= horizon->time) {
+        horizon->time = value->time - min_u64(value->time, 1);
+    }
+}
+
+static bool is_behind_horizon(const selkie_node *node, const struct kv_update *update) {
+    const struct kv_tombstones *tombstones = &node->kv->tombstones;
+    if (update->is_ephemeral) {
+        const struct kv_member_horizon *horizon = find_member_horizon(node, &update->member);
+        return horizon != NULL && update->time <= horizon->time;
+    }
+    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
+        if (update->time <= signer->horizon && kv_rights_allow(signer->certificate.rights, NULL, update)) {
+            return true;
+        }
+    }
+    return update->time <= max_u64(tombstones->horizon, tombstones->claimed_horizon);
+}
+
+/* ---- Replays (P43.6) ---- */
+
+/* Returns the time of a delete, or when a value expires, by its author's clock. */
+static uint64_t signed_end(const struct kv_update *update) {
+    return update->time + update->signature.ttl_us;
+}
+
+/* Returns how long it is until this wall-clock time, or 0. */
+static uint64_t time_until(const selkie_node *node, uint64_t time) {
+    return time - min_u64(time, kv_wall_clock(node));
+}
+
+/* Clocks may differ by the lifetime of a brief tombstone. */
+static uint64_t latest_end(const selkie_node *node, const struct kv_update *update) {
+    return signed_end(update) + node->kv->tombstones.brief_us;
+}
+
+bool kv_replays_need_tombstone(const selkie_node *node, const struct kv_entry *tombstone) {
+    if (!tombstone->is_signed) {
+        return false;
+    }
+    const struct kv_update update = kv_entry_to_update(node, tombstone);
+    return update.signature.ttl_us != 0 && time_until(node, latest_end(node, &update)) > 0;
+}
+
+bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
+    const bool has_ttl = update->signature.ttl_us != 0;
+    if (!kv_is_synced(node)) {
+        return false;
+    }
+    if (ours != NULL && update->is_tombstone) { /* the relay may have made up that the value has expired */
+        return !ours->is_tombstone && has_ttl && !kv_entry_has_version(ours, update) &&
+               time_until(node, signed_end(update)) > KV_CLOCK_SKEW_US;
+    }
+    if (ours != NULL && kv_entry_has_version(ours, update)) {
+        return ours->is_tombstone && has_ttl && time_until(node, signed_end(update)) == 0;
+    }
+    const bool has_long_expired = has_ttl && !update->is_ephemeral && time_until(node, latest_end(node, update)) == 0;
+    return has_long_expired || is_behind_horizon(node, update);
+}
+
+/* ---- The time that is left (P43.5) ---- */
+
+void kv_correct_tombstone(const selkie_node *node, struct kv_update *update) {
+    const uint64_t lifetime_us = kv_tombstone_lifetime(node, update);
+    update->ttl_us = min_u64(max_u64(update->ttl_us, time_until(node, signed_end(update) + lifetime_us)), lifetime_us);
+}
+
+void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, struct kv_update *update) {
+    const bool is_held = ours != NULL && kv_entry_has_version(ours, update);
+    if (update->ttl_us == 0 || (is_held && !ours->is_tombstone)) {
+        return; /* a copy has the time that our entry has left */
+    }
+    const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), update->signature.ttl_us);
+    const uint64_t latest_us = is_held ? expected_us : time_until(node, latest_end(node, update));
+    update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, KV_CLOCK_SKEW_US));
+    if (kv_is_synced(node) && !update->is_ephemeral && update->ttl_us > latest_us) {
+        update->ttl_us = max_u64(latest_us, 1);
+        update->is_estimated = true; /* if our clock is wrong, a writer can return the value (P39.6) */
+    }
+}

@@ -1,0 +1,35 @@
+/* A signature stays valid after we have forgotten the tombstone that ended its record, and the time that is left is not
+ * signed. This file limits what a neighbour can do with that if it may not write the key (P43.5, P43.6, P43.15). */
+#ifndef SELKIE_NODE_KV_REPLAYS_H
+#define SELKIE_NODE_KV_REPLAYS_H
+
+#include "node/kv/entry.h"
+
+/* The latest time of an ephemeral tombstone that we have collected, by the slot of its member. */
+struct kv_member_horizons {
+    struct kv_member_horizon {
+        struct selkie_inet member;
+        uint64_t time;
+    } * by_slot;
+    uint32_t capacity;
+};
+
+void kv_member_horizons_free(selkie_node *node);
+
+/* Raises the horizon that covers the key of a tombstone, which is about to be removed. */
+void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombstone);
+
+/* We drop a value because its member is not active, so a relay may have to return it. */
+void kv_replays_note_abandoned(selkie_node *node, const struct kv_entry *value);
+
+/* Returns true if only this tombstone keeps its expired value from being replayed. */
+bool kv_replays_need_tombstone(const selkie_node *node, const struct kv_entry *tombstone);
+
+/* Returns true if only a writer of the key may send us this update. `ours` may be NULL. */
+bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update);
+
+/* These bring the time that is left close to what the signature and our clock say. */
+void kv_correct_tombstone(const selkie_node *node, struct kv_update *update);
+void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, struct kv_update *update);
+
+#endif

@@ -1,0 +1,272 @@
+/* What a restricted member can do with the fields that are not signed, with old records, and with its own records. */
+#include "node/kv/certified.h"
+
+#include "node/call.h"
+#include "node/kv/session.h"
+
+static void start_newcomer(unsigned member) {
+    certified_start(member, 0);
+    STORES_UNTIL(selkie_node_kv_is_synced(stores_node(member)), SELKIE_S(60));
+}
+
+/* ---- Horizons ---- */
+
+/* Member 0 relays, and the writer's clock is a second behind. */
+static void expect_write_to_pass_relay(void) {
+    stores.hosts[2].clock_error_s = -1;
+    stores_set(2, "a", "new");
+    assert_int_equal(stores_wait(2, 0), 0);
+    assert_string_equal(stores_get(3, "a"), "new");
+}
+
+/* Rules: P43.15 */
+static void an_abandoned_ephemeral_delete_raises_no_horizon(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "store-read", "all", "store-read"), LIMIT);
+    struct kv_update delete = {"members/m1/a",
+                               "",
+                               .time = stores_wall_clock(1) + DAYS(1),
+                               .ttl_us = HOURS(1),
+                               .member = network_address("10.0.0.99:7946"),
+                               .is_ephemeral = true,
+                               .is_tombstone = true,
+                               .is_lasting = true,
+                               .signature = {.author = "m1", .is_delete = true}};
+    certified_forge(1, delete);
+    assert_int_equal(stores_status(3).tombstones, 1);
+    STORES_UNTIL(stores_status(3).tombstones == 0, SELKIE_S(61));
+    expect_write_to_pass_relay();
+}
+
+/* Rules: P43.5 */
+static void a_writer_cannot_shorten_its_own_delete(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "store:x"), LIMIT);
+    certified_forge(1, (struct kv_update){"x", "", .time = stores_wall_clock(1) - 1, .ttl_us = SELKIE_MS(50),
+                                          .is_tombstone = true, .is_lasting = true,
+                                          .signature = {.author = "m1", .is_delete = true}});
+    assert_true(stores_update(0, "x").ttl_us > DAYS(29));
+}
+
+/* Rules: P43.15 */
+static void evicted_deletes_of_a_restricted_signer_concern_only_its_keys(void **state) {
+    (void)state;
+    char key[SELKIE_KV_KEY_MAX + 1];
+    certified_form(RIGHTS_OF("store:k*", "store-read", "all"), SELKIE_KV_SIZE_MIN);
+    stores_cut(0, 2);
+    stores_set(2, "a", "1");
+    stores_set(0, "k", "1");
+    certified_capture(0, "k");
+    stores_delete(0, "k");
+    stores_run(SELKIE_MS(100));
+    stores.network.partition = 1;
+    for (unsigned i = 0; i < 3100; i++) {
+        snprintf(key, sizeof key, "k%0254u", i);
+        stores_delete(0, key);
+    }
+    stores_run(SELKIE_MS(10));
+    assert_null(kv_entries_find_for(stores_node(0), &captured.update));
+    assert_int_equal(certified_merge(0, 1), 0);
+    certified_capture(2, "a");
+    assert_int_equal(certified_merge(0, 1), 0);
+    assert_string_equal(stores_get(0, "k"), "-");
+    assert_string_equal(stores_get(0, "a"), "1");
+}
+
+/* Rules: P43.4 */
+static void a_claimed_horizon_outlasts_its_source_and_restarts(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("store:a", "all", "all", "store-read"), LIMIT);
+    start_newcomer(0);
+    stores_set(0, "a", "1");
+    certified_capture(0, "a");
+    stores_delete(0, "a");
+    stores_run(SELKIE_S(1));
+    stores_skip(DAYS(31));
+    start_newcomer(1);
+    stores_run(SELKIE_S(1));
+    stores_crash(0);
+    stores.seeds = "10.0.0.2";
+    certified_restart(1);
+    stores_run(SELKIE_S(30));
+    start_newcomer(2);
+    stores_crash(1);
+    stores.seeds = "10.0.0.3";
+    start_newcomer(3);
+    certified_replay(3);
+    stores_run(SELKIE_S(12));
+    assert_string_equal(stores_get(2, "a"), "-");
+}
+
+/* Rules: P43.16 */
+static void a_wait_does_not_confirm_a_refused_write(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "all", "store-read"), LIMIT);
+    stores.hosts[1].clock_error_s = -7200;
+    stores_set_ttl(1, "a", "1", SELKIE_S(600));
+    assert_int_equal(stores_wait(1, 0) == 0, strcmp(stores_get(2, "a"), "1") == 0);
+    assert_int_not_equal(stores_stats(2).refused_unauthentic, 0);
+    stores_until_equal(SELKIE_S(60));
+}
+
+/* ---- The time that is left ---- */
+
+/* Rules: P43.5, P43.6 */
+static void a_relay_cannot_end_a_value_with_its_renewal(void **state) {
+    (void)state;
+    for (unsigned has_expired = 0; has_expired < 2; has_expired++) {
+        certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
+        stores_set_ttl(2, "ban", "1", DAYS(7));
+        assert_int_equal(stores_wait(2, 0), 0);
+        stores_set_ttl(2, "ban", "1", DAYS(7));
+        certified_capture(2, "ban");
+        stores_crash(2);
+        captured.update.ttl_us = SELKIE_MS(1);
+        if (has_expired) {
+            kv_update_make_tombstone(stores_node(1), &captured.update);
+        }
+        assert_int_equal(certified_merge(0, 1), 0);
+        assert_true(stores_entry(0, "ban").ttl_us > DAYS(6));
+    }
+}
+
+/* Rules: P43.6 */
+static void an_expired_value_is_remembered_until_its_replay_is_refused(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
+    stores.hosts[2].clock_error_s = 20;
+    stores_set_ttl(2, "grant", "1", SELKIE_S(1));
+    certified_capture(2, "grant");
+    stores_run(SELKIE_S(2));
+    stores_crash(2);
+    stores_skip(HOURS(1) + SELKIE_S(1));
+    stores_run(SELKIE_S(5));
+    certified_replay(1);
+    assert_string_equal(stores_get(0, "grant"), "-");
+}
+
+/* Rules: P43.5 */
+static void a_withheld_value_does_not_get_its_whole_ttl(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
+    stores_cut(0, 2);
+    stores_set_ttl(2, "grant", "1", HOURS(24));
+    certified_capture(2, "grant");
+    stores_crash(2);
+    stores_skip(HOURS(24));
+    stores_run(SELKIE_S(5));
+    certified_replay(1);
+    assert_true(stores_entry(0, "grant").ttl_us <= HOURS(1));
+}
+
+/* Rules: P43.15 */
+static void a_deleted_ephemeral_entry_does_not_return(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
+    stores_set_ephemeral(2, "kept", "1");
+    stores_set_ephemeral(2, "e", "1");
+    certified_capture(2, "e");
+    assert_int_equal(selkie_node_kv_delete(stores_node(2), "e", true), 0);
+    stores_run(SELKIE_S(1));
+    stores_skip(HOURS(1));
+    stores_run(SELKIE_S(10));
+    assert_int_equal(stores_status(0).tombstones, 0);
+    const unsigned changes = stores.hosts[0].changes;
+    assert_int_equal(certified_merge(0, 1), 0);
+    stores_run(SELKIE_MS(100));
+    assert_int_equal(stores.hosts[0].changes, changes);
+
+    /* Once we have dropped its older entries, a relay may return them. */
+    certified_capture(2, "kept");
+    stores_partition(2, SELKIE_S(100));
+    assert_int_equal(stores_status(0).size, 0);
+    stores_cut(0, 2);
+    stores.network.partition = 0;
+    STORES_UNTIL(stores_status(0).entries == 1, SELKIE_S(120));
+}
+
+/* ---- Floods ---- */
+
+/* Rules: P43.7 */
+static void a_restricted_flood_stalls_nobody(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("all", "store:k*", "all"), 8000);
+    start_newcomer(0);
+    start_newcomer(1);
+    stores_fill(0, 100, 6, 900);
+    stores_node(1)->kv->limit = LIMIT;
+    stores_fill(1, 0, 20, 900);
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+    assert_false(stores_status(0).is_stalled);
+    start_newcomer(2);
+    stores_delete(2, stores_key(100));
+    assert_int_equal(stores_wait(2, 0), 0);
+}
+
+/* Gives member 0 a frame of member 1 that has this record as often as it fits. */
+static void repeat_in_frame(const struct kv_record *record, void (*vary)(void)) {
+    static unsigned char frame[KV_FRAME_FULL];
+    const struct kv_link *link = stores_link(0, 1);
+    struct selkie_writer out = {frame, sizeof frame, false};
+    kv_put_number(&out, kv_link_position(link, link->session.received_count, link->session.received_hash));
+    while (out.left > CERTIFICATE_MAX) {
+        vary();
+        kv_record_write(&out, record, 0);
+    }
+    selkie_node *node = call_begin(stores_node(0));
+    kv_links_receive(node, &link->peer, link->session.id, frame, sizeof frame - out.left);
+    call_end(node, 0);
+}
+
+static void vary_certificate(void) {
+    static uint32_t number;
+    number++;
+    memcpy(captured.certificate_bytes + captured.certificate.size - sizeof number, &number, sizeof number);
+}
+
+static void vary_nothing(void) {
+}
+
+/* Rules: P43.2 */
+static void invented_certificates_take_bounded_memory(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all"), LIMIT);
+    stores_set(0, "a", "1");
+    certified_capture(0, "a");
+    stores_form(2, 8000);
+    for (unsigned i = 0; i < 20; i++) {
+        repeat_in_frame(&(struct kv_record){.type = KV_CERTIFICATE, .certificate = captured.certificate},
+                        vary_certificate);
+    }
+    assert_int_equal(stores_node(0)->kv->signers.count, 256);
+}
+
+/* Rules: P43.14 */
+static void a_session_lists_each_hash_once(void **state) {
+    (void)state;
+    for (unsigned has_ended = 0; has_ended < 2; has_ended++) {
+        certified_form(RIGHTS_OF("all", "store-read"), LIMIT);
+        struct kv_session *session = &stores_link(0, 1)->session;
+        session->received_types &= has_ended ? UINT32_MAX : ~kv_type_bit(KV_LISTS_END);
+        repeat_in_frame(&(struct kv_record){.type = KV_LIST, .range = {0, UINT64_MAX}}, vary_nothing);
+        assert_int_equal(session->state, KV_LINK_BROKEN);
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        STORES_TEST(an_abandoned_ephemeral_delete_raises_no_horizon),
+        STORES_TEST(a_writer_cannot_shorten_its_own_delete),
+        STORES_TEST(evicted_deletes_of_a_restricted_signer_concern_only_its_keys),
+        STORES_TEST(a_claimed_horizon_outlasts_its_source_and_restarts),
+        STORES_TEST(a_wait_does_not_confirm_a_refused_write),
+        STORES_TEST(a_relay_cannot_end_a_value_with_its_renewal),
+        STORES_TEST(an_expired_value_is_remembered_until_its_replay_is_refused),
+        STORES_TEST(a_withheld_value_does_not_get_its_whole_ttl),
+        STORES_TEST(a_deleted_ephemeral_entry_does_not_return),
+        STORES_TEST(a_restricted_flood_stalls_nobody),
+        STORES_TEST(invented_certificates_take_bounded_memory),
+        STORES_TEST(a_session_lists_each_hash_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
