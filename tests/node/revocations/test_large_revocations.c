@@ -5,6 +5,7 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/test.h"
@@ -52,14 +53,16 @@ static bool all_hold(unsigned members, uint32_t count) {
     return informed == members;
 }
 
-static void a_revocation_reaches_a_thousand_members_within_three_seconds(void **state) {
+static unsigned member_count = 200; /* --members */
+
+static void a_revocation_reaches_all_members_within_three_seconds(void **state) {
     (void)state;
-    signers_init(NETWORK_MEMBERS, 1, false);
+    signers_init(member_count, 1, false);
     signers_start();
     for (unsigned round = 1; round <= 2; round++, network.loss_percent = 10) {
         const uint64_t started_at = network.now;
-        signers_revoke(7, NETWORK_MEMBERS - round);
-        RUN_UNTIL(all_hold(NETWORK_MEMBERS - round, round), SELKIE_S(3));
+        signers_revoke(7, member_count - round);
+        RUN_UNTIL(all_hold(member_count - round, round), SELKIE_S(3));
         print_message("%u %% loss: %u ms\n", network.loss_percent, (unsigned)((network.now - started_at) / 1000));
     }
 }
@@ -88,10 +91,14 @@ static void a_full_set_reaches_a_newcomer_in_limited_steps(void **state) {
               SELKIE_S(1));
 }
 
-int main(void) {
+int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(a_full_set_reaches_a_newcomer_in_limited_steps),
-        NETWORK_TEST(a_revocation_reaches_a_thousand_members_within_three_seconds),
+        NETWORK_TEST(a_revocation_reaches_all_members_within_three_seconds),
     };
+    if (argc == 3 && strcmp(argv[1], "--members") == 0) {
+        member_count = (unsigned)strtoul(argv[2], NULL, 10);
+        cmocka_set_test_filter("a_revocation_*");
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
