@@ -35,6 +35,10 @@ SELKIE_API int selkie_set_data_hooks(selkie *engine, const struct selkie_data_ho
  * either case. Only the address of `identity` matters. UNKNOWN_MEMBER: no data is held. */
 SELKIE_API int selkie_check_data(selkie *engine, const void *identity);
 
+/* Declares an active member down, for this engine only. Unlike after selkie_evict, the member can refute that with
+ * refutable_down. UNKNOWN_MEMBER: this identity is not active. */
+SELKIE_API int selkie_declare_down(selkie *engine, const void *identity);
+
 #ifdef __cplusplus
 }
 #endif

@@ -43,6 +43,8 @@ static void hooks_sign_our_data_and_refuse_that_of_others(void **state) {
     assert_int_equal(selkie_check_data(f->engine, "B1"), SELKIE_OK);
     expect(f, "member-data B1@0 alive");
     assert_int_equal(selkie_check_data(f->engine, "B1"), SELKIE_E_UNKNOWN_MEMBER);
+    assert_int_equal(selkie_declare_down(f->engine, "B1"), SELKIE_OK);
+    assert_int_equal(selkie_declare_down(f->engine, "B1"), SELKIE_E_UNKNOWN_MEMBER);
 }
 
 /* Rules: P18.27 */

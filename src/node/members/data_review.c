@@ -9,20 +9,24 @@ static struct data_signer *signer_at(const selkie_node *node, const struct selki
     return &slots_find(node, member->slot)->signer;
 }
 
-/* Irrefutably marks an identity as left, which makes this node renew its own. Each member does that for itself, so the
- * update is not spread. Returns false if there is no memory. */
-static bool mark_as_left(selkie_node *node, struct selkie_inet identity) {
-    const struct selkie_member update = {.struct_size = sizeof update,
-                                         .identity = &identity,
-                                         .incarnation = UINT16_MAX,
-                                         .state = SELKIE_DOWN,
-                                         .flags = SELKIE_LEFT};
-    const int error = selkie_apply_many(node->engine, &update, 1, false);
+/* Returns false, and repeats the review later, if the engine has lacked memory. */
+static bool check_memory(selkie_node *node, int error) {
     node_check(node, error);
     if (error == SELKIE_E_NO_MEMORY) {
         node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
     }
     return error != SELKIE_E_NO_MEMORY;
+}
+
+/* The engine renews its identity when it learns that this one is down for good. */
+static void renew_identity(selkie_node *node) {
+    const struct selkie_inet identity = *node_self(node);
+    const struct selkie_member update = {.struct_size = sizeof update,
+                                         .identity = &identity,
+                                         .incarnation = UINT16_MAX,
+                                         .state = SELKIE_DOWN,
+                                         .flags = SELKIE_LEFT};
+    (void)check_memory(node, selkie_apply_many(node->engine, &update, 1, false));
 }
 
 /* For data that has counted as unsigned so far, or whose authority is no longer trusted. */
@@ -45,7 +49,7 @@ static void verify_again(selkie_node *node, const struct selkie_member *member) 
     changes_review(node, member);
 }
 
-/* P41.9 */
+/* P41.9: the member can refute this, because it may have a newer certificate whose data we have not got yet. */
 static void expel_if_revoked(selkie_node *node, const struct selkie_member *member) {
     const struct selkie_inet identity = node_identity_of(member);
     struct signed_data data;
@@ -53,7 +57,8 @@ static void expel_if_revoked(selkie_node *node, const struct selkie_member *memb
         signer_at(node, member)->is_revoked = true;
     }
     if (signed_data_is_revoked(node, member->slot) && !signer_at(node, member)->is_expelled) {
-        const bool is_expelled = mark_as_left(node, identity);
+        const bool is_expelled =
+            member->state == SELKIE_DOWN || check_memory(node, selkie_declare_down(node->engine, &identity));
         signer_at(node, member)->is_expelled = is_expelled;
     }
 }
@@ -73,7 +78,7 @@ void data_review_all(selkie_node *node) {
         node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
     }
     if (node_same_identity(&node->signing.disputed, node_self(node))) {
-        (void)mark_as_left(node, *node_self(node));
+        renew_identity(node);
     }
     while (selkie_next(node->engine, &cursor, &member)) {
         if (slots_reserve(node, member.slot) == NULL) {

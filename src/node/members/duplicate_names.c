@@ -180,7 +180,7 @@ bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_me
         if (other->silent_since != 0 && !duplicate_names_is_replaced(node, *link - 1) &&
             !have_overlapped(other, history->known_since) &&
             get_member_named(node, *link - 1, history_name(node, live), failed) && failed->state == SELKIE_DOWN &&
-            !member_has_left(node, failed) && start_time_of(failed) < start_time_of(live)) {
+            !(failed->flags & SELKIE_LEFT) && start_time_of(failed) < start_time_of(live)) {
             return true;
         }
     }

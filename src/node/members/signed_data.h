@@ -29,7 +29,7 @@ struct data_signer {
     uint16_t section_at; /* offset of the signature section's contents; 0: the data is unsigned, or there is none */
     uint16_t name_at;    /* offset of the certified name */
     bool is_revoked;
-    bool is_expelled; /* its identity has been marked as left. The data stays to list it, even under a later identity */
+    bool is_expelled; /* its identity has been marked as down. The data stays to list it, even under a later identity */
 };
 
 struct signing {

@@ -105,7 +105,9 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
     if (described->data == NULL) {
         described->data_size = 0;
     }
-    if (history != NULL && (duplicate_names_is_replaced(node, member->slot) || (has_left && history->failed))) {
+    const bool was_forced_to_leave =
+        history != NULL && history->failed && is_down && (member->flags & SELKIE_LEFT) != 0;
+    if (history != NULL && (duplicate_names_is_replaced(node, member->slot) || was_forced_to_leave)) {
         return false;
     }
     return !has_left || is_recent(node, described->since_ms); /* P33.8 */

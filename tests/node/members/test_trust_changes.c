@@ -109,6 +109,34 @@ static void reissuing_and_revoking_the_old_certificate_keeps_the_member(void **s
     }
 }
 
+static bool is_not_for_member_3(struct network *where, struct datagram *datagram) {
+    return !selkie_inet_same_address(&datagram->to, &where->members[3].address);
+}
+
+/* Rules: P41.9 */
+static void a_member_that_gets_the_revocation_before_the_new_data_expels_nobody(void **state) {
+    (void)state;
+    unsigned overtaken = 0;
+    for (unsigned lag_ms = 500; lag_ms <= 900; lag_ms += 100) {
+        signers_form(5, "all", 0);
+        const struct selkie_inet identity = *node_self(node_of(1));
+        network.on_datagram = is_not_for_member_3;
+        assert_int_equal(install(1, "m1", "all", SERIAL + 1), 0);
+        network_run(&network, SELKIE_MS(lag_ms));
+        network.on_datagram = NULL;
+        revoke(3, "m1", SERIAL + 1);
+        overtaken += network_status(&network, 3, 1) == SELKIE_MEMBER_LEFT;
+        signers_agree(SELKIE_S(10));
+        network_run(&network, SELKIE_S(10));
+        assert_true(node_same_identity(node_self(node_of(1)), &identity));
+        assert_int_equal(network_status(&network, 3, 1), SELKIE_MEMBER_ALIVE);
+        network.members[3].changes[SELKIE_NODE_LEFT] = 0;
+        expect_nobody_lost();
+        network_free(&network);
+    }
+    assert_true(overtaken > 0);
+}
+
 /* Rules: P41.4 */
 static void another_certified_name_renews_the_identity(void **state) {
     (void)state;
@@ -340,6 +368,7 @@ int main(void) {
         NETWORK_TEST(removing_the_key_drops_unsigned_data),
         NETWORK_TEST(data_of_an_authority_that_is_no_longer_trusted_is_dropped),
         NETWORK_TEST(a_change_of_trust_is_completed_after_a_lack_of_memory),
+        NETWORK_TEST(a_member_that_gets_the_revocation_before_the_new_data_expels_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
