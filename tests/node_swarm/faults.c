@@ -4,6 +4,7 @@
 #include "faults.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "node_swarm/kv/faults.h"
 #include "workload.h"
@@ -569,6 +570,14 @@ _Static_assert(COUNT_OF(kinds) == FAULT_KIND_COUNT, "FAULT_KIND_COUNT is the siz
 
 unsigned fault_kind_count(const struct plan *plan) {
     return plan->credentials.is_on ? FAULT_KIND_COUNT : FIRST_CREDENTIAL_FAULT;
+}
+
+bool faults_include(const struct plan *plan, const char *name) {
+    unsigned kind = 0;
+    while (strcmp(kinds[kind].name, name) != 0) {
+        kind++;
+    }
+    return (plan->fault_kinds & bit(kind)) != 0;
 }
 
 const char *fault_name(unsigned kind) {

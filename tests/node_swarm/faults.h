@@ -9,6 +9,7 @@
 enum { FIRST_CREDENTIAL_FAULT = 46, FAULT_KIND_COUNT = 52 };
 
 unsigned fault_kind_count(const struct plan *plan);
+bool faults_include(const struct plan *plan, const char *name);
 const char *fault_name(unsigned kind);
 
 /* Returns how many times more often than others a kind is chosen. */

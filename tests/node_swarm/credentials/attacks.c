@@ -140,9 +140,17 @@ static int replay_records(struct intruder *intruder) {
 
 /* ---- What no right prevents ---- */
 
-/* Its datagrams still come from its own address. The generation may be beyond all that the victim can outbid. */
+/* The last one is the highest that members accept, which a victim whose clock is behind cannot outbid (P41.7). */
+static uint64_t draw_generation(const struct intruder *intruder) {
+    static const uint64_t leads_ms[] = {0, 1000, 2 * CENTURY_US / 1000, UINT64_C(1) << 46, UINT64_C(1) << 47};
+    const struct world *world = intruder->world;
+    bool has_wrong_clocks = faults_include(world->plan, "wrong-clock") || faults_include(world->plan, "clock-far-off");
+    uint32_t count = (uint32_t)COUNT_OF(leads_ms) - has_wrong_clocks;
+    return WALL_CLOCK_START_MS + world->now_us / 1000 + leads_ms[draw_below(dice(intruder), count)];
+}
+
+/* Its datagrams still come from its own address. */
 static int disrupt(struct intruder *intruder) {
-    static const uint64_t leads_ms[] = {0, 1000, UINT64_C(1) << 46, UINT64_C(1) << 47};
     struct world *world = intruder->world;
     uint32_t percentile = draw_below(dice(intruder), 100);
     struct selkie_inet address =
@@ -153,9 +161,8 @@ static int disrupt(struct intruder *intruder) {
     if (percentile < 30) {
         return selkie_node_force_leave(intruder->node, &address);
     }
-    uint64_t lead_ms = leads_ms[draw_below(dice(intruder), COUNT_OF(leads_ms))];
-    selkie_inet_set_generation(&address, WALL_CLOCK_START_MS + world->now_us / 1000 + lead_ms);
-    intruder->has_occupied = true;
+    selkie_inet_set_generation(&address, draw_generation(intruder));
+    intruder->occupied |= bit(network_address(&address));
     trace(world, TOPIC_FAULTS, NULL, "%s claims the address %s", intruder->name,
           network_name(world, network_address(&address)));
     return selkie_node_move(intruder->node, &address);

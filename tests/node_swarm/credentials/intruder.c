@@ -32,7 +32,7 @@ struct intruder *intruder_of_mark(struct world *world, const void *bytes, size_t
 
 struct intruder *intruder_of_member(struct world *world, const struct selkie_node_member *member) {
     struct intruder *occupier = &world->intruders[0], *resident = intruder_at(world, network_address(&member->address));
-    bool is_occupier = occupier->has_occupied && member->certified_name != NULL &&
+    bool is_occupier = occupier->occupied != 0 && member->certified_name != NULL &&
                        strcmp(member->certified_name, occupier->signer.name) == 0;
     return resident == NULL && is_occupier ? occupier : resident;
 }
@@ -61,6 +61,11 @@ void intruders_sample(struct world *world) {
 
 bool intruders_could_relay_since(const struct world *world, uint64_t since_us) {
     return can_relay_now(world) || (world->intruder_relayed_us != 0 && world->intruder_relayed_us >= since_us);
+}
+
+bool intruders_explain_loss(struct process *sender, unsigned address, int why) {
+    bool was_occupied = (sender->world->intruders[0].occupied & bit(sender->machine->address)) != 0;
+    return intruder_at(sender->world, address) != NULL || (why == SELKIE_NODE_E_RESET && was_occupied);
 }
 
 bool intruders_can_accuse(const struct world *world) {
