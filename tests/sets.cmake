@@ -48,7 +48,7 @@ set(simulations
     node/events/test_log node/join/test_absent node/join/test_life_cycle node/kv/test_waits node/leader/test_leader
     node/members/test_duplicate_names
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
-    node_swarm/credential_seeds parts/test_schedule sim/test_chance swarm/first_seeds)
+    node_swarm/credential_seeds node_swarm/credential_store_seeds parts/test_schedule sim/test_chance swarm/first_seeds)
 foreach(test IN LISTS simulations)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})

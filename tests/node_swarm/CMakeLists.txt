@@ -16,7 +16,10 @@ if(SELKIE_CHECK_TREE) # optimised
     selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 151 2500)
     selkie_register(node_swarm/more_seeds_with_credentials node_swarm --credentials --seeds 1 500 --require-coverage)
 endif()
-selkie_register(node_swarm/credential_seeds node_swarm --credentials --file ${CMAKE_CURRENT_SOURCE_DIR}/credentials/seeds.txt)
+selkie_register(node_swarm/credential_seeds node_swarm --credentials
+    --file ${CMAKE_CURRENT_SOURCE_DIR}/credentials/seeds.txt)
+selkie_register(node_swarm/credential_store_seeds node_swarm --credentials --store
+    --file ${CMAKE_CURRENT_SOURCE_DIR}/credentials/store_seeds.txt)
 selkie_register(node_swarm/regression_seeds node_swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 selkie_register(node_swarm/store_seeds node_swarm --store --file ${CMAKE_CURRENT_SOURCE_DIR}/kv/seeds.txt)
 selkie_register(node_swarm/same_seed_same_trace node_swarm --seeds 1 10 --twice --only determinism)

@@ -129,6 +129,11 @@ static bool run_calm_procedure(struct world *world) {
 
 static bool run_intrusion(struct world *world) {
     struct process *first = world_next_process(world, 0);
+    uint64_t tombstone_us = world->plan->kv.lasting_tombstone_us;
+    if (tombstone_us != 0 && world->plan->credentials.when_settled.principal.may_read_store) {
+        kv_workload_delete_all(world); /* so that only the horizon keeps the intruder's old records out */
+        world_run_until(world, world->now_us + tombstone_us + INTRUSION_US);
+    }
     intruders_start_when_settled(world);
     run_with_traffic(world, INTRUSION_US);
     rights_send_query(first);

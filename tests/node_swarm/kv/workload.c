@@ -301,6 +301,19 @@ static bool have_all_space_for_calm_writes(struct world *world) {
     return true;
 }
 
+void kv_workload_delete_all(struct world *world) {
+    struct process *process = world_next_process(world, 0);
+    while (process != NULL && process->kv.keys == NULL) {
+        process = world_next_process(world, process->machine->index + 1);
+    }
+    for (unsigned key = 0; process != NULL && key < world->plan->kv.key_count; key++) {
+        if (process->kv.keys[key].shown != KV_NO_WRITE && has_writes_left(world, key)) {
+            kv_write_shared(process, key, (struct kv_write){.is_delete = true});
+            process_after_call(process);
+        }
+    }
+}
+
 void kv_workload_call_calmly(struct world *world) {
     bool may_grow = have_all_space_for_calm_writes(world);
     FOR_EACH_PROCESS(world, process) {

@@ -45,6 +45,9 @@ uint64_t kv_workload_capacity(struct world *world);
 void kv_workload_operate(struct world *world);
 bool kv_workload_begin_making_space(struct world *world);
 
+/* Deletes every key at a process with a store. */
+void kv_workload_delete_all(struct world *world);
+
 /* Lets every process write, and wait for that. */
 void kv_workload_call_calmly(struct world *world);
 
