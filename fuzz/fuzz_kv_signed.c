@@ -147,8 +147,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     struct input input = {bytes, size};
     char credentials[WIRE_NODES][SELKIE_CREDENTIAL_SIZE];
     struct selkie_node_options options[WIRE_NODES];
-    for (unsigned char i = 0; i < WIRE_NODES; i++) {
-        const unsigned char secret[SELKIE_AUTHORITY_SIZE] = {i, [32] = i, 1};
+    for (unsigned i = 0; i < WIRE_NODES; i++) {
+        const unsigned char secret[SELKIE_AUTHORITY_SIZE] = {(uint8_t)i, [32] = (uint8_t)i, 1};
         FUZZ_MUST(selkie_credential_issue(credentials[i], authority, names[i], rights[i], 1, secret) == NULL);
         options[i] = (struct selkie_node_options){
             .struct_size = sizeof *options, .name = names[i], .credential = credentials[i], .kv_size = LIMIT};

@@ -5,7 +5,7 @@
 #include "selkie/node.h"
 
 /* Takes the options. Both may be NULL, and the credential is valid. Returns 0 or NO_MEMORY. */
-int credentials_init(selkie_node *node, const char *credential, const char *revocations);
+int credentials_init(selkie_node *node, const char *text, const char *revocations);
 
 /* See selkie_node_set_credential. */
 int credentials_set(selkie_node *node, const char *text);

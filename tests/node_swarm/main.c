@@ -54,7 +54,8 @@ static void explain_violation(const struct plan *plan, enum invariant invariant,
     plan_print(plan);
     run_plan(plan, &filter, &result);
     printf("repeat with: node_swarm --seed %" PRIu64 "%s%s --only %s\n", plan->seed,
-           plan->focus == FOCUS_STORE ? " --store" : "", plan->credentials.is_on ? " --credentials" : "", invariant_name(invariant));
+           plan->focus == FOCUS_STORE ? " --store" : "", plan->credentials.is_on ? " --credentials" : "",
+           invariant_name(invariant));
 }
 
 static void check_determinism(const struct plan *plan, struct result *result) {

@@ -230,14 +230,14 @@ static bool read_revocation(struct revocation_line *read, const struct line *lin
     return revocation_read(&reader, &read->revocation);
 }
 
-enum line_result revocation_parse_next(const char **text, struct revocation_line *read) {
+enum parse_result revocation_parse_next(const char **text, struct revocation_line *read) {
     struct line line;
     while (next_line(text, &line)) {
         if (line.count > 0 && !begins_with(&line, "certificate")) {
-            return read_revocation(read, &line) ? LINE_READ : LINE_NOT_VALID;
+            return read_revocation(read, &line) ? PARSE_READ : PARSE_NOT_VALID;
         }
     }
-    return LINE_END;
+    return PARSE_END;
 }
 
 void revocation_format(char *text, size_t size, const struct revocation *revocation,
@@ -259,8 +259,8 @@ void certificate_describe(const struct certificate *certificate, struct selkie_c
 
 static bool is_revoked(const struct certificate *certificate, const char *revocations) {
     struct revocation_line line;
-    for (enum line_result result; (result = revocation_parse_next(&revocations, &line)) != LINE_END;) {
-        if (result == LINE_READ && strcmp(line.revocation.name, certificate->name) == 0 &&
+    for (enum parse_result result; (result = revocation_parse_next(&revocations, &line)) != PARSE_END;) {
+        if (result == PARSE_READ && strcmp(line.revocation.name, certificate->name) == 0 &&
             certificate->serial < line.revocation.before && authority_id(line.authority) == certificate->authority &&
             revocation_is_signed_by(&line.revocation, line.authority)) {
             return true;

@@ -25,7 +25,7 @@ struct credential {
 };
 
 /* Parses and validates a credential. Returns NULL, or a static error message and the number of its line, or 0. */
-const char *credential_parse(struct credential *credential, const char *text, uint32_t *line);
+const char *credential_parse(struct credential *credential, const char *text, uint32_t *line_number);
 
 /* Returns the certificate with its authority. It points into the credential. */
 struct certificate credential_certificate(const struct credential *credential);
@@ -44,10 +44,10 @@ struct revocation_line {
     unsigned char authority[PUBLIC_KEY_SIZE];
 };
 
-enum line_result { LINE_READ, LINE_NOT_VALID, LINE_END };
+enum parse_result { PARSE_READ, PARSE_NOT_VALID, PARSE_END };
 
 /* Reads the next revocation, and advances *text, also past an invalid line. It skips `certificate` lines. */
-enum line_result revocation_parse_next(const char **text, struct revocation_line *line);
+enum parse_result revocation_parse_next(const char **text, struct revocation_line *read);
 
 /* Writes a `revocation` line with its newline. */
 void revocation_format(char *text, size_t size, const struct revocation *revocation,

@@ -14,9 +14,9 @@ static struct authority *issuer_of(const selkie_node *node, const struct revocat
 /* A damaged line must not keep the node from starting, or from applying the other lines. */
 int revocations_load(selkie_node *node, const char *text) {
     struct revocation_line line;
-    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
+    for (enum parse_result result; (result = revocation_parse_next(&text, &line)) != PARSE_END;) {
         int added = SELKIE_NODE_E_BAD_CREDENTIAL;
-        if (result == LINE_READ) {
+        if (result == PARSE_READ) {
             struct authority *authority = issuer_of(node, &line);
             added = authority != NULL ? trust_add_revocation(node, authority, &line.revocation) : 0;
         }
@@ -36,8 +36,8 @@ int revocations_load(selkie_node *node, const char *text) {
 static int stage_lines(selkie_node *node, const char *text, struct revocation_set staged[SELKIE_AUTHORITIES_MAX]) {
     struct revocation_line line;
     bool has_trusted = false, has_untrusted = false;
-    for (enum line_result result; (result = revocation_parse_next(&text, &line)) != LINE_END;) {
-        if (result != LINE_READ) {
+    for (enum parse_result result; (result = revocation_parse_next(&text, &line)) != PARSE_END;) {
+        if (result != PARSE_READ) {
             return SELKIE_NODE_E_BAD_CREDENTIAL;
         }
         const struct authority *authority = issuer_of(node, &line);
@@ -79,7 +79,7 @@ static int merge_staged(selkie_node *node, struct revocation_set staged[SELKIE_A
 /* Known lines are announced too, so that an operator can repeat a revocation that a member has missed. */
 static void announce_lines(selkie_node *node, const char *text) {
     struct revocation_line line;
-    while (revocation_parse_next(&text, &line) == LINE_READ) {
+    while (revocation_parse_next(&text, &line) == PARSE_READ) {
         const struct authority *authority = issuer_of(node, &line);
         if (authority != NULL) {
             revocations_announce(node, authority, revocation_set_find(&authority->revocations, line.revocation.name));

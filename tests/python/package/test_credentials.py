@@ -44,7 +44,7 @@ class Credentials(Case):
 
         db.revoke(self.authority.revocation("ops-1"))
         await until(lambda: db.kv.status.orphans == 1 and db.kv.entries()[0].is_orphan)
-        self.assertIs(db.find_member("ops-1").status, selkie.Status.LEFT)
+        await until(lambda: db.find_member("ops-1").status is selkie.Status.LEFT)
 
     async def test_errors_name_the_missing_right(self):
         web = await self.start_as("web-1", "service:web,store-read", kv=True)

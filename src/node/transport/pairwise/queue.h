@@ -10,11 +10,10 @@ enum { FAIR_QUEUE_MAX = 1024 };
 
 /* Queues a copy, unless a message with this hash is waiting. If the queue is full, the source with the most messages
  * loses its oldest. */
-void fair_queue_push(selkie_node *node, struct fair_queue *queue, const struct gated *message, uint64_t hash);
+void fair_queue_push(selkie_node *node, struct fair_queue *queue, const struct gated *gated, uint64_t hash);
 
 /* Takes the next message that is still recent, and copies its bytes to `buffer`. Returns false if there is none. */
-bool fair_queue_pop(selkie_node *node, struct fair_queue *queue, unsigned char buffer[GATED_MAX],
-                    struct gated *message);
+bool fair_queue_pop(selkie_node *node, struct fair_queue *queue, unsigned char buffer[GATED_MAX], struct gated *gated);
 
 static inline size_t fair_queue_length(const struct fair_queue *queue) {
     return queue->by_content.count;

@@ -7,8 +7,8 @@
 
 /* The first repeats a Reply, asks for a cookie, or queues the Hello. The second takes a Hello from the queue, and does
  * the key operations. */
-void pairwise_responder_receive_hello(selkie_node *node, const struct gated *hello);
-void pairwise_responder_handle_hello(selkie_node *node, const struct gated *hello);
+void pairwise_responder_receive_hello(selkie_node *node, const struct gated *gated);
+void pairwise_responder_handle_hello(selkie_node *node, const struct gated *gated);
 
 /* Sends the cookie of this address. */
 void pairwise_responder_send_retry(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id);
