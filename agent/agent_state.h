@@ -79,6 +79,7 @@ struct agent {
     const char *snapshot_conflict; /* why the agent does not use its --snapshot; or NULL */
     uint64_t snapshots_dropped;    /* for that reason */
     bool is_leaving;
+    bool is_store_waiting;                /* a reload has turned the store on, which takes a restart */
     bool remembers_members;               /* the snapshot had other members */
     bool has_joined;                      /* at any time since the start */
     uint64_t joined_ms, member_joined_ms; /* in loop time: when it first joined, and the latest other member */

@@ -1,5 +1,7 @@
 #include "agent/dependents.h"
 
+#include "agent/isolation.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -15,15 +17,6 @@ static bool accepts_unsigned(struct trust trust) {
     return trust.has_key || !credential_has_certificate(trust.credential);
 }
 
-static bool trusts_authority(struct trust trust, const char *fingerprint) {
-    for (uint32_t i = 0; i < trust.credential->trusted_count; i++) {
-        if (strcmp(trust.credential->trusted[i], fingerprint) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns what the member needs and the reload removes, or NULL. */
 static const char *find_dependency(const selkie_node *node, const struct selkie_inet *address, struct trust before,
                                    struct trust after) {
@@ -35,8 +28,8 @@ static const char *find_dependency(const selkie_node *node, const struct selkie_
         !credential_has_certificate(after.credential)) {
         return "does not have the key";
     }
-    if (after.credential->trusted_count > 0 && trusts_authority(before, theirs.authority) &&
-        !trusts_authority(after, theirs.authority)) {
+    if (after.credential->trusted_count > 0 && credential_trusts(before.credential, theirs.authority) &&
+        !credential_trusts(after.credential, theirs.authority)) {
         return "has a credential from an authority that would no longer be trusted";
     }
     return NULL;
@@ -59,24 +52,33 @@ static bool check_members(const selkie_node *node, struct trust before, struct t
                      count == 1 ? "" : "s", first.text);
 }
 
-static bool removes_trust(struct trust before, struct trust after) {
+static bool removes_authority(struct trust before, struct trust after) {
     for (uint32_t i = 0; i < before.credential->trusted_count; i++) {
-        if (!trusts_authority(after, before.credential->trusted[i])) {
+        if (!credential_trusts(after.credential, before.credential->trusted[i])) {
             return true;
         }
     }
-    return accepts_unsigned(before);
+    return false;
+}
+
+static bool check_joined(const struct agent *agent, struct trust before, struct trust after, struct error *error) {
+    const bool may_cut_off =
+        (accepts_unsigned(before) && !accepts_unsigned(after)) ||
+        (credential_has_certificate(before.credential) && !credential_has_certificate(after.credential)) ||
+        (after.credential->trusted_count > 0 && removes_authority(before, after));
+    return !may_cut_off || !agent_is_isolated(agent) ||
+           error_set(error, ISOLATED_TEXT ", so it cannot tell whom this would cut off: wait for them, " FORCE_ADVICE);
 }
 
 /* The store counts the records that are not from this member's authority. If that one goes too, any entry may depend on
  * it. A member that trusts a key, or that may not read the store, has no orphans. */
 static bool check_records(const struct agent *agent, struct trust before, struct trust after, struct error *error) {
-    if (accepts_unsigned(after) || !removes_trust(before, after) ||
+    if (accepts_unsigned(after) || !(accepts_unsigned(before) || removes_authority(before, after)) ||
         !selkie_rights_allow(after.credential->rights, "store-read")) {
         return true;
     }
     const struct selkie_kv_status status = kv_status_of(agent);
-    const bool keeps_authority = trusts_authority(after, before.credential->authority);
+    const bool keeps_authority = credential_trusts(after.credential, before.credential->authority);
     const uint64_t count = keeps_authority ? status.unendorsed_records - status.orphans : status.entries;
     return count == 0 ||
            error_set(error,
@@ -88,5 +90,6 @@ static bool check_records(const struct agent *agent, struct trust before, struct
 bool dependents_check(const struct agent *agent, const struct selkie_credential_info *credential, bool has_key,
                       struct error *error) {
     const struct trust before = {&agent->credential.info, agent->keys.count > 0}, after = {credential, has_key};
-    return check_members(agent->member.node, before, after, error) && check_records(agent, before, after, error);
+    return check_joined(agent, before, after, error) && check_members(agent->member.node, before, after, error) &&
+           check_records(agent, before, after, error);
 }

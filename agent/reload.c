@@ -35,6 +35,9 @@ static bool check_stays_encrypted(const struct agent *agent, const struct secret
     if (secrets->keys.count > 0 || credential_has_certificate(&secrets->credential.info)) {
         return true;
     }
+    if (agent->keys.count > 0 && secrets->credential.info.trusted_count > 0) {
+        return error_set(error, "--key: this member still needs it: " NO_CERTIFICATE_TEXT);
+    }
     if (agent->keys.count > 0) {
         return error_set(error, "--key: a reload cannot remove the key: restart the agent to run without a key");
     }
@@ -104,6 +107,36 @@ static bool change_credential(struct agent *agent, const struct agent_options *o
     return failed == 0 || error_set(error, "--credential: %s", agent_strerror(agent, failed));
 }
 
+/* ---- The log of changes ---- */
+
+/* Logs the keys and authorities that `secrets` has and `other` lacks. */
+static void log_difference(const struct log *log, const char *verb, const struct secrets *secrets,
+                           const struct secrets *other) {
+    char fingerprint[SELKIE_FINGERPRINT_SIZE];
+    for (size_t i = 0; i < secrets->keys.count; i++) {
+        const unsigned char *key = secrets->keys.bytes + i * SELKIE_KEY_SIZE;
+        bool is_shared = false;
+        for (size_t j = 0; j < other->keys.count; j++) {
+            is_shared |= memcmp(key, other->keys.bytes + j * SELKIE_KEY_SIZE, SELKIE_KEY_SIZE) == 0;
+        }
+        if (!is_shared) {
+            log_write(log, SELKIE_LOG_INFO, "%s the key %s", verb, selkie_key_fingerprint(key, fingerprint));
+        }
+    }
+    const struct selkie_credential_info *info = &secrets->credential.info, *other_info = &other->credential.info;
+    for (uint32_t i = 0; i < info->trusted_count; i++) {
+        if (!credential_trusts(other_info, info->trusted[i])) {
+            log_write(log, SELKIE_LOG_INFO, "%s the authority %s", verb, info->trusted[i]);
+        }
+    }
+    const bool is_same = info->serial == other_info->serial && strcmp(info->name, other_info->name) == 0 &&
+                         strcmp(info->authority, other_info->authority) == 0;
+    if (credential_has_certificate(info) && !is_same) {
+        log_write(log, SELKIE_LOG_INFO, "%s the certificate of %s from the authority %s, which allows %s", verb,
+                  info->name, info->authority, info->rights);
+    }
+}
+
 /* ---- The node ---- */
 
 static bool set_plaintext(struct agent *agent, enum selkie_plaintext plaintext, struct error *error) {
@@ -168,6 +201,10 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     if (!good) {
         roll_back(agent, &previous);
     }
+    struct secrets current = {agent->keys, agent->credential};
+    log_difference(&options->log, "removed", &previous.secrets, &current);
+    log_difference(&options->log, "added", &current, &previous.secrets);
+    secret_wipe(&current, sizeof current);
     if (strcmp(previous.secrets.credential.text, agent->credential.text) != 0) {
         follow_credential(agent, options);
     }
@@ -230,6 +267,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         http_tokens_read(options, &secrets.keys, &http_tokens, error) && dns_open(agent, options, error) &&
         change_node(agent, options, &secrets, error)) {
         waiting = list_waiting(agent, options);
+        agent->is_store_waiting = options->kv.is_on && !agent->options.kv.is_on;
         agent_options_keep(options, &agent->options);
         agent->options = *options;
         set_http_tokens(agent, &http_tokens);
@@ -264,6 +302,7 @@ json_t *reload_settings(struct agent *agent, bool force, enum reload_failure *fa
     struct agent_options *options = memory_zeroed(1, sizeof *options);
     struct origins origins = {.count = 0};
     *failure = RELOAD_INVALID;
+    revocations_restore(agent);
     bool is_valid = agent_options_read(options, agent->argc, agent->argv, &origins, error) &&
                     programs_check(options, &agent->options, &origins, error);
     json_t *waiting = is_valid ? apply_settings(agent, options, &origins, force, failure, error) : NULL;

@@ -90,14 +90,8 @@ static int write_all(const struct agent *agent) {
     return failed;
 }
 
-/* The node calls again after a failure. */
-bool revocations_store(void *ctx, const struct selkie_revocation *revocation) {
-    struct agent *agent = ((selkie_uv *)ctx)->data;
+static bool save(struct agent *agent) {
     struct revocations *revocations = &agent->revocations;
-    revocations_log_self(agent);
-    if (!revocations->is_written_by_agent || revocation->has_more) {
-        return true;
-    }
     const int failed = write_all(agent);
     if (failed != 0 && failed != revocations->write_error) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot write the revocations to %s: %s", revocations->path,
@@ -105,4 +99,20 @@ bool revocations_store(void *ctx, const struct selkie_revocation *revocation) {
     }
     revocations->write_error = failed;
     return failed == 0;
+}
+
+/* The node calls again after a failure. */
+bool revocations_store(void *ctx, const struct selkie_revocation *revocation) {
+    struct agent *agent = ((selkie_uv *)ctx)->data;
+    revocations_log_self(agent);
+    return !agent->revocations.is_written_by_agent || revocation->has_more || save(agent);
+}
+
+void revocations_restore(struct agent *agent) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_revocation first;
+    (void)selkie_uv_revocations_status(&agent->member); /* restores the file of the libuv host */
+    if (agent->revocations.is_written_by_agent && selkie_node_next_revocation(agent->member.node, &cursor, &first)) {
+        (void)save(agent);
+    }
 }

@@ -30,6 +30,9 @@ void revocations_log_self(struct agent *agent);
 /* Returns true if all revocations that the node holds are on disk. */
 bool revocations_are_stored(const struct agent *agent);
 
+/* Writes the revocations again, in case somebody has deleted or replaced the file. */
+void revocations_restore(struct agent *agent);
+
 /* Implements host.revoked. */
 bool revocations_store(void *ctx, const struct selkie_revocation *revocation);
 

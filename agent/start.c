@@ -25,6 +25,9 @@ static bool explain(const struct agent *agent, int failed, struct error *error) 
     const char *address = options->advertise[0] != '\0' ? options->advertise : options->bind;
     enum selkie_uv_cause cause = selkie_uv_start_cause(&agent->member);
     bool is_exposed = cause == SELKIE_UV_CAUSE_INSECURE;
+    if (is_exposed && agent->keys.count == 0 && agent->credential.info.trusted_count > 0) {
+        return error_set(error, "this member still needs --key: " NO_CERTIFICATE_TEXT);
+    }
     if (is_exposed && agent->keys.count == 0) {
         return error_set(error,
                          "--%s %s is reachable from the network, and there is no key: use --key FILE (`selkie keygen` "

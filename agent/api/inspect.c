@@ -3,6 +3,7 @@
 #include "agent/base/path.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
+#include "agent/isolation.h"
 #include "agent/kv/diagnosis.h"
 #include "agent/own_member.h"
 
@@ -120,35 +121,6 @@ static json_t *describe_propagation(const struct agent *agent) {
     return object;
 }
 
-static bool has_other_seed(const selkie_node *node) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_seed seed;
-    while (selkie_node_next_seed(node, &cursor, &seed)) {
-        if (!seed.is_self) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Tells an agent that lacks its cluster from a cluster of one. Members that have left are not expected back. */
-static bool is_isolated(const struct agent *agent) {
-    const selkie_node *node = agent->member.node;
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_member member;
-    bool expects_members = !agent->has_joined && (agent->remembers_members || has_other_seed(node));
-    if (selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING) {
-        return true;
-    }
-    while (selkie_node_next(node, &cursor, &member)) {
-        if (!member.is_self && (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT)) {
-            return false;
-        }
-        expects_members = expects_members || member.status == SELKIE_MEMBER_FAILED;
-    }
-    return expects_members;
-}
-
 static json_t *describe_snapshot(const struct agent *agent) {
     if (agent->options.snapshot[0] == '\0') {
         return json_null();
@@ -216,7 +188,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
              json_boolean(agent->keys.count > 0 || credential_has_certificate(&agent->credential.info)));
     json_put(object, "credential", describe_credential(agent));
     json_put(object, "members", count_members(node));
-    json_put(object, "isolated", json_boolean(is_isolated(agent)));
+    json_put(object, "isolated", json_boolean(agent_is_isolated(agent)));
     json_put(object, "snapshot", describe_snapshot(agent));
     json_put(object, "kv", kv_describe_status(agent));
     json_put(object, "view", json_string(view));

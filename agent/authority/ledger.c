@@ -111,6 +111,9 @@ bool ledger_append(struct ledger *ledger, const char *text, struct error *error)
     const bool lacks_newline = length > 0 && ledger->text[length - 1] != '\n';
     if (write_fully(file, "\n", lacks_newline ? 1 : 0) && write_fully(file, text, strcspn(text, "\n") + 1) &&
         fsync(file) == 0) {
+        if (lacks_newline) {
+            memory_append(&ledger->text, "", "\n");
+        }
         return true;
     }
     set_system_error(ledger->path, error);

@@ -34,7 +34,7 @@ bool ledger_create(const char *authority_path, struct error *error);
 bool ledger_open(struct ledger *ledger, const char *authority_path, struct error *error);
 void ledger_close(struct ledger *ledger);
 
-/* Appends the first line of `text`, and syncs it. Call it once per ledger_open. */
+/* Appends the first line of `text`, and syncs it. */
 bool ledger_append(struct ledger *ledger, const char *text, struct error *error);
 
 /* Reads a line and advances *text, without checking signatures. Returns false at the end. */

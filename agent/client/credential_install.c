@@ -84,6 +84,8 @@ static char *read_source(const char *source, struct error *error) {
                   "%s is an authority, which must stay off the members: the output of `selkie credential new` "
                   "or `selkie authority public` is expected",
                   title);
+    } else if (!has_line(text, "secret") && (has_line(text, "certificate") || has_line(text, "revocation"))) {
+        error_set(error, "%s has no secret, like a ledger: the output of `selkie credential new` is expected", title);
     } else if (info.line > 0) {
         error_set(error, "%s:%u: %s", title, (unsigned)info.line, failure);
     } else {
@@ -299,8 +301,13 @@ static void print_warnings(const struct installation *install, const json_t *rel
     struct error text;
     char issued[SERIAL_TEXT_SIZE];
     const json_t *warnings = json_object_get(reload, "warnings");
+    const json_t *waiting = json_object_get(reload, "waiting_for_restart");
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         warn(json_string_value(json_array_get(warnings, i)));
+    }
+    for (size_t i = 0; i < json_array_size(waiting); i++) {
+        error_set(&text, "%s changed: restart the agent to apply it", json_string_value(json_array_get(waiting, i)));
+        warn(text.text);
     }
     if (install->info.serial > ledger_clock_us() + FUTURE_US) {
         error_set(&text, "the credential is dated %s, in the future: check the clocks here and at the authority",

@@ -1,5 +1,7 @@
 #include "agent/client/credential_view.h"
 
+#include "agent/isolation.h"
+
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
@@ -24,6 +26,14 @@ json_t *credential_view_try(const struct client_options *options) {
     int code;
     quick.wait_s = QUICK_WAIT_S;
     return credential_view_get(&quick, &code, &ignored);
+}
+
+bool credential_view_check_joined(const struct client_options *options, struct error *error) {
+    int code;
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, error);
+    const bool good = agent != NULL && (!json_flag_of(agent, "isolated") || error_set(error, ISOLATED_TEXT));
+    json_decref(agent);
+    return good;
 }
 
 bool credential_view_trusts(const json_t *view, const char *fingerprint) {

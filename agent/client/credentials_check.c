@@ -144,10 +144,13 @@ static void check_live_member(struct migration *migration, const json_t *member)
 static void check_member(struct migration *migration, const json_t *member) {
     const char *issuer = json_text_of(json_object_get(member, "certificate"), "authority");
     const bool is_migrated = issuer[0] != '\0' && strcmp(issuer, migration->authority) == 0;
+    const bool has_failed = strcmp(json_text_of(member, "status"), "failed") == 0;
     if (view_member_is_live(member)) {
         check_live_member(migration, member);
-    } else if (strcmp(json_text_of(member, "status"), "failed") == 0 && !is_migrated) {
+    } else if (has_failed && !is_migrated) {
         add_line(migration->blockers, member, "has failed: wait for it to return, or run `selkie force-leave`");
+    } else if (has_failed) {
+        add_line(migration->notes, member, "has failed, so it is not known whether it has finished pass 3");
     }
 }
 
@@ -222,7 +225,11 @@ int credentials_check(const struct client_options *options, const json_t *view, 
                                   .answers = json_object(),
                                   .blockers = json_array(),
                                   .notes = json_array()};
+    struct error isolation;
     int code;
+    if (!credential_view_check_joined(options, &isolation)) {
+        json_append(migration.blockers, json_text(isolation.text));
+    }
     if (collect_answers(&migration, options, &code, error)) {
         check_cluster(&migration, view);
         if (options->json) {

@@ -59,7 +59,9 @@ int kv_action_endorse(const struct kv_options *options, const char *const *words
         return code;
     }
     if (refused > 0) {
-        error_set(error, "this member lacks the right for %zu of the records: repeat this on a member with store:*",
+        error_set(error,
+                  "this member lacks the right for %zu of the records: repeat this on a member with store:*. "
+                  "If that member does not have them, set or delete these keys there",
                   refused);
     }
     return refused > 0 ? EXIT_FAILURE : EXIT_SUCCESS;

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define KEEP_LATEST "latest"
+#define KEEP_COMMENT "# --keep: no live member is meant to be revoked by the next line\n"
 #define KEEP_WAIT_US SELKIE_S(3) /* for the data of members that have just installed the new credential */
 
 enum { KEEP_PAUSE_MS = 50, BATCH_LINES = 150 /* fit into the body of a request */, AWAY_SHOWN = 20 };
@@ -83,7 +84,8 @@ static void print_confirmations(const struct revoking *revoking) {
 static void print_records(const json_t *report) {
     print_keys("These keys were last written by a revoked member, and are now endorsed. Review them:\n",
                json_object_get(report, "endorsed"));
-    print_keys("These keys remain orphans. Run `selkie kv endorse` on a member with store:*:\n",
+    print_keys("These keys remain orphans. Run `selkie kv endorse` on a member with store:*, or set or "
+               "delete them there:\n",
                json_object_get(report, "not_endorsed"));
 }
 
@@ -103,9 +105,37 @@ static void warn_of_survivors(const struct revoking *revoking) {
     }
 }
 
+static bool is_key_trusted(const json_t *view) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        const json_t *certificate = json_object_get(member, "certificate");
+        if (view_member_is_live(member) && (json_is_null(certificate) || json_flag_of(certificate, "trusts_key"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* During a migration, a revocation closes only one of the ways into the cluster. */
+static void warn_of_other_trust(const json_t *view) {
+    if (is_key_trusted(view)) {
+        fprintf(stderr, "selkie revoke: warning: a revoked machine can return with the shared key: remove `key` from "
+                        "all members, as `selkie credentials --check` advises\n");
+    }
+    if (json_array_size(json_object_get(view, "trusted")) > 1) {
+        fprintf(stderr, "selkie revoke: warning: a revoked machine can return with a credential from another trusted "
+                        "authority: revoke it with each --authority, or remove the old authority from all members\n");
+    }
+}
+
 static bool is_confirmed(const struct revoking *revoking, struct error *error) {
     size_t i;
     const json_t *member;
+    if (!credential_view_check_joined(revoking->options, error)) {
+        error_prefix(error, "only this agent has the revocation, so repeat this on another member: ");
+        return false;
+    }
     json_array_foreach(json_object_get(revoking->report, "unconfirmed"), i, member) {
         if (view_member_is_live(member)) {
             return error_set(error, "some live members have not confirmed the revocation");
@@ -121,6 +151,7 @@ static bool finish(struct revoking *revoking, struct error *error) {
                                 "records: check `selkie credentials` on another member");
     }
     warn_of_survivors(revoking);
+    warn_of_other_trust(revoking->view);
     const bool is_asked = revoke_confirm(revoking, error);
     if (!revoking->options->json) {
         print_confirmations(revoking);
@@ -185,26 +216,34 @@ static bool choose_before(const struct issuing *issuing, const struct name_histo
 }
 
 /* With --keep, the operator expects that no live member is affected. */
-static bool wait_until_rolled(struct revoking *revoking, struct error *error) {
+static bool wait_until_rolled(struct revoking *revoking, const json_t *plan, struct error *error) {
     const uint64_t deadline_us = selkie_clock_us() + KEEP_WAIT_US;
     size_t i;
     const json_t *member;
-    while (revocations_count_live(revoking->plan, revoking->view) > 0 &&
-           client_pause_before(deadline_us, KEEP_PAUSE_MS)) {
+    if (!credential_view_check_joined(revoking->options, error)) {
+        error_prefix(error, "--keep cannot check the members, so use another member, or add --force: ");
+        return false;
+    }
+    while (revocations_count_live(plan, revoking->view) > 0 && client_pause_before(deadline_us, KEEP_PAUSE_MS)) {
         if (!fetch_view(revoking, error)) {
             return false;
         }
     }
     json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
-        if (view_member_is_live(member) && revocations_cover(revoking->plan, member)) {
+        if (view_member_is_live(member) && revocations_cover(plan, member)) {
             return error_set(error,
                              "older credentials are still in use on %zu of the live members, such as %s at %s: "
                              "install the new one there, or add --force",
-                             revocations_count_live(revoking->plan, revoking->view), view_member_title(member),
+                             revocations_count_live(plan, revoking->view), view_member_title(member),
                              json_text_of(member, "address"));
         }
     }
     return true;
+}
+
+/* With --print, the check of --keep is left to the import, of the output or of the ledger. */
+static bool defers_keep(const struct revoke_options *options) {
+    return options->keep[0] != '\0' && options->print && !options->force;
 }
 
 /* Nothing reaches the ledger before all checks have passed, because importing the ledger would apply it. */
@@ -214,16 +253,26 @@ static bool issue_into_ledger(struct issuing *issuing, struct revoking *revoking
     const char *fingerprint = issuing->authority.fingerprint;
     const struct name_history history = name_history_find(issuing->name, ledger, revoking->view, fingerprint);
     uint64_t before;
+    char group[AUTHORITY_NAME_SIZE + sizeof "certificate *. "];
+    snprintf(group, sizeof group, "certificate *.%s ", issuing->name);
+    if (!history.is_known && !options->force && strstr(ledger->text, group) != NULL) {
+        return error_set(error, "\"%s\" is a group: use --group %s", issuing->name, issuing->name);
+    }
     if (!choose_before(issuing, &history, &before, error)) {
         return false;
     }
     revocations_add(revoking->plan, fingerprint, issuing->name, before);
     if (!options->print && !options->force &&
-        !((options->keep[0] == '\0' || wait_until_rolled(revoking, error)) && revoke_check(revoking, false, error))) {
+        !((options->keep[0] == '\0' || wait_until_rolled(revoking, revoking->plan, error)) &&
+          revoke_check(revoking, false, error))) {
         return false;
     }
     const char *failure = selkie_revocation_issue(issuing->line, issuing->authority.secret, issuing->name, before);
-    return failure == NULL ? ledger_append(ledger, issuing->line, error) : error_set(error, "%s", failure);
+    if (failure != NULL) {
+        return error_set(error, "%s", failure);
+    }
+    return (!defers_keep(options) || ledger_append(ledger, KEEP_COMMENT, error)) &&
+           ledger_append(ledger, issuing->line, error);
 }
 
 static bool find_agent(const struct issuing *issuing, struct revoking *revoking, struct error *error) {
@@ -259,7 +308,7 @@ static bool revoke_name(const struct revoke_options *options, struct revoking *r
                            issue_into_ledger(&issuing, revoking, &ledger, error);
     ledger_close(&ledger);
     if (is_issued && options->print) {
-        fputs(issuing.line, stdout);
+        printf("%s%s", defers_keep(options) ? KEEP_COMMENT : "", issuing.line);
         return true;
     }
     if (is_issued && !post_lines(revoking, issuing.line, error)) {
@@ -278,6 +327,8 @@ struct importing {
         unsigned number;
     } * lines; /* the revocations of trusted authorities */
     size_t count, capacity, untrusted, damaged;
+    json_t *keeping;      /* the part of the plan that was printed with --keep */
+    bool follows_comment; /* the previous line was KEEP_COMMENT */
 };
 
 static void add_line(struct importing *importing, struct revoking *revoking, const struct numbered_line *next) {
@@ -290,7 +341,11 @@ static void add_line(struct importing *importing, struct revoking *revoking, con
         importing->lines = memory_for_one_more(importing->lines, importing->count, &importing->capacity, sizeof *next);
         importing->lines[importing->count++] = *next;
         revocations_add(revoking->plan, next->line.authority, next->line.name, next->line.number);
+        if (importing->follows_comment) {
+            revocations_add(importing->keeping, next->line.authority, next->line.name, next->line.number);
+        }
     }
+    importing->follows_comment = strncmp(next->line.text, KEEP_COMMENT, strlen(KEEP_COMMENT) - 1) == 0;
 }
 
 static bool read_lines(struct importing *importing, struct revoking *revoking, const char *text, struct error *error) {
@@ -359,15 +414,21 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
     return json_object_size(revoking->plan) > 0 || error_set(error, "nothing was imported");
 }
 
+static bool check_import(const struct importing *importing, struct revoking *revoking, struct error *error) {
+    return (json_object_size(importing->keeping) == 0 || wait_until_rolled(revoking, importing->keeping, error)) &&
+           revoke_check(revoking, true, error);
+}
+
 static bool import_file(const struct revoke_options *options, struct revoking *revoking, const char *path,
                         struct error *error) {
-    struct importing importing = {.title = strcmp(path, "-") == 0 ? "standard input" : path};
+    struct importing importing = {.title = strcmp(path, "-") == 0 ? "standard input" : path, .keeping = json_object()};
     revoking->code = EXIT_USAGE;
     char *text = secret_file_read(path, error);
     const bool good = text != NULL && fetch_view(revoking, error) && read_lines(&importing, revoking, text, error) &&
-                      (options->force || revoke_check(revoking, true, error)) &&
+                      (options->force || check_import(&importing, revoking, error)) &&
                       post_all(&importing, revoking, error) && finish(revoking, error) &&
                       (importing.damaged == 0 || error_set(error, "some lines were not imported"));
+    json_decref(importing.keeping);
     free(importing.lines);
     free(text);
     return good;

@@ -244,7 +244,8 @@ static void begin_claiming(struct local_run *local) {
     }
     local->phase = RUN_CLAIMING;
     if (!kv_is_on(local->agent)) {
-        error_set(&local->warning, "the agent has --kv off, and knows only the runs on this machine");
+        error_set(&local->warning, "the agent has %s, and knows only the runs on this machine",
+                  local->agent->is_store_waiting ? "no store until it restarts" : "--kv off");
         admit(local);
     } else if (!claim(local)) {
         admit(local);

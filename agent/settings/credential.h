@@ -5,6 +5,9 @@
 #include "agent/settings/credential_file.h"
 #include "agent/settings/options.h"
 
+#define NO_CERTIFICATE_TEXT                                                                                            \
+    "--credential only names an authority, so first install a credential with `selkie credential install`"
+
 /* Reads the file, if one is configured. The caller wipes `file`. */
 bool credential_setting_read(const struct agent_options *options, struct credential_file *file, struct error *error);
 

@@ -39,3 +39,12 @@ bool credential_file_read(const char *path, struct credential_file *file, struct
 void credential_file_wipe(struct credential_file *file) {
     secret_wipe(file, sizeof *file);
 }
+
+bool credential_trusts(const struct selkie_credential_info *info, const char *fingerprint) {
+    for (uint32_t i = 0; i < info->trusted_count; i++) {
+        if (strcmp(info->trusted[i], fingerprint) == 0) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -24,4 +24,6 @@ static inline bool credential_has_certificate(const struct selkie_credential_inf
     return info->name[0] != '\0';
 }
 
+bool credential_trusts(const struct selkie_credential_info *info, const char *fingerprint);
+
 #endif

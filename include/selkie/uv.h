@@ -138,7 +138,8 @@ SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
  * UV_EEXIST: the file at snapshot_path is not a snapshot. */
 SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
 
-/* Returns 0, or the libuv error because of which the file at revocations_path lacks a revocation. */
+/* Returns 0, or the libuv error because of which the file at revocations_path lacks a revocation. If the file was
+ * deleted or replaced, this first appends what it lacks, as the handle does every 5 seconds and when it closes. */
 SELKIE_API int selkie_uv_revocations_status(const selkie_uv *handle);
 
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the

@@ -392,6 +392,7 @@ tests:
       - {series: 'selkie_refused_not_allowed_total{job="now", instance="a"}', values: 0x20 1x10}
       - {series: 'selkie_refused_not_allowed_total{job="now", instance="b"}', values: 0x20 1x10}
       - {series: 'selkie_refused_not_allowed_total{job="earlier", instance="c"}', values: 0x5 1x25}
+      - {series: 'selkie_refused_unauthentic_total{job="migrating", instance="d"}', values: 0x20 9x10}
     promql_expr_test:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 30m

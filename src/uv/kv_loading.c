@@ -143,6 +143,7 @@ int kv_loading_load(struct selkie_uv_inner *inner) {
 /* ---- Merging ---- */
 
 static int explain_merge_error(struct selkie_uv_inner *inner, const char *path, int error) {
+    char text[190];
     switch (error) {
     case SELKIE_NODE_E_INVALID:
         return describe_file_error(inner, path, UV_EINVAL,
@@ -151,9 +152,10 @@ static int explain_merge_error(struct selkie_uv_inner *inner, const char *path, 
         return describe_file_error(inner, path, UV_ENOSPC,
                                    "only a part was merged, because the store is at twice its limit");
     case SELKIE_NODE_E_NOT_ALLOWED:
-        return describe_file_error(inner, path, UV_EPERM,
-                                   "only a part was merged, because records without a valid signer need the right "
-                                   "store: for their keys");
+        snprintf(text, sizeof text,
+                 "only a part was merged, because a record without a valid signer needs the right %.100s",
+                 selkie_node_missing_right(inner->handle->node));
+        return describe_file_error(inner, path, UV_EPERM, text);
     default:
         return describe_file_error(inner, path, error == SELKIE_NODE_E_NO_MEMORY ? UV_ENOMEM : UV_EINVAL,
                                    selkie_node_strerror(error));

@@ -3,7 +3,7 @@
 #ifndef SELKIE_UV_REVOCATION_FILE_H
 #define SELKIE_UV_REVOCATION_FILE_H
 
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include "selkie/node.h"
 
@@ -15,11 +15,23 @@ struct revocation_file {
     bool is_in_batch;
     int batch_error;
     off_t size_before_batch;
+    bool is_comparing;    /* the file may lack earlier lines, so this batch ends with a comparison */
+    struct stat complete; /* the file when it last had all revocations */
+    uint64_t check_after_ms;
 };
 
 /* Sets *text to the lines, which the caller frees, or to NULL if the file does not exist. Returns 0 or a libuv
  * error. */
 int revocation_file_load(const char *path, char **text);
+
+/* Logs the file and the remedy if the node has found damaged lines at its start. */
+void revocation_file_report_damage(const struct selkie_uv_inner *inner);
+
+/* If somebody has deleted or changed the file, appends the revocations that it lacks. */
+void revocation_file_restore(struct selkie_uv_inner *inner);
+
+/* The same, but at most every few seconds. */
+void revocation_file_poll(struct selkie_uv_inner *inner);
 
 /* Implements host.revoked. */
 bool revocation_file_store(struct selkie_uv_inner *inner, const struct selkie_revocation *revocation);

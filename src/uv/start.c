@@ -375,6 +375,7 @@ int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *given) {
     key_store_wipe(&loaded.secrets);
     free(loaded.revocations);
     if (error == 0) { /* joining comes last, because it runs callbacks, which may even close the handle */
+        revocation_file_report_damage(inner);
         inner->open_handles++;
         host_listen(inner);
         error = options.seeds != NULL ? join_seeds(inner, options.seeds) : 0;

@@ -54,7 +54,11 @@ int selkie_uv_snapshot_status(const selkie_uv *handle) {
 }
 
 int selkie_uv_revocations_status(const selkie_uv *handle) {
-    return handle->inner != NULL ? handle->inner->revocations.error : 0;
+    if (handle->inner == NULL) {
+        return 0;
+    }
+    revocation_file_restore(handle->inner);
+    return handle->inner->revocations.error;
 }
 
 int selkie_uv_kv_lock_fd(const selkie_uv *handle) {
@@ -77,6 +81,7 @@ static void on_closed(uv_handle_t *uv_handle) {
 
 void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     struct selkie_uv_inner *inner = handle->inner;
+    revocation_file_restore(inner);
     inner->closing = true;
     inner->closed = closed;
     lookups_close(inner);

@@ -223,6 +223,7 @@ class Migration(Case):
         self.assertEqual(self.reload(self.ops, text, self.key), (200, None))
         self.import_revocation(self.ops, "ops")
         self.assertIn("revocation ops ", (self.folder / "ops.credential.revocations").read_text())
+        (self.folder / "ops.credential.revocations").unlink()
         self.assertEqual(self.reload(self.ops, "", self.key), (200, None))
         self.assertEqual(self.reload(self.ops, self.authority.public(), self.key), (200, None))
         self.assertIn("is revoked", self.reload(self.ops, text, self.key)[1])

@@ -41,6 +41,7 @@ class Install(CertifiedCase):
             "": "standard input is empty",
             self.authority.path.read_text(): "must stay off the members",
             text.replace(" all ", " owner "): "it was edited",
+            self.ledger.read_text() * 2: "like a ledger",
             text[:100]: "standard input:1: secret",
         }.items():
             result = self.install_offline(wrong)
@@ -55,7 +56,7 @@ class Install(CertifiedCase):
             self.assertEqual(path.read_text(), before)
 
     def test_a_running_agent_gets_the_credential_and_keeps_its_authorities(self):
-        agent, new = self.start("db-1"), Authority(self.folder, "new")
+        agent, new = self.start("db-1", "none"), Authority(self.folder, "new")
         first, inode = agent.json("info")["credential"], self.path.stat().st_ino
         self.path.chmod(0o644)
         self.assertIn("the agent has reloaded it", self.succeed(install(agent, new.public())))
@@ -64,7 +65,10 @@ class Install(CertifiedCase):
         second = agent.json("info")["credential"]
         self.assertEqual((second["serial"], len(second["trusted"])), (first["serial"], 2))
         text = new.text("db-1", "store-read")
-        self.assertTrue(json.loads(self.succeed(install(agent, text, "--json")))["in_use"])
+        result = install(agent, text, "--json")
+        self.assertTrue(json.loads(self.succeed(result))["in_use"])
+        self.assertIn("kv changed: restart the agent", result[2])
+        self.refuse(agent.run("kv", "list"), "restart the agent")
         third = agent.json("info")["credential"]
         self.assertEqual((third["rights"], third["trusted"]), ("store-read", second["trusted"]))
         self.assertEqual(len(self.path.read_text().splitlines()), 4)
@@ -78,8 +82,14 @@ class Install(CertifiedCase):
         self.assertIn(f"does not use it yet: it needs the setting `credential {self.path}`", out)
         config.write_text(f"{config.read_text()}credential {self.path}\n")
         self.succeed(agent.run("reload"))
+        settings = config.read_text()
+        config.write_text(f"credential {self.path}\nbind 0.0.0.0:0\n")
+        for result in (agent.run("reload"), _selkie.run("validate", "--config", config)):
+            self.assertIn("first install a credential", result[1] + result[2])
+        config.write_text(settings)
         self.succeed(install(agent, self.authority.text("db-1")))
         self.assertEqual(agent.json("info")["credential"]["name"], "db-1")
+        self.assertRegex(agent.text(), "added the certificate of db-1 from the authority [0-9a-f]{16}, which allows all")
 
     def test_a_refused_credential_leaves_the_old_file_or_none(self):
         config = self.folder / "agent.conf"

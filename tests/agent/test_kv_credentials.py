@@ -125,6 +125,7 @@ class StoreWithCredentials(CertifiedCase):
 
         result = kv(reader, "endorse", "--wait")
         self.refuse(result, "lacks the right for 300 of the records")
+        self.refuse(result, "set or delete these keys there")
         self.assertIn("endorsed many/0 by web\nmay not endorse many/1 by web\n", result[1])
         self.assertEqual(len(json.loads(self.succeed(kv(ops, "endorse", "--wait", "--json")))["records"]), 300)
         for line in _manual.block("docs/kv.md", "selkie kv list --orphans").splitlines():
@@ -135,6 +136,13 @@ class StoreWithCredentials(CertifiedCase):
 
     def test_an_agent_without_a_certificate_cannot_endorse(self):
         self.refuse(kv(self.agents.start(), "endorse"), "no certificate")
+
+    def test_a_merge_of_unsigned_records_names_the_missing_right(self):
+        plain = self.agents.start("--kv-file", self.folder / "unsigned")
+        self.succeed(kv(plain, "set", "ban/1", "ssh"))
+        self.succeed(plain.run("leave"))
+        plain.exit_code()
+        self.refuse(kv(self.start("web", "store:flags/*"), "merge", self.folder / "unsigned"), "right store:ban/1")
 
 
 if __name__ == "__main__":

@@ -82,10 +82,60 @@ class Revoke(CertifiedCase):
         until_joined(self.ops, db)
         db.signal(signal.SIGSTOP)
         self.ops.until_prints("db-1 .* failed", "members")
-        self.assertIn("not confirmed by db-1 (failed)", self.succeed(self.revoke("old-1", "--force")))
+        result = self.revoke("old-1", "--force")
+        self.refuse(result, "all other members have failed")
+        self.assertIn("not confirmed by db-1 (failed)", result[1])
+        self.assertIn("note: db-1 has failed, so it is not known", self.ops.run("credentials", "--check")[1])
         self.ops.signal(signal.SIGSTOP)
         db.signal(signal.SIGCONT)
         until(lambda: revoked_names(db) == ["old-1"], db)
+
+    def test_an_agent_that_has_not_joined_passes_no_check(self):
+        other, config = Authority(self.folder, "other"), self.folder / "late.conf"
+        config.write_text(f"key {self.key_file()}\n")
+        late = self.start("late-1", "all", "--config", config, "--join", self.enterContext(silent_address()))
+        code, out, _ = late.run("credentials", "--check")
+        self.assertRegex(f"{code} {out}", "^1 (.|\n)*not ready for pass 3.*\n  the agent has not joined")
+        self.succeed(install(late, other.public()))
+        self.authority.text("db-1")
+        self.refuse(import_text(late, self.printed("db-1", "--keep", "latest")), "--keep cannot check the members")
+        result = import_text(late, self.printed("db-1"))
+        for message in ("has not joined", "return with the shared key", "from another trusted authority"):
+            self.refuse(result, message)
+        self.assertEqual(revoked_names(late), ["db-1"])
+        config.write_text("name late-1\n")
+        self.refuse(late.run("reload"), "has not joined")
+        self.succeed(late.run("reload", "--force"))
+        path = self.folder / "late-1.credential"
+        path.write_text(path.read_text().replace(other.public().splitlines()[-1], ""))
+        self.refuse(late.run("reload"), "has not joined")
+        self.assertRegex(late.text(), "added the authority [0-9a-f]{16}\n(.|\n)*removed the key [0-9a-f]{16}\n")
+        until(lambda: "does it trust this member's authority?" in late.text(), late)
+
+    def test_a_deleted_or_replaced_file_gets_all_revocations_again(self):
+        path = self.folder / "ops-1.credential.revocations"
+        first, second = (self.printed(name, "--force") for name in "ab")
+        self.succeed(import_text(self.ops, first))
+        path.unlink()
+        self.succeed(import_text(self.ops, second))
+        for step in (lambda: None, lambda: self.ops.run("reload"), lambda: until(lambda: first in path.read_text())):
+            step()
+            self.assertEqual(sorted(path.read_text().splitlines(True)), [first, second])
+            path.write_text(second)
+        path.write_text(f"# a comment\n\n{second[:-9]}\n")
+        self.ops.signal(signal.SIGTERM)
+        self.ops.exit_code()
+        restarted = self.start("ops-1")
+        self.assertEqual(revoked_names(restarted), ["a", "b"])
+        self.assertIn("line 3 of the stored revocations is damaged", restarted.text())
+        self.assertIn(f"{path} has damaged lines: delete them", restarted.text())
+
+    def test_a_member_that_has_failed_can_be_revoked_by_the_only_other_one(self):
+        db = self.start("db-1", join=self.ops)
+        until_joined(self.ops, db)
+        db.signal(signal.SIGKILL)
+        self.ops.until_prints("db-1 .* failed", "members")
+        self.succeed(self.revoke("db-1"))
 
     def test_an_unknown_name_needs_force_unless_the_agent_knows_it(self):
         self.assert_needs_force('knows "db-2"', "db-2")
@@ -107,16 +157,22 @@ class Revoke(CertifiedCase):
         self.refuse(self.revoke("ops-1", "--force"), "the local agent is now revoked")
         until(lambda: revoked_names(db) == ["ops-1"], db)
         self.refuse(self.revoke("db-1"), "run this on another member")
+        self.refuse(self.ops.run("wait", "--members", "2", "--timeout", "20s"), "this member is revoked")
 
     def test_keep_waits_for_the_whole_group(self):
         first, second = self.start_group("a", "b")
         new = self.authority.issue("*.web", "service:web")
         self.succeed(install(first, new.read_text()))
         self.assert_needs_force("such as b.web", "--group", "web", "--keep", new)
+        self.refuse(_selkie.run("revoke", "web", "--print", "--authority", self.authority.path), "use --group web")
+        printed = self.printed("--group", "web", "--keep", "latest")
+        for text in (printed, self.ledger.read_text()):
+            self.refuse(import_text(self.ops, text), "such as b.web")
         self.succeed(install(second, new.read_text()))
         result = self.revoke("--group", "web", "--keep", new)
         self.assertEqual(self.succeed(result), "revoked the older credentials of *.web: 3 members have confirmed\n")
         self.assertNotIn("stays a member", result[2])
+        self.succeed(import_text(self.ops, printed))
 
     def test_numbers_rise_above_what_only_the_agent_knows(self):
         future = 4102444800 * 10**6

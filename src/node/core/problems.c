@@ -43,10 +43,11 @@ static bool should_log(selkie_node *node, enum problem problem, const char *reas
 /* Returns true if a line was logged. `suppressed`: how many occurrences were not logged since the last line. */
 static bool write_line(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details,
                        uint64_t suppressed) {
-    char line[LINE_SIZE], at[SELKIE_INET_TEXT_SIZE + 1] = "";
-    if (address != NULL) {
-        at[0] = ' ';
-        selkie_inet_format(address, at + 1);
+    char line[LINE_SIZE], at[SELKIE_INET_TEXT_SIZE + sizeof " from "] = "", text[SELKIE_INET_TEXT_SIZE];
+    if (address != NULL) { /* some lines are also logged without an address, so they do not end with a preposition */
+        const bool needs_from =
+            problem == PROBLEM_NOT_ALLOWED || problem == PROBLEM_UNAUTHENTIC || problem == PROBLEM_REVOCATION;
+        snprintf(at, sizeof at, "%s %s", needs_from ? " from" : "", selkie_inet_format(address, text));
     }
     snprintf(line, sizeof line - SUFFIX_SIZE, "%s%s%s%s", kinds[problem].text, at, details != NULL ? ": " : "",
              details != NULL ? details : "");

@@ -34,8 +34,8 @@
       "this machine was restored from a VM snapshot: its key-value store catches up")                                  \
     X(KV_FORGOTTEN, kv_deletes_forgotten, WARNING, "the key-value store forgets deletes early, for lack of space")     \
     X(PEER, peers_refused, WARNING, "refused a handshake with")                                                        \
-    X(NOT_ALLOWED, refused_not_allowed, WARNING, "refused something that is not allowed")                              \
-    X(UNAUTHENTIC, refused_unauthentic, WARNING, "refused something that is not authentic")                            \
+    X(NOT_ALLOWED, refused_not_allowed, WARNING, "refused an unauthorized action")                                     \
+    X(UNAUTHENTIC, refused_unauthentic, WARNING, "ignored unauthenticated data")                                       \
     X(REVOCATION, revocations_ignored, ERROR, "ignored a revocation")                                                  \
     X(RETURNED, revoked_names_returned, WARNING, "a revoked name is back with a newer certificate, at")                \
     X(OLD_VOTER, quorum_warnings, WARNING, "there can be two leaders, because of the voter of version 0.2 at")         \

@@ -89,12 +89,20 @@ static void note_whether_left(const selkie_node *node, struct target *target) {
     }
 }
 
+static const char *explain_silence(const selkie_node *node) {
+    if (trust_is_revoked(node)) {
+        return "the credential of this member is revoked";
+    }
+    return trust_accepts_unsigned(node)
+               ? "does a member run there, with the same key and cluster name?"
+               : "does a member run there, with the same cluster name, and does it trust this member's authority?";
+}
+
 /* Sends a Who. */
 static void target_ask(selkie_node *node, struct target *target) {
     note_whether_left(node, target);
     if (!target->left && target->asked++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
-        problem_report(node, PROBLEM_SILENT_SEED, &target->address,
-                       "does a member run there, with the same key and cluster name?");
+        problem_report(node, PROBLEM_SILENT_SEED, &target->address, explain_silence(node));
     }
     who_ask(node, &target->address, target->token, NULL);
 }
@@ -331,8 +339,13 @@ static bool search_lan(selkie_node *node, uint32_t number) {
     ask_lan(node, seed);
     if (seed->last_error[0] == '\0' && seed->not_found++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
         seed->is_logged = false;
-        problem_report(node, PROBLEM_SILENT_SEED, NULL,
-                       "lan: does another member run on this network, with this seed, the same key and cluster name?");
+        char details[160];
+        snprintf(details, sizeof details, "lan: %s", explain_silence(node));
+        problem_report(
+            node, PROBLEM_SILENT_SEED, NULL,
+            trust_accepts_unsigned(node)
+                ? "lan: does another member run on this network, with this seed, the same key and cluster name?"
+                : details);
     }
     return true;
 }

@@ -1,5 +1,7 @@
 #include "node/revocations/revocations.h"
 
+#include <stdio.h>
+
 #include "node/core/state.h"
 
 #define STORE_BACKOFF_MIN SELKIE_S(1)
@@ -11,8 +13,20 @@ static struct authority *issuer_of(const selkie_node *node, const struct revocat
 
 /* ---- Lines from the host ---- */
 
+/* `end` is where the damaged line ends, after its newline if it has one. */
+static void report_damage(selkie_node *node, const char *text, const char *end) {
+    char details[64];
+    size_t number = 1;
+    for (; text + 1 < end && node->stats.revocations_ignored == 0; text++) { /* only the first one is logged */
+        number += *text == '\n';
+    }
+    snprintf(details, sizeof details, "line %zu of the stored revocations is damaged", number);
+    problem_report(node, PROBLEM_REVOCATION, NULL, details);
+}
+
 /* A damaged line must not keep the node from starting, or from applying the other lines. */
 int revocations_load(selkie_node *node, const char *text) {
+    const char *const start = text;
     struct revocation_line line;
     for (enum parse_result result; (result = revocation_parse_next(&text, &line)) != PARSE_END;) {
         int added = SELKIE_NODE_E_BAD_CREDENTIAL;
@@ -24,7 +38,7 @@ int revocations_load(selkie_node *node, const char *text) {
             return added;
         }
         if (added < 0) {
-            problem_report(node, PROBLEM_REVOCATION, NULL, "a stored line is damaged");
+            report_damage(node, start, text);
         }
     }
     node->revocations.stored = node->revocations.passed = node->revocations.added;

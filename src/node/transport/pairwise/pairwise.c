@@ -129,7 +129,7 @@ static void handle_revoked(selkie_node *node, const struct gated *gated) {
     struct revocation revocation;
     struct authority *authority = read_revoked(node, gated, &revocation);
     if (authority != NULL && trust_add_revocation(node, authority, &revocation) < 0) {
-        problem_report(node, PROBLEM_UNAUTHENTIC, &gated->from, "a revocation in a handshake");
+        problem_report(node, PROBLEM_UNAUTHENTIC, &gated->from, "a revocation in a handshake is not valid");
     }
 }
 
