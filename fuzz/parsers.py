@@ -91,7 +91,8 @@ PARTLY = {
     "src/node/kv/waits.c": "receive_confirmation answer_confirmation_request",
     "src/node/kv/store.c": "",
     "src/node/kv/reconcile.c": "kv_reconcile_start has_missed_delete",
-    "src/node/kv/signing.c": "allows_job_key write_signed_object has_valid_signature verify_update kv_admit",
+    "src/node/kv/signing.c": "write_signed_object has_valid_signature verify_update",
+    "src/node/kv/key_rights.c": "allows_job_key",
     "src/node/kv/signers.c": "kv_signers_receive",
     "src/node/kv/session.c": "receive_opening receive_update apply_link_record "
     "receive_link_record receive_open link_of_frame",

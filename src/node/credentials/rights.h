@@ -13,15 +13,15 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
 #define RIGHTS(X) \
     X(ALL,        "all",        PATTERN_NONE,     "") \
     X(NONE,       "none",       PATTERN_NONE,     "events/signing.c") \
-    X(SERVICE,    "service:",   PATTERN_ANY_CASE, "kv/signing.c members/data_rights.c") \
+    X(SERVICE,    "service:",   PATTERN_ANY_CASE, "kv/key_rights.c members/data_rights.c") \
     X(TAG,        "tag:",       PATTERN_PREFIX,   "members/data_rights.c") \
     X(EVENT,      "event:",     PATTERN_PREFIX,   "events/signing.c") \
     X(VOTE,       "vote:",      PATTERN_ANY_CASE, "leader/leader.c leader/settings.c leader/voters.c members/data_rights.c") \
     X(OPERATE,    "operate",    PATTERN_NONE,     "events/signing.c leader/leader.c leader/settings.c leader/voters.c") \
     X(OWNER,      "owner",      PATTERN_NONE,     "messages/owners.c") \
-    X(JOB,        "job:",       PATTERN_WHOLE,    "kv/signing.c messages/owners.c") \
-    X(STORE,      "store:",     PATTERN_PREFIX,   "kv/access.c kv/signers.c kv/signing.c kv/tombstones.c") \
-    X(STORE_READ, "store-read", PATTERN_NONE,     "create.c kv/signing.c kv/store.c members/data_rights.c members/tags.c")
+    X(JOB,        "job:",       PATTERN_WHOLE,    "kv/key_rights.c messages/owners.c") \
+    X(STORE,      "store:",     PATTERN_PREFIX,   "kv/access.c kv/key_rights.c kv/signers.c kv/signing.c") \
+    X(STORE_READ, "store-read", PATTERN_NONE,     "create.c kv/key_rights.c kv/store.c members/data_rights.c members/tags.c")
 /* clang-format on */
 
 enum pattern_kind {

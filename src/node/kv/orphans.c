@@ -100,18 +100,15 @@ void kv_review_run(selkie_node *node) {
 
 /* ---- Replacing orphans ---- */
 
-bool kv_replaces_later_orphan(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *theirs) {
-    const struct kv_signer *signer = kv_entry_signer(ours);
-    if (signer == NULL || signer->validity != CERTIFICATE_REVOKED || !kv_entry_is_orphan(node, ours)) {
+/* P43.11: otherwise a time in the future would pin the key against members that lack the orphan. */
+bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, uint64_t orphan_time, uint64_t time) {
+    if (signer == NULL || signer->validity != CERTIFICATE_REVOKED || !kv_signer_is_orphaned(node, signer)) {
         return false;
     }
-
-    /* P43.11: otherwise a time in the future would pin the key against members that lack the orphan. */
     const struct authority *authority = trust_find_authority(node, signer->certificate.authority);
     const struct held_revocation *held =
         authority != NULL ? revocation_set_find(&authority->revocations, signer->certificate.name) : NULL;
-    return held != NULL && theirs->time >= held->revocation.before &&
-           ours->time > kv_wall_clock(node) + KV_CLOCK_SKEW_US;
+    return held != NULL && time >= held->revocation.before && orphan_time > kv_wall_clock(node) + KV_CLOCK_SKEW_US;
 }
 
 /* ---- Endorsing (P43.9) ---- */

@@ -23,8 +23,8 @@ void kv_review_init(selkie_node *node);
 /* Timer. */
 void kv_review_run(selkie_node *node);
 
-/* Returns true if an update with an earlier version replaces our entry, because that is an orphan. */
-bool kv_replaces_later_orphan(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *theirs);
+/* Returns true if a record is an orphan that loses even to an earlier valid record, which has `time`. */
+bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, uint64_t orphan_time, uint64_t time);
 
 /* See selkie_node_kv_endorse. */
 int kv_endorse(selkie_node *node, const char *key);

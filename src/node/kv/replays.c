@@ -1,6 +1,6 @@
 #include "node/kv/replays.h"
 
-#include "node/kv/signing.h"
+#include "node/kv/key_rights.h"
 #include "node/kv/store.h"
 
 enum { KV_MEMBER_HORIZONS_FIRST = 16 };

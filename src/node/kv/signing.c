@@ -1,11 +1,11 @@
 #include "node/kv/signing.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/fnv.h"
 #include "base/panic.h"
 #include "node/core/codec.h"
+#include "node/kv/key_rights.h"
 #include "node/kv/store.h"
 #include "node/members/signed_data.h"
 
@@ -13,61 +13,6 @@
 #define KV_WITHHOLD_US SELKIE_S(60) /* the repair has had a dozen tries by then */
 
 /* ---- Rights (P43.3) ---- */
-
-/* Returns what follows the prefix, or NULL if the text does not begin with it. */
-static const char *skip_prefix(const char *text, const char *prefix) {
-    return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
-}
-
-/* The agent keeps the records of a job under selkie/jobs/HASH/. */
-static bool allows_job_key(const char *rights, const char *key) {
-    const char *rest = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "jobs/");
-    if (rest == NULL) {
-        return false;
-    }
-    struct pattern name;
-    for (const char *list = rights; rights_next_pattern(&list, RIGHT_JOB, &name);) {
-        char hash[sizeof "0123456789abcdef/"];
-        snprintf(hash, sizeof hash, "%016" PRIx64 "/", fnv64_add(FNV64_INIT, name.text, name.size));
-        if (skip_prefix(rest, hash) != NULL) {
-            return true;
-        }
-    }
-    return rights_allow(rights, RIGHT_JOB, "");
-}
-
-/* The agent reports the lost instances of a service as selkie/lost/SERVICE, and under selkie/lost/SERVICE/. */
-static bool allows_service_key(const char *rights, const char *key) {
-    const char *rest = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "lost/");
-    char service[SELKIE_KV_KEY_MAX + 1];
-    if (rest == NULL) {
-        return false;
-    }
-    snprintf(service, sizeof service, "%.*s", (int)strcspn(rest, "/"), rest);
-    return rights_allow(rights, RIGHT_SERVICE, service);
-}
-
-static bool is_key_of_member(const char *key, const char *member) {
-    return member != NULL && skip_prefix(skip_prefix(skip_prefix(key, "members/"), member), "/") != NULL;
-}
-
-static const char *terminate_key(char key[SELKIE_KV_KEY_MAX + 1], const struct kv_update *update) {
-    memcpy(key, update->key, update->key_size);
-    key[update->key_size] = '\0';
-    return key;
-}
-
-bool kv_rights_allow(const char *rights, const char *member, const struct kv_update *update) {
-    char key[SELKIE_KV_KEY_MAX + 1];
-    terminate_key(key, update);
-    if (!rights_allow(rights, RIGHT_STORE_READ, NULL)) {
-        return false;
-    }
-    if (rights_allow(rights, RIGHT_STORE, key) || allows_job_key(rights, key)) {
-        return true;
-    }
-    return update->is_ephemeral ? is_key_of_member(key, member) : allows_service_key(rights, key);
-}
 
 bool kv_may_write(const selkie_node *node, const struct kv_update *update) {
     return trust_own(node) == NULL || kv_rights_allow(trust_own(node)->rights, kv_own_name(node), update);
@@ -78,7 +23,7 @@ int kv_require_write(selkie_node *node, const struct kv_update *update) {
     if (trust_is_revoked(node)) {
         return SELKIE_NODE_E_REVOKED;
     }
-    return kv_may_write(node, update) ? 0 : trust_refuse(node, RIGHT_STORE, terminate_key(key, update));
+    return kv_may_write(node, update) ? 0 : trust_refuse(node, RIGHT_STORE, kv_terminate_key(key, update));
 }
 
 /* Returns "" unless the member has signed data. */
@@ -193,7 +138,7 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
         return refuse_update(node, link, update, "has a time that no clock has");
     }
     return kv_rights_allow(certificate->rights, signature->author, update) ||
-           trust_check_right(node, certificate, RIGHT_STORE, terminate_key(key, update));
+           trust_check_right(node, certificate, RIGHT_STORE, kv_terminate_key(key, update));
 }
 
 bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ours, struct kv_update *update) {

@@ -1,13 +1,9 @@
-/* Signs our records, and decides whether a record from elsewhere is authentic and allowed. All checks of the rights to
- * write keys are here (P43.1, P43.3, P43.4). */
+/* Signs our records, and decides whether a record from elsewhere is authentic and allowed (P43.1 to P43.4). */
 #ifndef SELKIE_NODE_KV_SIGNING_H
 #define SELKIE_NODE_KV_SIGNING_H
 
 #include "node/kv/entry.h"
 #include "node/kv/link.h"
-
-/* Returns true if these rights allow the key. `member` is the name of the author, or NULL. */
-bool kv_rights_allow(const char *rights, const char *member, const struct kv_update *update);
 
 /* Returns true if this node may write the key of the update, or has no certificate. */
 bool kv_may_write(const selkie_node *node, const struct kv_update *update);

@@ -135,10 +135,16 @@ static void an_orphan_from_the_future_pins_no_key(void **state) {
     stores_crash(3);
     certified_replay(2);
     stores_set(0, "a", "3");
+    stores_run(SELKIE_MS(200));
+    const struct stores_file file = stores_copy_file(2);
     certified_revoke(0, 3);
     certified_revoke(2, 3);
     stores.network.partition = 0;
     stores_run(SELKIE_S(10));
+    stores_expect_everywhere("a=3");
+    enum selkie_kv_file loaded;
+    assert_int_equal(selkie_node_kv_merge(stores_node(0), file.bytes, file.size, false, &loaded), 0);
+    free(file.bytes);
     stores_expect_everywhere("a=3");
 }
 

@@ -1,0 +1,62 @@
+#include "node/kv/key_rights.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/fnv.h"
+
+/* Returns what follows the prefix, or NULL if the text does not begin with it. */
+static const char *skip_prefix(const char *text, const char *prefix) {
+    return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+/* The agent keeps the records of a job under selkie/jobs/HASH/. */
+static bool allows_job_key(const char *rights, const char *key) {
+    const char *rest = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "jobs/");
+    if (rest == NULL) {
+        return false;
+    }
+    struct pattern name;
+    for (const char *list = rights; rights_next_pattern(&list, RIGHT_JOB, &name);) {
+        char hash[sizeof "0123456789abcdef/"];
+        snprintf(hash, sizeof hash, "%016" PRIx64 "/", fnv64_add(FNV64_INIT, name.text, name.size));
+        if (skip_prefix(rest, hash) != NULL) {
+            return true;
+        }
+    }
+    return rights_allow(rights, RIGHT_JOB, "");
+}
+
+/* The agent reports the lost instances of a service as selkie/lost/SERVICE, and under selkie/lost/SERVICE/. */
+static bool allows_service_key(const char *rights, const char *key) {
+    const char *rest = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "lost/");
+    char service[SELKIE_KV_KEY_MAX + 1];
+    if (rest == NULL) {
+        return false;
+    }
+    snprintf(service, sizeof service, "%.*s", (int)strcspn(rest, "/"), rest);
+    return rights_allow(rights, RIGHT_SERVICE, service);
+}
+
+static bool is_key_of_member(const char *key, const char *member) {
+    return member != NULL && skip_prefix(skip_prefix(skip_prefix(key, "members/"), member), "/") != NULL;
+}
+
+const char *kv_terminate_key(char key[SELKIE_KV_KEY_MAX + 1], const struct kv_update *update) {
+    memcpy(key, update->key, update->key_size);
+    key[update->key_size] = '\0';
+    return key;
+}
+
+bool kv_rights_allow(const char *rights, const char *member, const struct kv_update *update) {
+    char key[SELKIE_KV_KEY_MAX + 1];
+    kv_terminate_key(key, update);
+    if (!rights_allow(rights, RIGHT_STORE_READ, NULL)) {
+        return false;
+    }
+    if (rights_allow(rights, RIGHT_STORE, key) || allows_job_key(rights, key)) {
+        return true;
+    }
+    return update->is_ephemeral ? is_key_of_member(key, member) : allows_service_key(rights, key);
+}
