@@ -239,7 +239,8 @@ class Credentials(_site.Case):
     def revoke(self, web):
         off, cut = self.workers
         off.crash()
-        self.network.divide([cut.agent], [machine.agent for machine in self.site])
+        # ARP still works, or packets that wait for it would hasten the return.
+        self.network.filter(*(f'{side} "{cut.host}" meta l4proto udp drop' for side in ("iifname", "oifname")))
         until(lambda: list(self.app.agent.members().values()).count("failed") == len(self.workers))
         self.revoked.append(web)
         others = [machine for machine in self.site if machine is not web]
