@@ -22,7 +22,7 @@ const char *operator_certified_name(const struct world *world, const struct mach
 }
 
 const char *operator_member_name(const struct machine *machine, char name[NAME_SIZE]) {
-    snprintf(name, NAME_SIZE, "%s%s", machine->name, machine->has_group_suffix ? GROUP_NAME + 1 : "");
+    snprintf(name, NAME_SIZE, "%s%s", machine->name, machine->has_group_suffix ? &GROUP_NAME[1] : "");
     return name;
 }
 

@@ -32,7 +32,7 @@ static struct intruder_plan draw_restricted(const struct plan *plan, struct draw
 static struct intrusion_plan draw_intrusion(const struct plan *plan, struct draw *draw) {
     struct intrusion_plan intrusion = {.principal = draw_restricted(plan, draw)};
     if (draw_chance(draw, 35)) {
-        intrusion.principal.kind = draw_between(draw, INTRUDER_STRANGER, INTRUDER_KEY_HOLDER);
+        intrusion.principal.kind = (enum intruder_kind)draw_between(draw, INTRUDER_STRANGER, INTRUDER_KEY_HOLDER);
         intrusion.principal.may_read_store = intrusion.principal.may_write_store = false;
     }
     intrusion.principal.takes_other_name = draw_chance(draw, 15) || intrusion.principal.kind != INTRUDER_RESTRICTED;
