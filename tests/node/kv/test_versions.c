@@ -41,9 +41,9 @@ static void records_have_the_documented_format(void **state) {
     (void)state;
     EXPECT_FORMAT("\x03", 0, .type = KV_CLOSE);
     EXPECT_FORMAT("\x12\x01\x04\x80\x08\x05\x06" TAG, 0, KV_OPEN,
-                  .opening = {true, false, false, false, 4, 1024, 5, 6, TAG_NUMBER, 0});
+                  .opening = {true, false, false, false, 4, 1024, 5, 6, TAG_NUMBER, 0, 0});
     EXPECT_FORMAT("\x13\x0e\x04\x01\x02\x03" TAG, 0, KV_ACCEPT,
-                  .opening = {false, true, true, true, 4, 1, 2, 3, TAG_NUMBER, 0});
+                  .opening = {false, true, true, true, 4, 1, 2, 3, TAG_NUMBER, 0, 0});
     EXPECT_FORMAT("\x14\x04\xac\x02" TAG "\x03\x01\x02kon", 0, KV_UPDATE,
                   .update = {"k", "on", 1, 2, 300, TAG_NUMBER, .ttl_us = 2001, .is_estimated = true});
     EXPECT_FORMAT("\x14\x03\x01" TAG "\x01\x01\0k", 0, KV_UPDATE,
