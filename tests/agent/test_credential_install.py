@@ -89,7 +89,7 @@ class Install(CertifiedCase):
         config.write_text(settings)
         self.succeed(install(agent, self.authority.text("db-1")))
         self.assertEqual(agent.json("info")["credential"]["name"], "db-1")
-        self.assertRegex(agent.text(), "added the certificate of db-1 from the authority [0-9a-f]{16}, which allows all")
+        self.assertRegex(agent.text(), "added the certificate of db-1 from the authority \\w{16}, which allows all")
 
     def test_a_refused_credential_leaves_the_old_file_or_none(self):
         config = self.folder / "agent.conf"

@@ -297,6 +297,7 @@ static void a_hostile_peer_draws_limited_replies(void **state) {
     envelope_send(node_of(1), &network.members[0].address, batch.payload, batch.size);
     network_run(&network, SELKIE_MS(100));
     assert_int_equal(node_of(0)->stats.revocations_ignored, 1);
+    assert_int_equal(network_logged(&network, 0, "ignored a revocation from 10.0.0.2:7946: its signature"), 1);
     assert_int_equal(disks[0].calls, 400);
 }
 
