@@ -179,7 +179,7 @@ static void roll_back(struct agent *agent, const struct previous *previous) {
 static void follow_credential(struct agent *agent, const struct agent_options *options) {
     snprintf(agent->options.name, sizeof agent->options.name, "%s", own_member(agent->member.node).name);
     revocations_choose_path(agent, options);
-    revocations_load(agent);
+    revocations_apply_file(agent);
     revocations_log_self(agent);
     notify_own_data(agent);
 }

@@ -43,7 +43,7 @@ void revocations_choose_path(struct agent *agent, const struct agent_options *op
 
 /* The node sends each line that it is given to all members, so the known ones are left out. Line by line, because a
  * damaged line fails the whole call. */
-void revocations_load(struct agent *agent) {
+void revocations_apply_file(struct agent *agent) {
     struct selkie_revocation revocation;
     struct error ignored;
     char *text = text_file_read(agent->revocations.path, &ignored), *rest;

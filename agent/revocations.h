@@ -22,7 +22,7 @@ struct agent;
 void revocations_choose_path(struct agent *agent, const struct agent_options *options);
 
 /* Applies the stored lines that the node lacks: it keeps none of an authority while it does not trust it. */
-void revocations_load(struct agent *agent);
+void revocations_apply_file(struct agent *agent);
 
 /* Logs once that this member is revoked, and what follows from it. */
 void revocations_log_self(struct agent *agent);

@@ -187,7 +187,7 @@ EXEMPT = {
     "agent/validate.c": "a constant address, and settings that were accepted",
     "agent/settings/origins.c:report_override": "settings that were accepted",
     "agent/reload.c:withdraw_removed": "tags that tag_list.c has accepted",
-    "agent/revocations.c:revocations_load": "the agent's own file, whose lines the library parses",
+    "agent/revocations.c:revocations_apply_file": "the agent's own file, whose lines the library parses",
     "agent/settings/credential.c:format_group_name": "settings that were accepted",
     "src/uv/revocation_file.c": "the member's own file, whose lines are only compared",
     "agent/banner.c": "settings that were accepted",
