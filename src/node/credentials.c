@@ -22,7 +22,7 @@ int credentials_init(selkie_node *node, const char *text, const char *revocation
     const int error = trust_set_credential(node, &credential);
     signed_data_set_hooks(node);
     sodium_memzero(&credential, sizeof credential);
-    return error == 0 && revocations != NULL ? revocations_load(node, revocations) : error;
+    return error == 0 && revocations != NULL ? revocations_from_options(node, revocations) : error;
 }
 
 /* Returns the error for a change to this certificate, which may be empty. */

@@ -25,7 +25,7 @@ static void report_damage(selkie_node *node, const char *text, const char *end) 
 }
 
 /* A damaged line must not keep the node from starting, or from applying the other lines. */
-int revocations_load(selkie_node *node, const char *text) {
+int revocations_from_options(selkie_node *node, const char *text) {
     const char *const start = text;
     struct revocation_line line;
     for (enum parse_result result; (result = revocation_parse_next(&text, &line)) != PARSE_END;) {

@@ -41,7 +41,7 @@ struct revocations {
 /* ---- revocations.c ---- */
 
 /* Adds the lines of an earlier run, which are neither reported nor gossiped. Returns 0 or NO_MEMORY. */
-int revocations_load(selkie_node *node, const char *text);
+int revocations_from_options(selkie_node *node, const char *text);
 
 /* See selkie_node_revoke. */
 int revocations_import(selkie_node *node, const char *text);
