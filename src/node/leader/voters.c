@@ -148,9 +148,10 @@ bool voters_next(const selkie_node *node, const struct election *election, struc
 
 /* ---- Counting ---- */
 
-/* A failed member counts, because it may be running on the other side of a partition. */
+/* A failed member counts, because it may be running on the other side of a partition. Gossip can make a revoked
+ * one active again, with its revoked data (P41.9). */
 static bool may_be_running(const selkie_node *node, const struct selkie_member *member) {
-    bool has_left = member_has_left(node, member);
+    bool has_left = member_has_left(node, member) || signed_data_is_revoked(node, member->slot);
     return !has_left && !duplicate_names_is_replaced(node, member->slot) &&
            !selkie_inet_same_address(member->identity, node_self(node));
 }

@@ -195,6 +195,27 @@ static void a_revoked_member_has_left_until_it_gets_a_newer_certificate(void **s
     assert_int_equal(network_logged(&network, 0, "a revoked name is back"), 1);
 }
 
+/* Rules: P41.9 */
+static void a_revoked_member_that_is_gossiped_as_alive_is_no_voter(void **state) {
+    (void)state;
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db"};
+    struct selkie_node_election election;
+    signers_form(3, "all", 0);
+    assert_int_equal(selkie_node_join_election(node_of(0), &options), 0);
+    assert_int_equal(selkie_node_join_election(node_of(1), &options), 0);
+    signers_agree(SELKIE_S(10));
+    struct selkie_inet next = *node_self(node_of(1));
+    selkie_inet_set_generation(&next, selkie_inet_generation(&next) + 1);
+    revoke(0, "m1", SERIAL + 1);
+    network_run(&network, SELKIE_S(5));
+    update_relay(2, 0, next);
+    network_run(&network, SELKIE_MS(10));
+    assert_int_equal(network_status(&network, 0, 1), -1);
+    assert_true(selkie_node_election(node_of(0), "db", &election));
+    assert_int_equal(election.voters, 1);
+    assert_int_equal(election.candidates, 1);
+}
+
 /* Rules: P41.8, P41.9 */
 static void a_failed_member_that_is_revoked_has_left(void **state) {
     (void)state;
@@ -361,6 +382,7 @@ int main(void) {
         NETWORK_TEST(another_certified_name_renews_the_identity),
         NETWORK_TEST(a_member_that_moves_signs_for_its_new_identity),
         NETWORK_TEST(a_revoked_member_has_left_until_it_gets_a_newer_certificate),
+        NETWORK_TEST(a_revoked_member_that_is_gossiped_as_alive_is_no_voter),
         NETWORK_TEST(a_failed_member_that_is_revoked_has_left),
         NETWORK_TEST(data_from_the_snapshot_is_checked),
         NETWORK_TEST(migration_and_rollback_lose_no_member),
