@@ -133,7 +133,10 @@ void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, stru
     if (update->ttl_us == 0 || (is_held && !ours->is_tombstone)) {
         return; /* a copy has the time that our entry has left */
     }
-    const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), update->signature.ttl_us);
+
+    /* The signed TTL can be any number, but links and files take no record with more time left than the limit. */
+    const uint64_t longest_us = min_u64(update->signature.ttl_us, SELKIE_KV_TTL_MAX);
+    const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), longest_us);
     const uint64_t latest_us = is_held ? expected_us : time_until(node, latest_end(node, update));
     update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, KV_CLOCK_SKEW_US));
     if (kv_is_synced(node) && !update->is_ephemeral && update->ttl_us > latest_us) {

@@ -159,6 +159,15 @@ static void a_withheld_value_does_not_get_its_whole_ttl(void **state) {
     assert_true(stores_entry(0, "grant").ttl_us <= HOURS(1));
 }
 
+/* Rules: P43.5 */
+static void a_signed_ttl_beyond_the_limit_breaks_no_link_or_file(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "store:x", "all"), LIMIT);
+    certified_forge(1, (struct kv_update){"x", "1", .time = stores_wall_clock(1), .ttl_us = HOURS(1),
+                                          .signature = {.author = "m1", .ttl_us = 2 * SELKIE_KV_TTL_MAX}});
+    assert_true(stores_update(2, "x").ttl_us <= SELKIE_KV_TTL_MAX);
+}
+
 /* Rules: P43.15 */
 static void a_deleted_ephemeral_entry_does_not_return(void **state) {
     (void)state;
@@ -263,6 +272,7 @@ int main(void) {
         STORES_TEST(a_relay_cannot_end_a_value_with_its_renewal),
         STORES_TEST(an_expired_value_is_remembered_until_its_replay_is_refused),
         STORES_TEST(a_withheld_value_does_not_get_its_whole_ttl),
+        STORES_TEST(a_signed_ttl_beyond_the_limit_breaks_no_link_or_file),
         STORES_TEST(a_deleted_ephemeral_entry_does_not_return),
         STORES_TEST(a_restricted_flood_stalls_nobody),
         STORES_TEST(invented_certificates_take_bounded_memory),
