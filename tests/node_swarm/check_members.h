@@ -7,7 +7,7 @@
  *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data.
  *   members-calm      In a settled cluster with credentials, no member goes down: not by the operator's procedures,
  *                     the renewal of sessions, an intruder that is alone, or anything that an outsider replays or
- *                     forges. With a latency of up to 40 ms, none is even suspected. */
+ *                     forges. With three members and up to 40 ms of latency, none is even suspected. */
 #ifndef NODE_SWARM_CHECK_MEMBERS_H
 #define NODE_SWARM_CHECK_MEMBERS_H
 

@@ -73,21 +73,20 @@ uint64_t kv_rivals(const struct world *world, unsigned key, uint64_t number) {
 
 /* ---- Orphans ---- */
 
-/* An endorsed copy replaces later orphans of its certificate, and then loses to whatever is later than itself. So the
- * writes from the first to the last of these have no order any more. */
+/* An orphan from the future loses to every write after its revocation (P43.11), and its endorsed copy wins again. So the
+ * writes between the two have no order any more. */
 static void dissolve_order(const struct world *world, unsigned key, uint64_t revoked, uint64_t before) {
-    uint64_t first_time = before, last_time = 0, between = 0;
+    uint64_t last_time = 0, between = 0;
     FOR_EACH_WRITE(revoked, number) {
-        first_time = smaller(first_time, kv_write_of(world, key, number)->earliest_time);
         last_time = larger(last_time, kv_write_of(world, key, number)->latest_time);
     }
-    FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
+    FOR_EACH_WRITE(last_time > before ? world->kv.keys[key].accepted : 0, number) {
         const struct kv_write *write = kv_write_of(world, key, number);
-        between |= write->latest_time >= first_time && write->earliest_time <= last_time ? bit((unsigned)number) : 0;
+        between |= write->latest_time >= before && write->earliest_time <= last_time ? bit((unsigned)number) : 0;
     }
     FOR_EACH_WRITE(between, number) {
         struct kv_write *write = kv_write_of(world, key, number);
-        write->earliest_time = smaller(write->earliest_time, first_time);
+        write->earliest_time = smaller(write->earliest_time, before);
         write->replaces &= ~between;
         write->may_return = true;
     }
