@@ -336,21 +336,29 @@ static void end_with_error(selkie_node *node, struct outgoing_request *request, 
     end_request(node, request, (struct selkie_node_response){.error = error, .responder = request->to, .payload = ""});
 }
 
+/* Without a name, we asked another member while we had a shared key, which we may have removed since. */
+static bool was_asked(const selkie_node *node, const struct received *received, const struct selkie_inet *receiver,
+                      uint64_t name) {
+    if (!node_same_identity(&received->sender, receiver)) {
+        return false;
+    }
+    return name != 0 ? certified_sender_was_asked(node, intake_sender(node, received), name)
+                     : !selkie_inet_same_address(receiver, node_self(node));
+}
+
 /* P42.21: any member can guess an ID. Under a shared key it could claim any identity as well. */
 static bool is_from_receiver(const selkie_node *node, const struct outgoing_request *request,
                              const struct received *received) {
-    const struct certified_sender *certified = intake_sender(node, received);
-    if (certified_sender_name(certified) == NULL) {
+    if (certified_sender_name(intake_sender(node, received)) == NULL) {
         return true;
     }
     for (unsigned i = 0; i < request->message->owner_count; i++) {
-        if (node_same_identity(&received->sender, &message_owners(request->message)[i]) &&
-            certified_sender_was_asked(node, certified, request->owner_names[i])) {
+        if (was_asked(node, received, &message_owners(request->message)[i], request->owner_names[i])) {
             return true;
         }
     }
-    return node_same_identity(&received->sender, &request->to) &&
-           certified_sender_was_asked(node, certified, request->to_name);
+    const bool has_receiver = request->state == REQUEST_SENT || request->to_name != 0;
+    return has_receiver && was_asked(node, received, &request->to, request->to_name);
 }
 
 /* The response of an earlier owner is as good as any, but its refusal is out of date. `received` is NULL for our own

@@ -280,7 +280,8 @@ void kv_on_synced(struct process *process) {
     if (process->kv.synced_us != NEVER || !selkie_node_kv_is_synced(process->node) || is_early) {
         violate(world, KV_SYNCED, NO_SUBJECTS, "%s is told that it is synced: again, wrongly, or early", process->name);
     }
-    if (process->kv.has_file_aside && is_first_to_sync(process) && !intruders_could_relay_since(world, process->kv.created_us)) {
+    if (process->kv.has_file_aside && is_first_to_sync(process) &&
+        !intruders_could_relay_since(world, process->kv.created_us)) {
         violate(world, KV_SYNCED, NO_SUBJECTS, "%s is synced by itself, but has a file aside", process->name);
     }
     kv_entries_observe_all(process);
