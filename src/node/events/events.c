@@ -101,7 +101,7 @@ static void event_queue_free(selkie_node *node) {
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and this far once per CLOCK_LEAP_INTERVAL */
 #define CLOCK_LEAP_INTERVAL SELKIE_S(600)
 #define CLOCK_CEILING (UINT64_C(1) << 60)  /* with credentials, plus the wall clock */
-#define CLOCK_PUSH_MAX (UINT64_C(1) << 32) /* what members without an event right can add at once */
+#define CLOCK_PUSH_MAX (UINT64_C(1) << 22) /* what members without an event right can add at once: 4 s of catching up */
 
 enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spreads in about a second */
 
@@ -168,24 +168,27 @@ static bool push_clock(selkie_node *node, uint64_t clock) {
     return events->clock == clock;
 }
 
-/* P42.14: a hostile member could use up the leaps of P32.16, and so move a sender's clock out of the others' reach.
- *
- * A joiner with an event right may find only members without one. It can take their clock, because all will follow its
- * own. The lower ceiling keeps it within the reach of any wall clock. */
+/* P42.14: a hostile member could use up the leaps of P32.16, and so move a sender's clock out of the others' reach. */
 static bool follow_certified_clock(selkie_node *node, uint64_t clock, const struct certificate *source) {
+    if (!may_send_events(source)) {
+        return push_clock(node, clock);
+    }
+    if (!is_below_ceiling(node, clock, CLOCK_CEILING)) {
+        return false;
+    }
+    node->events.clock = clock;
+    return true;
+}
+
+/* All will follow the joiner's clock. The lower ceiling keeps it within the reach of any wall clock. */
+bool events_adopt_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
-    if (may_send_events(source)) {
-        events->clock = is_below_ceiling(node, clock, CLOCK_CEILING) ? clock : events->clock;
-        return events->clock == clock;
+    if (events->knows_clock || !may_send_events(trust_own(node)) || !is_below_ceiling(node, clock, CLOCK_CEILING / 2)) {
+        return false;
     }
-    if (push_clock(node, clock)) {
-        return true;
-    }
-    if (!events->knows_clock && may_send_events(trust_own(node)) && is_below_ceiling(node, clock, CLOCK_CEILING / 2)) {
-        events->clock = clock;
-        events->must_spread_clock = true;
-    }
-    return events->clock == clock;
+    events->clock = clock;
+    events->must_spread_clock = true;
+    return true;
 }
 
 /* A malicious member could move the clock to its maximum, after which no event can be sent. With rate-limited leaps

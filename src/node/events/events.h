@@ -98,6 +98,10 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
  * far ahead for now. */
 bool events_advance_clock(selkie_node *node, uint64_t clock, const struct certificate *source);
 
+/* For a joiner with an event right that finds only members without one: takes a clock that events_advance_clock has
+ * refused. Returns false if this is no such joiner, or the clock is too high. */
+bool events_adopt_clock(selkie_node *node, uint64_t clock);
+
 /* Handles an event from gossip or repair. It must not be a marker. */
 enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size);
 

@@ -134,14 +134,15 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     if (!selkie_get_u64(&reader, &ours.salt)) {
         return;
     }
-    const bool has_clock = events_advance_clock(node, clock, node->peer != NULL ? &node->peer->certificate : NULL);
+    const bool has_clock = events_advance_clock(node, clock, node->peer != NULL ? &node->peer->certificate : NULL) ||
+                           (!events->knows_clock && may_give_base(node) && events_adopt_clock(node, clock));
     if (!has_clock && trust_accepts_unsigned(node)) { /* otherwise the signer of each event decides (P42.14) */
         return;
     }
     if (has_clock && (flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
         receive_base(node, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
     }
-    if ((flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
+    if (has_clock && (flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
         finish_clock_check(node, from);
     }
     for (uint32_t i = 0; i < events->log.count; i++) {

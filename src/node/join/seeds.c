@@ -85,7 +85,7 @@ static bool target_is_missing(const selkie_node *node, const struct target *targ
 static void note_whether_left(const selkie_node *node, struct target *target) {
     struct selkie_member member;
     if (selkie_find(node->engine, member_at(target), &member)) {
-        target->left = member.state == SELKIE_DOWN && (member.flags & SELKIE_LEFT) != 0;
+        target->left = member_has_left(node, &member);
     }
 }
 

@@ -110,10 +110,15 @@ static bool get_member_named(const selkie_node *node, uint32_t slot, const char 
            strcmp(history_name(node, member), name) == 0;
 }
 
+/* Gossip can revive a revoked member in the engine. */
+static bool is_live_holder(const selkie_node *node, const struct selkie_member *member) {
+    return member->state != SELKIE_DOWN && !signed_data_is_missing(node, member);
+}
+
 static bool next_live(const selkie_node *node, const char *name, uint32_t *link, struct selkie_member *member) {
     uint32_t hash = name_index_hash(name);
     while (name[0] != '\0' && (*link = name_index_next(node, hash, *link)) != 0) {
-        if (get_member_named(node, *link - 1, name, member) && member->state != SELKIE_DOWN) {
+        if (get_member_named(node, *link - 1, name, member) && is_live_holder(node, member)) {
             return true;
         }
     }
@@ -158,7 +163,7 @@ bool duplicate_names_find_live(const selkie_node *node, const struct selkie_memb
     for (uint32_t link = 0; (link = name_index_next(node, hash, link)) != 0;) {
         const struct member_history *other = history_find(node, link - 1);
         if (!slots_find(node, link - 1)->reported.waits_for_data && !have_overlapped(history, other->known_since) &&
-            get_member_named(node, link - 1, name, &member) && member.state != SELKIE_DOWN &&
+            get_member_named(node, link - 1, name, &member) && is_live_holder(node, &member) &&
             start_time_of(&member) > latest) {
             latest = start_time_of(&member);
             *live = member;

@@ -281,8 +281,8 @@ static void end_section(const struct selkie_writer *writer, struct selkie_writer
     selkie_put_u32(&size_field, (uint32_t)(writer->next - size_field.next - 4));
 }
 
-static bool is_usable_as_seed(const struct selkie_member *member, bool failed) {
-    return failed ? member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) == 0 : member->state != SELKIE_DOWN;
+static bool is_usable_as_seed(const selkie_node *node, const struct selkie_member *member, bool failed) {
+    return failed ? member->state == SELKIE_DOWN && !member_has_left(node, member) : member->state != SELKIE_DOWN;
 }
 
 /* Writes either the active or the failed members, up to a total of SNAPSHOT_MEMBERS_MAX. Returns the new total. */
@@ -291,7 +291,7 @@ static uint32_t put_members(const selkie_node *node, struct selkie_writer *write
     struct selkie_member member;
     while (count < SNAPSHOT_MEMBERS_MAX && selkie_next(node->engine, &cursor, &member)) {
         struct selkie_inet identity = node_identity_of(&member);
-        if (is_usable_as_seed(&member, failed)) {
+        if (is_usable_as_seed(node, &member, failed)) {
             codec_put_marked_identity(writer, &identity);
             count++;
         }

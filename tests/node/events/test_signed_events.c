@@ -385,6 +385,36 @@ static void a_sender_that_joins_gets_a_high_clock_from_members_without_event_rig
     RUN_UNTIL(all_have(1), SELKIE_S(3));
 }
 
+/* Member 1 follows member 0 without using its allowance, and can then be pushed further than member 0 can follow. */
+/* Rules: P42.14 */
+static void a_member_that_is_pushed_ahead_of_all_senders_loses_no_event(void **state) {
+    (void)state;
+    init(false, "none");
+    signers_issue(1, 0, "none");
+    signers_start();
+    for (unsigned i = 0; i < HOSTILE; i++) {
+        if (i != 1) {
+            send_known(i, UINT64_C(1) << 40, 0);
+        }
+    }
+    assert_int_equal(send_event(0, "deploy"), 0);
+    RUN_UNTIL(all_have(1), SELKIE_S(3));
+    send_known(1, UINT64_C(1) << 40, 0);
+    const struct crafted empty = craft(HOSTILE, HOSTILE, EVENT_KIND_EMPTY, "", node_of(1)->events.clock, 0);
+    relay(HOSTILE, 1, &empty);
+    signers_revoke(0, HOSTILE);
+    network_crash(&network, HOSTILE);
+    network_run(&network, SELKIE_S(30));
+    network_crash(&network, 1);
+    network_start(&network, 1, "10.0.0.1");
+    for (unsigned i = 2; i < 10; i++) {
+        network_run(&network, SELKIE_S(600));
+        assert_int_equal(send_event(0, "deploy"), 0);
+        network_run(&network, SELKIE_S(5));
+    }
+    assert_true(all_have(9));
+}
+
 /* Makes member 0 wait for its base again, as when it has just joined. */
 static void rejoin(void) {
     node_of(0)->events.knows_clock = false;
@@ -450,6 +480,7 @@ int main(void) {
         NETWORK_TEST(a_base_that_is_too_high_soon_raises_the_clocks_of_the_others),
         NETWORK_TEST(members_of_a_migration_get_each_others_events),
         NETWORK_TEST(a_member_without_event_rights_cannot_move_a_clock_out_of_reach),
+        NETWORK_TEST(a_member_that_is_pushed_ahead_of_all_senders_loses_no_event),
         NETWORK_TEST(a_sender_that_joins_gets_a_high_clock_from_members_without_event_rights),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
