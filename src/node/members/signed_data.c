@@ -166,7 +166,12 @@ bool signed_data_is_missing(const selkie_node *node, const struct selkie_member 
         return false;
     }
     const struct data_signer *signer = signer_of(node, member->slot);
-    return signer != NULL ? signer->is_revoked && member->state != SELKIE_DOWN : !trust_accepts_unsigned(node);
+    if (signer == NULL) {
+        return !trust_accepts_unsigned(node);
+    }
+    size_t size; /* a member that returns has no data if memory was short when it failed */
+    return member->state != SELKIE_DOWN &&
+           (signer->is_revoked || (!trust_accepts_unsigned(node) && history_data(node, member, &size) == NULL));
 }
 
 bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member *member) {
