@@ -68,7 +68,7 @@ static void send_revocations(unsigned first, unsigned count, size_t changed) {
         const char *next = text;
         struct revocation_line line;
         FUZZ_MUST(selkie_revocation_issue(text, authority, name, 2) == NULL);
-        FUZZ_MUST(revocation_parse_next(&next, &line) == LINE_READ);
+        FUZZ_MUST(revocation_parse_next(&next, &line) == PARSE_READ);
         selkie_put_u64(&writer, trust_own(hostile.node)->authority);
         selkie_put(&writer, line.revocation.bytes, line.revocation.size);
     }

@@ -1,5 +1,6 @@
 """What the libraries show, need and keep: only selkie_* leaves them; base, engine and codec need four functions of
-the C library and selkie_panic; there are no writable globals, except those that fork handlers need."""
+the C library and selkie_panic; there are no writable globals, except those that fork handlers need, and
+one thread-local text, which works like errno."""
 
 import re
 import sys
@@ -10,7 +11,7 @@ NEEDS = {"memcpy", "memmove", "memset", "memcmp", "selkie_panic", "_GLOBAL_OFFSE
 FREESTANDING = ["base", "engine", "codec"]
 # pthread_atfork passes no context to its handlers, so they find the running members through these.
 FORK_STATICS = "once|handlers_error|registry|registry_lock|cached_process_id"
-FOR_FORK = re.compile(rf"thread: \.bss\.(\w+\.)?({FORK_STATICS})(\.\d+)? is writable")
+ALLOWED = re.compile(rf"thread: \.(bss\.(\w+\.)?({FORK_STATICS})(\.\d+)?|tbss\.missing_right) is writable")
 LIBRARIES = ["libselkie", "libselkie-sim", "libselkie-node", "libselkie-sim-node", "libselkie-uv", "libselkie-thread"]
 
 
@@ -68,4 +69,4 @@ for name in sorted(set(re.findall(r"SELKIE_API[^;]*?\b(selkie_\w+)\(", _tree.wit
 
 for library in [*FREESTANDING, "parts", "sim", "node", "sim_node", "uv", "thread"]:
     complaints += [f"{library}: {section} is writable" for section in writable(library)]
-_tree.finish([complaint for complaint in complaints if not FOR_FORK.fullmatch(complaint)], len(leaves), "symbols")
+_tree.finish([complaint for complaint in complaints if not ALLOWED.fullmatch(complaint)], len(leaves), "symbols")
