@@ -14,8 +14,8 @@ Seeds = Iterator[tuple[str, bytes]]
 # ---- Records: docs/protocol.md, section 39 ----
 
 CLOSE = 3
-OPEN, ACCEPT, UPDATE, SUMS, LIST, LISTS_END, CHECKED, SYNCED, MARK, CLUSTER, CERTIFICATE = range(18, 29)
-TOMBSTONE, LASTING, ESTIMATED, EPHEMERAL, SIGNED = 1, 2, 4, 8, 16
+OPEN, ACCEPT, UPDATE, SUMS, LIST, LISTS_END, CHECKED, SYNCED, MARK, CLUSTER, CERTIFICATE, HORIZON = range(18, 30)
+TOMBSTONE, LASTING, ESTIMATED, EPHEMERAL, SIGNED, RELAYED = 1, 2, 4, 8, 16, 32
 LATE = 2**55  # a time after all writes of the nodes
 LAST_HASH = 2**64 - 1
 
@@ -56,9 +56,10 @@ def signature(flags: int = 0, ttl_us: int = 0, author: bytes = b"a", rest: bytes
 
 SIGNED_UPDATES = (
     bytes([CERTIFICATE]) + UNTRUSTED,
+    bytes([HORIZON]) + number(LATE) + UNTRUSTED,
     update(b"s", b"value", SIGNED) + signature(),
     update(b"t", b"", SIGNED | TOMBSTONE, 5000) + signature(0, 1, rest=bytes(96)),
-    update(b"u", b"", SIGNED, 1) + signature(0, 1000),
+    update(b"u", b"", SIGNED | RELAYED, 1) + signature(0, 1000),
 )
 UPDATES = (
     update(b"a", b"value")
@@ -68,11 +69,12 @@ UPDATES = (
 )
 INVALID = (
     b"\0",
-    bytes([CERTIFICATE + 1]),
+    bytes([HORIZON + 1]),
     bytes([CLUSTER, 0, 0]) + hashes(),
     open_record(),
     bytes([UPDATE, 0]) + b"\x80" * 10,
-    update(b"a", flags=32),
+    update(b"a", flags=RELAYED),
+    update(b"a", flags=64),
     update(b"a", time=2**62),
     update(b"a", flags=EPHEMERAL, member=identity(3)),
     update(b"a", flags=EPHEMERAL, member=bytes(13)),

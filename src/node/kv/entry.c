@@ -45,7 +45,8 @@ struct kv_entry *kv_entry_new(selkie_node *node, const struct kv_update *update)
                                .is_ephemeral = update->is_ephemeral,
                                .is_tombstone = update->is_tombstone,
                                .is_lasting = update->is_lasting,
-                               .is_estimated = update->is_estimated};
+                               .is_estimated = update->is_estimated,
+                               .is_relayed = update->is_relayed};
     struct selkie_writer out = {(unsigned char *)entry->bytes, size, false};
     selkie_put(&out, update->key, update->key_size);
     selkie_put_u8(&out, 0);
@@ -111,7 +112,8 @@ struct kv_update kv_entry_to_update(const selkie_node *node, const struct kv_ent
                                .is_ephemeral = entry->is_ephemeral,
                                .is_tombstone = entry->is_tombstone,
                                .is_lasting = entry->is_lasting,
-                               .is_estimated = entry->is_estimated};
+                               .is_estimated = entry->is_estimated,
+                               .is_relayed = entry->is_relayed};
     if (entry->is_ephemeral) {
         update.member = *kv_entry_member(entry);
     }

@@ -118,7 +118,7 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
     while (next_in_block(reader->is_legacy, &records, &record)) {
         const bool is_shared_update = record.type == KV_UPDATE && !record.update.is_ephemeral;
         const bool is_legacy = record.type == KV_LEGACY_LIST || record.type == KV_LEGACY_DELTA_END;
-        if (!is_shared_update && !is_legacy && record.type != KV_CERTIFICATE) {
+        if (!is_shared_update && !is_legacy && record.type != KV_CERTIFICATE && record.type != KV_HORIZON) {
             return false;
         }
         has_updates = has_updates || is_shared_update;

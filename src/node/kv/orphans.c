@@ -74,6 +74,11 @@ static void review_other_entry(selkie_node *node, struct kv_entry *entry) {
 
 void kv_review_run(selkie_node *node) {
     struct kv_review *review = &node->kv->review;
+    if (node->kv->signers.has_unverified) { /* until they are verified, we cannot tell the orphans */
+        kv_review(node);
+        kv_wake(node);
+        return;
+    }
     for (unsigned steps = 0; review->is_running; steps++) {
         if (steps >= KV_REVIEW_STEPS) {
             kv_wake(node);
@@ -148,6 +153,7 @@ int kv_endorse(selkie_node *node, const char *key) {
     if (signer == NULL) {
         copy.signature = describe_unsigned_write(node, &copy);
     }
+    copy.is_relayed = false; /* we vouch for it, so that members which have joined since can get it */
     copy.signature.endorsements = (uint8_t)min_u64(copy.signature.endorsements + UINT64_C(1), UINT8_MAX);
     const uint8_t source = entry->source; /* the copy of an early write can still lose (P39.26) */
     entry = kv_put_signed(node, entry, copy);

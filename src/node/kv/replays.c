@@ -55,7 +55,7 @@ void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombsto
     const uint64_t time = is_restricted ? kv_tombstones_limit_horizon(node, tombstone->time) : tombstone->time;
     kv_tombstones_raise_horizon(node, time);
     if (is_restricted && time < tombstone->time) {
-        signer->horizon = max_u64(signer->horizon, min_u64(tombstone->time, kv_wall_clock(node)));
+        kv_signer_raise_horizon(node, signer, tombstone->time);
     }
 }
 
@@ -66,18 +66,32 @@ void kv_replays_note_abandoned(selkie_node *node, const struct kv_entry *value) 
     }
 }
 
+/* Clocks may differ by the lifetime of a brief tombstone. */
+static bool is_far_ahead(const selkie_node *node, uint64_t time) {
+    return time > kv_wall_clock(node) + node->kv->tombstones.brief_us;
+}
+
+/* A horizon is far ahead if our clock has stepped back. We cannot tell which time was right, so we keep the horizon,
+ * but let through what is recent by our clock. */
+static bool is_covered(const selkie_node *node, uint64_t time, uint64_t horizon) {
+    const bool is_recent = time > kv_tombstones_limit_horizon(node, time) && !is_far_ahead(node, time);
+    return time <= horizon && !(is_recent && is_far_ahead(node, horizon));
+}
+
 static bool is_behind_horizon(const selkie_node *node, const struct kv_update *update) {
     const struct kv_tombstones *tombstones = &node->kv->tombstones;
     if (update->is_ephemeral) {
         const struct kv_member_horizon *horizon = find_member_horizon(node, &update->member);
-        return horizon != NULL && update->time <= horizon->time;
+        return horizon != NULL && is_covered(node, update->time, horizon->time);
     }
     LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
-        if (update->time <= signer->horizon && kv_rights_allow(signer->certificate.rights, NULL, update)) {
+        if (update->time <= signer->horizon && is_covered(node, update->time, signer->horizon) &&
+            kv_rights_allow(signer->certificate.rights, NULL, update)) {
             return true;
         }
     }
-    return update->time <= max_u64(tombstones->horizon, tombstones->claimed_horizon);
+    return is_covered(node, update->time, tombstones->horizon) ||
+           is_covered(node, update->time, tombstones->claimed_horizon);
 }
 
 /* ---- Replays (P43.6) ---- */
@@ -92,7 +106,6 @@ static uint64_t time_until(const selkie_node *node, uint64_t time) {
     return time - min_u64(time, kv_wall_clock(node));
 }
 
-/* Clocks may differ by the lifetime of a brief tombstone. */
 static uint64_t latest_end(const selkie_node *node, const struct kv_update *update) {
     return signed_end(update) + node->kv->tombstones.brief_us;
 }
@@ -105,14 +118,25 @@ bool kv_replays_need_tombstone(const selkie_node *node, const struct kv_entry *t
     return update.signature.ttl_us != 0 && time_until(node, latest_end(node, &update)) > 0;
 }
 
-bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
-    const bool has_ttl = update->signature.ttl_us != 0;
-    if (!kv_is_synced(node)) {
+/* A relay can make up that a value has expired. If the write itself is far in our future, our clock tells nothing, and
+ * we only defend a value that the cluster has. */
+static bool is_early_expiry(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
+    const bool has_expired = update->is_tombstone && update->signature.ttl_us != 0;
+    if (!has_expired || (ours != NULL && kv_entry_has_version(ours, update))) {
         return false;
     }
-    if (ours != NULL && update->is_tombstone) { /* the relay may have made up that the value has expired */
-        return !ours->is_tombstone && has_ttl && !kv_entry_has_version(ours, update) &&
-               time_until(node, signed_end(update)) > KV_CLOCK_SKEW_US;
+    const bool would_end_value = kv_is_synced(node) && ours != NULL && !ours->is_tombstone;
+    return time_until(node, signed_end(update)) > KV_CLOCK_SKEW_US &&
+           (would_end_value || !is_far_ahead(node, update->time));
+}
+
+bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
+    const bool has_ttl = update->signature.ttl_us != 0;
+    if (is_early_expiry(node, ours, update)) {
+        return true;
+    }
+    if (!kv_is_synced(node) || (ours != NULL && update->is_tombstone)) {
+        return false;
     }
     if (ours != NULL && kv_entry_has_version(ours, update)) {
         return ours->is_tombstone && has_ttl && time_until(node, signed_end(update)) == 0;

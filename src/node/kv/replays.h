@@ -25,7 +25,7 @@ void kv_replays_note_abandoned(selkie_node *node, const struct kv_entry *value);
 /* Returns true if only this tombstone keeps its expired value from being replayed. */
 bool kv_replays_need_tombstone(const selkie_node *node, const struct kv_entry *tombstone);
 
-/* Returns true if only a writer of the key may send us this update. `ours` may be NULL. */
+/* Returns true if we must refuse this update when it is relayed (P43.17). `ours` may be NULL. */
 bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update);
 
 /* These bring the time that is left close to what the signature and our clock say. */

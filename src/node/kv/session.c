@@ -62,6 +62,17 @@ static void receive_certificate(selkie_node *node, struct kv_link *link, const s
     }
 }
 
+/* P43.15: a starting member depends on its neighbour anyway. Any other would let it hold up the writes of others. */
+static void receive_horizon(selkie_node *node, struct kv_link *link, const struct kv_record *record) {
+    if (kv_is_synced(node) || !kv_link_is_complete(link)) {
+        return;
+    }
+    node->kv->links.is_yielding = true;
+    if (!kv_signers_receive_horizon(node, record)) {
+        note_lack_of_memory(node, link);
+    }
+}
+
 /* P43.7: such a signer must not stall us, which would hold up all other members. */
 static bool is_restricted_update(const selkie_node *node, const struct kv_update *update) {
     return trust_own(node) != NULL && update->signature.signer != NULL && update->signature.signer->is_restricted;
@@ -97,6 +108,9 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
         return true;
     case KV_CERTIFICATE:
         receive_certificate(node, link, &record->certificate);
+        return true;
+    case KV_HORIZON:
+        receive_horizon(node, link, record);
         return true;
     case KV_SUMS:
         return kv_reconcile_receive_sums(node, link, record->hashes);
@@ -276,7 +290,7 @@ static void write_opening(const selkie_node *node, const struct kv_link *link, s
     record.opening.was_synced = kv->file.has_matched && !kv_is_incomplete(node) && !kv->stall.is_stalled;
     record.opening.is_partial = kv_is_partial(node) && !kv_is_synced(node) && !kv->file.has_matched;
     record.opening.horizon = kv_is_incomplete(node) ? 0 : kv_tombstones_proven_horizon(node);
-    record.opening.claimed_horizon = kv->tombstones.claimed_horizon;
+    record.opening.claimed_horizon = kv_is_incomplete(node) ? 0 : kv->tombstones.claimed_horizon;
     kv_record_write(out, &record, 0);
 }
 
@@ -305,7 +319,11 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
 
     /* Nothing is due, and all Lists are answered. So from here on, the neighbour has all that we have. */
     write_once(link, out, (struct kv_record){.type = KV_CHECKED});
-    if (may_send_synced(node)) {
+    if (may_send_synced(node) && !kv_link_has_sent(link, KV_SYNCED)) {
+        const bool needs_horizons = !session->peer.is_synced && !kv_is_incomplete(node);
+        if (needs_horizons && !kv_signers_write_horizons(node, kv_link_bit(link), out)) {
+            return false;
+        }
         write_once(link, out, (struct kv_record){.type = KV_SYNCED, .is_incomplete = kv_is_incomplete(node)});
     }
     return kv_marks_write(node, kv_link_bit(link), out);

@@ -4,7 +4,7 @@
 
 #include "node/kv/store.h"
 
-enum { KV_LIMIT_PER_SIGNER = 4096, KV_UNTRUSTED_SIGNERS_MIN = 256 };
+enum { KV_LIMIT_PER_SIGNER = 4096, KV_UNTRUSTED_SIGNERS_MIN = 256, KV_VERIFICATIONS_PER_REVIEW = 32 };
 
 uint64_t kv_signer_id(const struct certificate *certificate) {
     unsigned char hash[crypto_generichash_BYTES_MIN];
@@ -87,23 +87,65 @@ bool kv_signers_receive(selkie_node *node, const struct certificate *certificate
 void kv_signers_forget(selkie_node *node, uint64_t sent_to, uint64_t received_from) {
     LIST_EACH_SAFE (signer, &node->kv->signers.all, struct kv_signer, link) {
         signer->sent_to &= ~sent_to;
+        signer->horizon_sent_to &= ~sent_to;
         signer->received_from &= ~received_from;
         kv_signer_free_if_unused(node, signer);
     }
 }
 
 bool kv_signers_review(selkie_node *node, bool have_authorities_changed) {
+    struct kv_signers *signers = &node->kv->signers;
+    unsigned verifications = 0;
     bool has_changed = false;
-    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
+    signers->has_unverified = false;
+    LIST_EACH (signer, &signers->all, struct kv_signer, link) {
         const enum validity former = signer->validity;
+        signer->is_unverified = former == CERTIFICATE_UNTRUSTED && (signer->is_unverified || have_authorities_changed);
         if (former != CERTIFICATE_UNTRUSTED) {
             signer->validity = trust_recheck(node, &signer->certificate);
-        } else if (have_authorities_changed) {
+        } else if (signer->is_unverified && verifications++ < KV_VERIFICATIONS_PER_REVIEW) {
             signer->validity = trust_verify(node, &signer->certificate);
+            signer->is_unverified = false;
         }
+        signers->has_unverified = signers->has_unverified || signer->is_unverified;
         has_changed = has_changed || signer->validity != former;
     }
     return has_changed;
+}
+
+/* ---- Horizons (P43.15) ---- */
+
+void kv_signer_raise_horizon(const selkie_node *node, struct kv_signer *signer, uint64_t time) {
+    signer->horizon = max_u64(signer->horizon, min_u64(time, kv_wall_clock(node)));
+    signer->horizon_sent_to = 0;
+}
+
+bool kv_signers_receive_horizon(selkie_node *node, const struct kv_record *record) {
+    struct kv_signer *signer = kv_signers_add(node, &record->certificate);
+    if (signer == NULL) {
+        return false;
+    }
+    if (signer->is_restricted && signer->validity != CERTIFICATE_UNTRUSTED) {
+        kv_signer_raise_horizon(node, signer, record->horizon);
+    }
+    kv_signer_free_if_unused(node, signer);
+    return true;
+}
+
+bool kv_signers_write_horizons(selkie_node *node, uint64_t receiver, struct selkie_writer *out) {
+    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
+        if (signer->horizon == 0 || (signer->horizon_sent_to & receiver) != 0) {
+            continue;
+        }
+        if (kv_is_full(out)) {
+            return false;
+        }
+        const struct kv_record record = {
+            .type = KV_HORIZON, .certificate = signer->certificate, .horizon = signer->horizon};
+        kv_record_write(out, &record, 0);
+        signer->horizon_sent_to |= receiver;
+    }
+    return true;
 }
 
 /* ---- Orphans ---- */

@@ -141,6 +141,29 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
            trust_check_right(node, certificate, RIGHT_STORE, kv_terminate_key(key, update));
 }
 
+/* P43.5, P43.6, P43.17: a record gains no authority on its way. A writer that has it from a relay knows no more than we
+ * do, and perhaps less, as that relay may have given it its whole store. */
+static bool admit_from_neighbour(selkie_node *node, struct kv_link *link, const struct kv_entry *ours,
+                                 struct kv_update *update) {
+    const bool is_from_owner = update->is_ephemeral && node_same_identity(&link->peer, &update->member);
+    const bool is_from_writer = is_from_owner || kv_rights_allow(rights_of(node, &link->peer), NULL, update);
+    update->is_relayed = update->is_relayed || !is_from_writer;
+    if (update->is_relayed && kv_may_be_replay(node, ours, update)) {
+        const bool would_change_reads = !update->is_tombstone || (ours != NULL && !ours->is_tombstone);
+        if (would_change_reads) {
+            kv_withhold_marks(node, link, update->signature.signer);
+        }
+        return refuse_update(node, link, update,
+                             "is old, and its sender may not write the key, or has it from a relay");
+    }
+    if (update->is_tombstone && !kv_is_unrestricted(node, &link->peer)) {
+        kv_correct_tombstone(node, update);
+    } else if (!update->is_tombstone && update->is_relayed) {
+        kv_correct_value(node, ours, update);
+    }
+    return true;
+}
+
 bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ours, struct kv_update *update) {
     const struct kv_signature *signature = &update->signature;
     if (link != NULL && kv_signer_is_orphaned(node, signature->signer)) { /* P43.8 */
@@ -157,41 +180,22 @@ bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ou
     if (!update->is_tombstone) {
         update->ttl_us = min_u64(update->ttl_us, signature->ttl_us); /* P43.5 */
     }
-    if (link == NULL || kv_is_unrestricted(node, &link->peer)) {
-        return true;
-    }
-    const bool is_from_owner = update->is_ephemeral && node_same_identity(&link->peer, &update->member);
-    const bool is_from_writer = is_from_owner || kv_rights_allow(rights_of(node, &link->peer), NULL, update);
-    if (!is_from_writer && kv_may_be_replay(node, ours, update)) {
-        if (kv_link_has_received(link, KV_CHECKED)) { /* before that, it may be a stale store that stays so */
-            kv_withhold_marks(node, link, signature->signer);
-        }
-        return refuse_update(node, link, update, "is old, and its sender may not write the key");
-    }
-    if (update->is_tombstone) {
-        kv_correct_tombstone(node, update);
-    } else if (!is_from_writer) {
-        kv_correct_value(node, ours, update);
-    }
-    return true;
+    return link == NULL || trust_accepts_unsigned(node) || admit_from_neighbour(node, link, ours, update);
 }
 
 /* ---- Marks (P43.16) ---- */
 
-static uint64_t name_bit(const char *name) {
-    return UINT64_C(1) << fnv64_add(FNV64_INIT, name, strlen(name)) % 61;
+static size_t slot_of_name(const char *name) {
+    return (size_t)(fnv64_add(FNV64_INIT, name, strlen(name)) % KV_NAME_SLOTS);
 }
 
 void kv_withhold_marks(const selkie_node *node, struct kv_link *link, const struct kv_signer *signer) {
-    struct kv_session *session = &link->session;
-    session->refused_names = node->now < session->refused_until ? session->refused_names : 0;
-    session->refused_names |= name_bit(signer->certificate.name);
-    session->refused_until = node->now + KV_WITHHOLD_US;
+    link->session.withheld_until[slot_of_name(signer->certificate.name)] = node->now + KV_WITHHOLD_US;
 }
 
 bool kv_is_mark_withheld(const selkie_node *node, const struct kv_link *link, const struct selkie_inet *member) {
     struct signed_data data;
-    return node->now < link->session.refused_until && !node_same_identity(member, node_self(node)) &&
+    return node->trust != NULL && !node_same_identity(member, node_self(node)) &&
            signed_data_find(node, member, &data) &&
-           (link->session.refused_names & name_bit(data.certificate.name)) != 0;
+           node->now < link->session.withheld_until[slot_of_name(data.certificate.name)];
 }

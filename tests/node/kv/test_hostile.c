@@ -2,14 +2,38 @@
 #include "node/kv/certified.h"
 
 #include "node/call.h"
+#include "node/kv/kv.h"
 #include "node/kv/session.h"
+#include "node/kv/signing.h"
 
 static void start_newcomer(unsigned member) {
     certified_start(member, 0);
     STORES_UNTIL(selkie_node_kv_is_synced(stores_node(member)), SELKIE_S(60));
 }
 
+static void reopen_link(unsigned member, unsigned neighbour, uint64_t delay_us) {
+    selkie_node *node = call_begin(stores_node(member));
+    kv_link_break(node, stores_link(member, neighbour), delay_us);
+    call_end(node, 0);
+}
+
 /* ---- Horizons ---- */
+
+/* Captures a value of k, and deletes it. */
+static void capture_and_delete(unsigned member) {
+    stores_set(member, "k", "1");
+    certified_capture(member, "k");
+    stores_delete(member, "k");
+    stores_run(SELKIE_MS(100));
+}
+
+static void evict_earlier_deletes(unsigned member) {
+    char key[SELKIE_KV_KEY_MAX + 1];
+    for (unsigned i = 0; i < 3100; i++) {
+        snprintf(key, sizeof key, "k%0254u", i);
+        stores_delete(member, key);
+    }
+}
 
 /* Member 0 relays, and the writer's clock is a second behind. */
 static void expect_write_to_pass_relay(void) {
@@ -51,19 +75,12 @@ static void a_writer_cannot_shorten_its_own_delete(void **state) {
 /* Rules: P43.15 */
 static void evicted_deletes_of_a_restricted_signer_concern_only_its_keys(void **state) {
     (void)state;
-    char key[SELKIE_KV_KEY_MAX + 1];
     certified_form(RIGHTS_OF("store:k*", "store-read", "all"), SELKIE_KV_SIZE_MIN);
     stores_cut(0, 2);
     stores_set(2, "a", "1");
-    stores_set(0, "k", "1");
-    certified_capture(0, "k");
-    stores_delete(0, "k");
-    stores_run(SELKIE_MS(100));
+    capture_and_delete(0);
     stores.network.partition = 1;
-    for (unsigned i = 0; i < 3100; i++) {
-        snprintf(key, sizeof key, "k%0254u", i);
-        stores_delete(0, key);
-    }
+    evict_earlier_deletes(0);
     stores_run(SELKIE_MS(10));
     assert_null(kv_entries_find_for(stores_node(0), &captured.update));
     assert_int_equal(certified_merge(0, 1), 0);
@@ -71,6 +88,69 @@ static void evicted_deletes_of_a_restricted_signer_concern_only_its_keys(void **
     assert_int_equal(certified_merge(0, 1), 0);
     assert_string_equal(stores_get(0, "k"), "-");
     assert_string_equal(stores_get(0, "a"), "1");
+}
+
+/* Rules: P43.15. Member 0 restarts from a rewritten file before member 1 joins. */
+static void the_horizon_of_a_signer_reaches_files_and_newcomers(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("store:k*", "all", "store-read"), SELKIE_KV_SIZE_MIN);
+    start_newcomer(0);
+    capture_and_delete(0);
+    evict_earlier_deletes(0);
+    stores_run(SELKIE_S(1));
+    selkie_node *node = call_begin(stores_node(0));
+    kv_file_rewrite(node);
+    call_end(node, 0);
+    stores_run(SELKIE_S(1));
+    stores_crash(0);
+    certified_restart(0);
+    start_newcomer(1);
+    stores_crash(0);
+    stores.seeds = "10.0.0.2";
+    start_newcomer(2);
+    assert_int_equal(certified_merge(1, 2), 0);
+    assert_string_equal(stores_get(1, "k"), "-");
+}
+
+/* Rules: P43.17. Member 0 is the parent of all, and tells the newcomer of no horizon. */
+static void a_writer_does_not_vouch_for_what_a_relay_gave_it(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("store-read", "all", "all"), LIMIT);
+    start_newcomer(0);
+    start_newcomer(1);
+    capture_and_delete(1);
+    stores_skip(DAYS(31));
+    stores_run(SELKIE_S(1));
+    stores_node(0)->kv->tombstones.horizon = stores_node(0)->kv->tombstones.claimed_horizon = 0;
+    certified_replay(0);
+    start_newcomer(2);
+    assert_string_equal(stores_get(2, "k"), "1");
+    stores_run(SELKIE_S(30));
+    assert_string_equal(stores_get(1, "k"), "-");
+
+    stores_crash(0);
+    stores_crash(2);
+    stores.seeds = "10.0.0.2";
+    certified_restart(2);
+    stores_run(SELKIE_S(60));
+    assert_string_equal(stores_get(1, "k"), "-");
+    stores_delete(1, "k");
+    stores_until_equal(SELKIE_S(10));
+}
+
+/* Rules: P43.15 */
+static void a_horizon_from_a_wrong_clock_holds_up_no_write(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
+    stores.hosts[2].clock_error_s = 365 * 86400;
+    stores_node(0)->kv->tombstones.claimed_horizon = UINT64_C(1) << 60;
+    reopen_link(2, 0, 0);
+    stores_run(SELKIE_S(2));
+    stores.hosts[2].clock_error_s = 0;
+    stores_set(1, "a", "1");
+    stores_run(SELKIE_MS(200));
+    assert_string_equal(stores_get(2, "a"), "1");
+    assert_int_equal(stores_stats(2).refused_unauthentic, 0);
 }
 
 /* Rules: P43.4 */
@@ -101,12 +181,33 @@ static void a_claimed_horizon_outlasts_its_source_and_restarts(void **state) {
 /* Rules: P43.16 */
 static void a_wait_does_not_confirm_a_refused_write(void **state) {
     (void)state;
-    certified_form(RIGHTS_OF("store-read", "all", "store-read"), LIMIT);
-    stores.hosts[1].clock_error_s = -7200;
-    stores_set_ttl(1, "a", "1", SELKIE_S(600));
-    assert_int_equal(stores_wait(1, 0) == 0, strcmp(stores_get(2, "a"), "1") == 0);
-    assert_int_not_equal(stores_stats(2).refused_unauthentic, 0);
-    stores_until_equal(SELKIE_S(60));
+    for (unsigned is_reconciling = 0; is_reconciling < 2; is_reconciling++) {
+        certified_form(RIGHTS_OF("store-read", "all", "store-read"), LIMIT);
+        stores.hosts[1].clock_error_s = -7200;
+        if (is_reconciling) {
+            reopen_link(2, 0, SELKIE_MS(300));
+        }
+        stores_set_ttl(1, "a", "1", SELKIE_S(600));
+        stores_run(SELKIE_S(1));
+        const bool is_confirmed = stores_wait(1, 0) == 0;
+        assert_true(!is_confirmed || strcmp(stores_get(2, "a"), "1") == 0);
+        assert_int_not_equal(stores_stats(2).refused_unauthentic, 0);
+        stores_until_equal(SELKIE_S(60));
+    }
+}
+
+/* Rules: P43.16 */
+static void refusals_of_one_signer_do_not_prolong_those_of_another(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
+    for (unsigned signer = 1; signer <= 2; signer++) {
+        stores_set(signer, "a", "1");
+        certified_capture(signer, "a");
+        kv_withhold_marks(stores_node(0), stores_link(0, 1), &(struct kv_signer){.certificate = captured.certificate});
+        stores_run(SELKIE_S(40));
+    }
+    assert_false(kv_is_mark_withheld(stores_node(0), stores_link(0, 1), node_self(stores_node(1))));
+    assert_true(kv_is_mark_withheld(stores_node(0), stores_link(0, 1), node_self(stores_node(2))));
 }
 
 /* ---- The time that is left ---- */
@@ -128,6 +229,26 @@ static void a_relay_cannot_end_a_value_with_its_renewal(void **state) {
         assert_int_equal(certified_merge(0, 1), 0);
         assert_true(stores_entry(0, "ban").ttl_us > DAYS(6));
     }
+}
+
+/* Rules: P43.6 */
+static void a_relay_cannot_end_a_value_through_a_newcomer(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("store-read", "all", "all", "all"), LIMIT);
+    for (unsigned member = 0; member < 3; member++) {
+        start_newcomer(member);
+    }
+    stores_set_ttl(2, "ban", "1", DAYS(7));
+    assert_int_equal(stores_wait(2, 0), 0);
+    stores_set_ttl(2, "ban", "1", DAYS(7));
+    certified_capture(2, "ban");
+    stores_crash(2);
+    kv_update_make_tombstone(stores_node(0), &captured.update);
+    certified_replay(0);
+    start_newcomer(3);
+    stores_run(SELKIE_S(60));
+    assert_string_equal(stores_get(1, "ban"), "1");
+    assert_string_equal(stores_get(3, "ban"), "1");
 }
 
 /* Rules: P43.6 */
@@ -250,6 +371,64 @@ static void invented_certificates_take_bounded_memory(void **state) {
     assert_int_equal(stores_node(0)->kv->signers.count, 256);
 }
 
+/* Rules: P43.2 */
+static void a_member_without_space_for_a_certificate_confirms_nothing(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all"), LIMIT);
+    stores_set(0, "a", "1");
+    certified_capture(0, "a");
+    certified_init(RIGHTS_OF("", "all"), 8000);
+    certified_set_key(true);
+    start_newcomer(0);
+    start_newcomer(1);
+    const uint64_t other_link = UINT64_C(1) << 30;
+    for (unsigned i = 0; i < 256; i++) {
+        vary_certificate();
+        assert_true(kv_signers_receive(stores_node(0), &captured.certificate, other_link));
+    }
+    stores_set(1, "b", "1");
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+    assert_int_not_equal(stores_logged(0, "has too many certificates"), 0);
+    kv_signers_forget(stores_node(0), 0, other_link);
+    stores_until_equal(SELKIE_S(30));
+}
+
+/* Rules: P43.12 */
+static void a_new_authority_has_unknown_signers_verified_in_steps(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all"), LIMIT);
+    selkie_node *node = stores_node(0);
+    struct kv_signer *last = NULL;
+    for (unsigned i = 0; i < 100; i++) {
+        certified_issue(0, 0, "all", 2 + i);
+        stores_set(0, stores_key(i), "1");
+        last = stores_update(0, stores_key(i)).signature.signer;
+    }
+    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
+        signer->validity = CERTIFICATE_UNTRUSTED;
+    }
+    node->kv->review.state.authorities = 0;
+    kv_review(call_begin(node));
+    assert_int_equal(last->validity, CERTIFICATE_UNTRUSTED);
+    call_end(node, 0);
+    STORES_UNTIL(last->validity == CERTIFICATE_VALID, SELKIE_MS(100));
+}
+
+/* Rules: P43.14 */
+static void a_list_cannot_precede_our_sums(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store-read"), LIMIT);
+    unsigned char frame[128];
+    struct selkie_writer out = {frame, sizeof frame, false};
+    kv_put_number(&out, 0);
+    kv_record_write(&out, &(struct kv_record){.type = KV_OPEN, .opening = stores_link(1, 0)->session.own}, 0);
+    kv_record_write(&out, &(struct kv_record){.type = KV_LIST, .range = {0, UINT64_MAX}}, 0);
+    selkie_node *node = call_begin(stores_node(0));
+    kv_links_receive(node, node_self(stores_node(1)), 77, frame, sizeof frame - out.left);
+    assert_int_equal(stores_link(0, 1)->session.state, KV_LINK_BROKEN);
+    call_end(node, 0);
+}
+
 /* Rules: P43.14 */
 static void a_session_lists_each_hash_once(void **state) {
     (void)state;
@@ -267,15 +446,23 @@ int main(void) {
         STORES_TEST(an_abandoned_ephemeral_delete_raises_no_horizon),
         STORES_TEST(a_writer_cannot_shorten_its_own_delete),
         STORES_TEST(evicted_deletes_of_a_restricted_signer_concern_only_its_keys),
+        STORES_TEST(the_horizon_of_a_signer_reaches_files_and_newcomers),
+        STORES_TEST(a_writer_does_not_vouch_for_what_a_relay_gave_it),
+        STORES_TEST(a_horizon_from_a_wrong_clock_holds_up_no_write),
         STORES_TEST(a_claimed_horizon_outlasts_its_source_and_restarts),
         STORES_TEST(a_wait_does_not_confirm_a_refused_write),
+        STORES_TEST(refusals_of_one_signer_do_not_prolong_those_of_another),
         STORES_TEST(a_relay_cannot_end_a_value_with_its_renewal),
+        STORES_TEST(a_relay_cannot_end_a_value_through_a_newcomer),
         STORES_TEST(an_expired_value_is_remembered_until_its_replay_is_refused),
         STORES_TEST(a_withheld_value_does_not_get_its_whole_ttl),
         STORES_TEST(a_signed_ttl_beyond_the_limit_breaks_no_link_or_file),
         STORES_TEST(a_deleted_ephemeral_entry_does_not_return),
         STORES_TEST(a_restricted_flood_stalls_nobody),
         STORES_TEST(invented_certificates_take_bounded_memory),
+        STORES_TEST(a_member_without_space_for_a_certificate_confirms_nothing),
+        STORES_TEST(a_new_authority_has_unknown_signers_verified_in_steps),
+        STORES_TEST(a_list_cannot_precede_our_sums),
         STORES_TEST(a_session_lists_each_hash_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
