@@ -25,11 +25,9 @@ selkie_test_set(docs 900 release/site/.*)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
-set(large agent/test_revoke
-    agent/slow_credential_cluster
-    agent/slow_credentials agent/slow_processes lab/slow_tuning lab/test_help cluster/test_scale
-    examples/test_simulated_cache examples/test_simulator node/kv/test_large node/revocations/test_large_revocations
-    node/transport/test_large_forgery)
+set(large agent/slow_credential_cluster agent/slow_credentials agent/slow_processes agent/test_revoke
+    cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning lab/test_help
+    node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
@@ -46,7 +44,8 @@ set(simulations
     node/messages/test_messages node/messages/test_storm node/queries/test_key_query node/snapshot/test_snapshot
     node/queries/test_answers node/queries/test_queries node/test_memory node/transport/test_replay
     node/events/test_log node/join/test_absent node/join/test_life_cycle node/kv/test_waits node/leader/test_leader
-    node/members/test_duplicate_names
+    node/members/test_duplicate_names node/events/test_signed_events node/kv/test_access node/kv/test_file
+    node/kv/test_partial node/kv/test_synced node/kv/test_tombstones node/leader/test_handover node/leader/test_named
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
     node_swarm/credential_seeds node_swarm/credential_store_seeds parts/test_schedule sim/test_chance swarm/first_seeds)
 foreach(test IN LISTS simulations)
@@ -58,6 +57,7 @@ selkie_test_set(sanitizers 1800 asan/model/.*)
 
 # The same for tests that start a hundred processes or more. With sanitizers, each start takes 40 ms instead of 3.
 foreach(test agent/test_authority agent/test_credential_install agent/test_credentials_check
+        agent/test_client_sockets agent/test_credential_settings agent/test_kv_credentials agent/test_settings
         agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
         agent/test_processes agent/test_run agent/test_troubles agent/test_wait lab/test_scenarios)
     selkie_test_set(test 900 release/${test})
