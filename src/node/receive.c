@@ -106,6 +106,7 @@ static void receive_datagram(selkie_node *node, const struct selkie_inet *from, 
     }
     switch (opened.kind) {
     case OPENED_PLAINTEXT:
+    case OPENED_AFTER_ROLLBACK:
         dispatch(node, from, &opened);
         break;
     case OPENED_WITH_KEY:

@@ -100,14 +100,6 @@ static void apply_change(struct member_view *view, enum selkie_node_change chang
     }
 }
 
-static unsigned count_machines(const struct world *world) {
-    unsigned count = 0;
-    for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        count += !world->machines[i].is_lost;
-    }
-    return count;
-}
-
 static bool disturbs_calm(const struct world *world, enum selkie_node_change change,
                           const struct selkie_node_member *member) {
     if (world->phase != PHASE_CALM || !world->plan->credentials.is_on || intruders_can_accuse(world) ||
@@ -115,7 +107,7 @@ static bool disturbs_calm(const struct world *world, enum selkie_node_change cha
         return false;
     }
     if (change == SELKIE_NODE_SUSPECTED) {
-        return world->plan->latency_us <= CALM_LATENCY_MAX_US && count_machines(world) > 2;
+        return world->plan->latency_us <= CALM_LATENCY_MAX_US;
     }
     return change == SELKIE_NODE_RESTARTED || !members_is_live(member->status);
 }

@@ -16,6 +16,7 @@ enum opened_kind {
     OPENED_PLAINTEXT,
     OPENED_WITH_KEY,        /* under a shared key. It has yet to pass handshake_admit */
     OPENED_IN_SESSION,      /* in a pairwise session, whose checks it has passed */
+    OPENED_AFTER_ROLLBACK,  /* a packet of the engine, in a session from before we lost our certificate */
     OPENED_DISCOVERY,       /* a LAN discovery request: see join/lan.h */
     OPENED_DISCOVERY_ANSWER /* a Retry that belongs to no handshake */
 };

@@ -312,6 +312,35 @@ static void only_a_member_with_the_key_accepts_the_key(void **state) {
     assert_int_equal(ping(A, B), 1);
 }
 
+/* Returns true if B responds to this payload of A. */
+static bool draws_response(bool is_of_engine) {
+    const uint64_t before = network.members[B].sent;
+    unsigned char packet[PAYLOAD_MAX] = {PAYLOAD_WHO};
+    struct selkie_writer writer = {packet, sizeof packet, false};
+    const struct selkie_header header = {.struct_size = sizeof header,
+                                         .source = node_self(node_of(A)),
+                                         .destination = node_self(node_of(B)),
+                                         .message = SELKIE_ANNOUNCE};
+    struct selkie_codec codec;
+    codec_fill(&codec);
+    assert_true(!is_of_engine || codec.encode_header(&codec, &writer, &header));
+    pairwise_session_send(node_of(A), session_of(A, B), packet, is_of_engine ? sizeof packet - writer.left : 40);
+    selkie_node_receive(node_of(B), address_of(A), seen[A][IN_SESSION].last.bytes, seen[A][IN_SESSION].last.size);
+    return network.members[B].sent > before;
+}
+
+/* Rules: P40.20 */
+static void probes_in_a_session_still_count_just_after_a_rollback(void **state) {
+    (void)state;
+    assert_int_equal(ping(A, B), 1);
+    assert_int_equal(selkie_node_add_key(node_of(B), key), 0);
+    assert_int_equal(selkie_node_set_credential(node_of(B), NULL), 0);
+    assert_false(draws_response(false));
+    assert_true(draws_response(true));
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(node_of(B)->pairwise.sessions.by_id.count, 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         WITH_MEMBERS(a_datagram_counts_once_and_only_unchanged_at_its_receiver),
@@ -332,6 +361,7 @@ int main(void) {
         WITH_MEMBERS(a_packet_that_names_another_source_is_dropped),
         WITH_MEMBERS(messages_need_the_certified_name_of_the_member),
         WITH_MEMBERS(only_a_member_with_the_key_accepts_the_key),
+        WITH_MEMBERS(probes_in_a_session_still_count_just_after_a_rollback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

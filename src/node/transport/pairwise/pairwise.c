@@ -13,6 +13,7 @@
 #define RESPONDER_RENEWS_AFTER SELKIE_S(57 * 60) /* or a ping and its answer would start two handshakes */
 #define RENEW_INTERVAL SELKIE_S(1)
 #define SILENCE_MAX SELKIE_S(2)
+#define CLOSING_TIME SELKIE_S(10)
 #define BUDGET_PERIOD SELKIE_MS(100)
 
 enum { BUDGET_PER_CALL = 16, BUDGET_PER_PERIOD = 80, REVOKED_PER_PERIOD = 4 };
@@ -251,18 +252,32 @@ static bool admit_payload(selkie_node *node, struct pairwise_session *session, s
     return !names_other_source(opened) && pairwise_session_carries(node, session, opened->payload);
 }
 
+/* P40.20: the peer probes us in its session until our unsigned data has reached it. */
+static bool open_after_rollback(struct pairwise_session *session, const struct datagram_head *head,
+                                const unsigned char *datagram, size_t size, struct opened *opened) {
+    opened->kind = OPENED_AFTER_ROLLBACK;
+    opened->payload = opened->buffer + PAIRWISE_DIGEST_SIZE;
+    opened->size = size - PAIRWISE_OVERHEAD;
+    return opened->size > 0 && session->unconfirmed == NULL &&
+           pairwise_session_decrypt(session, datagram, size, opened->buffer) &&
+           replay_window_accept(&session->window, head->counter) && opened->payload[0] < SELKIE_MESSAGES_MAX;
+}
+
 static bool open_in_session(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
                             size_t size, struct opened *opened) {
     struct selkie_reader reader = {datagram + 1, size - 1, false};
     struct datagram_head head;
-    if (size < PAIRWISE_OVERHEAD || trust_own(node) == NULL) {
-        problem_report(node, PROBLEM_NO_KEY, from, "its session is not known");
-        return false;
-    }
     selkie_get_u64(&reader, &head.id);
     selkie_get_u64(&reader, &head.counter);
     selkie_get_u64(&reader, &head.random);
-    struct pairwise_session *session = pairwise_session_find(node, head.id);
+    struct pairwise_session *session = size >= PAIRWISE_OVERHEAD ? pairwise_session_find(node, head.id) : NULL;
+    if (size < PAIRWISE_OVERHEAD || (trust_own(node) == NULL && session == NULL)) {
+        problem_report(node, PROBLEM_NO_KEY, from, "its session is not known");
+        return false;
+    }
+    if (trust_own(node) == NULL) {
+        return open_after_rollback(session, &head, datagram, size, opened);
+    }
     if (session == NULL || !pairwise_session_is_valid(node, session) ||
         !selkie_inet_same_address(&session->own.address, node_self(node))) { /* P40.15 */
         send_reset(node, from, head.id, head.counter, size);
@@ -370,9 +385,22 @@ static uint64_t expire_sessions(selkie_node *node) {
     return NEVER;
 }
 
+static void close_after_rollback(selkie_node *node) {
+    struct pairwise *pairwise = &node->pairwise;
+    if (pairwise->closes_at == 0 && pairwise->has_secrets) {
+        pairwise->closes_at = node->now + CLOSING_TIME;
+    }
+    if (node->now < pairwise->closes_at && !list_is_empty(&pairwise->sessions.by_age)) {
+        node->deadlines[DEADLINE_PAIRWISE] = pairwise->closes_at;
+    } else {
+        pairwise_free(node);
+    }
+}
+
 void pairwise_run(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
-    if (trust_own(node) == NULL) { /* the credential was removed in this call */
+    if (trust_own(node) == NULL) {
+        close_after_rollback(node);
         return;
     }
     if (node->now >= pairwise->budget.ends_at) {
@@ -390,8 +418,12 @@ void pairwise_run(selkie_node *node) {
 /* P40.19 */
 void pairwise_review(selkie_node *node) {
     if (trust_own(node) == NULL) {
-        pairwise_free(node);
+        close_after_rollback(node);
         return;
+    }
+    if (node->pairwise.closes_at != 0) { /* the timers of the sessions have not run meanwhile */
+        node->pairwise.closes_at = 0;
+        node_lower_deadline(node, DEADLINE_PAIRWISE, node->now);
     }
     node->pairwise.epoch++;
     pairwise_responder_review(node);

@@ -14,7 +14,8 @@ struct pairwise {
     bool has_secrets;
     unsigned char hash_secret[16]; /* outsiders choose the keys of some tables */
     unsigned char cookie_secret[16];
-    uint64_t epoch; /* rises whenever member data may have changed */
+    uint64_t closes_at; /* after the loss of our certificate: when the remaining sessions end; otherwise 0 */
+    uint64_t epoch;     /* rises whenever member data may have changed */
 
     struct {
         struct hash_table by_id;                    /* also the unconfirmed ones */
