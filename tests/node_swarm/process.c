@@ -110,9 +110,6 @@ static void write_log(void *ctx, enum selkie_log_level level, const char *line) 
     const struct process *process = ctx;
     (void)level;
     trace(process->world, TOPIC_LOG, process, "logs: %s", line);
-    if (strstr(line, "has it from a relay") != NULL) {
-        process->world->kv.relayed_refused_us = process->world->now_us;
-    }
 }
 
 /* ---- What the node tells the program ---- */

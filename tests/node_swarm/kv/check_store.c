@@ -347,31 +347,20 @@ void kv_check_process(struct process *process) {
 
 /* ---- Liveness ---- */
 
-/* P43.17: a value whose delete is forgotten stays on the members that have it only from a relay. */
-static bool may_stay_relayed(const struct world *world, unsigned key, unsigned one, unsigned other) {
-    unsigned number = one != KV_NO_WRITE ? one : other;
-    return (one == KV_NO_WRITE) != (other == KV_NO_WRITE) && kv_refuses_relayed_records(world) &&
-           intruders_could_relay_since(world, kv_write_of(world, key, number)->at_us) &&
-           kv_may_be_forgotten(world, key, number);
-}
-
 static void check_same_entries(struct process *process, const struct process *first) {
     struct world *world = process->world;
-    bool may_differ = false;
     count_check(world, KV_CONVERGE);
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
         unsigned shown = process->kv.keys[key].shown;
         uint64_t ttl_us = kv_write_of(world, key, shown)->ttl_us;
-        if (may_stay_relayed(world, key, shown, first->kv.keys[key].shown)) {
-            may_differ = true;
-        } else if (shown != first->kv.keys[key].shown) {
+        if (shown != first->kv.keys[key].shown) {
             report_unsettled(world, KV_CONVERGE, kv_about(key), "%s shows write %u of k/%03u, and %s write %u",
                              first->name, first->kv.keys[key].shown, key, process->name, shown);
         } else if (ttl_us != 0 && ttl_us <= KV_SHORT_TTL_MAX_US) {
             report_unsettled(world, KV_TTL, kv_about(key), "write %u of k/%03u never expires", shown, key);
         }
     }
-    if ((kv_status(process).digest != kv_status(first).digest && !may_differ) || kv_status(process).is_stalled) {
+    if (kv_status(process).digest != kv_status(first).digest || kv_status(process).is_stalled) {
         report_unsettled(world, KV_CONVERGE, NO_SUBJECTS, "%s has another digest than %s, or is stalled", process->name,
                          first->name);
     }
@@ -418,7 +407,7 @@ void kv_check_settled(struct world *world) {
         }
         first = first != NULL ? first : process;
         check_process_settled(process, first);
-        if (all_have_space && !kv_refuses_relayed_records(world)) { /* refused records are offered again */
+        if (all_have_space) { /* a stalled member retries */
             check_quiet(process);
         }
         parents += kv_status(process).links > 1;

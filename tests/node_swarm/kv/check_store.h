@@ -20,7 +20,6 @@
 #define KV_REPORT_DELAY_MAX_US SELKIE_MS(1400)
 
 struct kv_history {
-    uint64_t relayed_refused_us; /* when a process last logged that it refused a relayed record, or 0 */
     struct draw draw;
     struct kv_key *keys;
     uint64_t writes, bytes; /* shared writes, and the size of all writes as the store counts it */

@@ -173,9 +173,8 @@ void kv_on_waited(struct process *process, const struct selkie_kv_wait_result *r
     struct kv_wait *wait = &process->kv.wait;
     trace(world, TOPIC_KV, process, "has waited: %s, %" PRIu64 " disks", selkie_node_error_name(result->error),
           result->disks);
-    bool is_possible = result->error == SELKIE_NODE_E_KV_SUPERSEDED
-                           ? forget_writes_before_sync(process)
-                           : result->error == 0 || !wait->must_succeed || kv_refuses_relayed_records(world);
+    bool is_possible = result->error == SELKIE_NODE_E_KV_SUPERSEDED ? forget_writes_before_sync(process)
+                                                                    : result->error == 0 || !wait->must_succeed;
     if (wait->id == 0 || result->wait != wait->id || !is_possible) {
         violate(world, KV_WAIT, NO_SUBJECTS, "a wait of %s ends unexpectedly: %s", process->name,
                 selkie_node_error_name(result->error));

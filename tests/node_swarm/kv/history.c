@@ -117,12 +117,6 @@ bool kv_may_be_orphan(const struct world *world, unsigned key, unsigned number) 
     return orphans > 0;
 }
 
-/* The log leaves out repetitions for up to a minute, and marks are withheld for another. */
-bool kv_refuses_relayed_records(const struct world *world) {
-    uint64_t refused_us = world->kv.relayed_refused_us;
-    return refused_us != 0 && world->now_us < refused_us + SELKIE_S(120) && intruders_could_relay_since(world, 0);
-}
-
 /* ---- Expiry and collection ---- */
 
 uint64_t kv_tombstones(const struct world *world, unsigned key, uint64_t writes) {

@@ -86,9 +86,6 @@ void kv_history_on_retirement(const struct world *world, uint64_t before);
 /* Returns true if a write may be an orphan that still waits for its endorsement. */
 bool kv_may_be_orphan(const struct world *world, unsigned key, unsigned number);
 
-/* Returns true if a process has lately refused a record that has passed an intruder (P43.17). */
-bool kv_refuses_relayed_records(const struct world *world);
-
 /* Returns by how much a time that the nodes measure, with their drifting clocks, may be off. */
 uint64_t kv_time_tolerance_us(const struct world *world);
 
