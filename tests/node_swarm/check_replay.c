@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "node/transport/pairwise/gate.h"
 #include "world.h"
 
 #include "selkie/deprecated_node.h"
@@ -65,11 +64,6 @@ static uint64_t hash_visible_state(const struct process *process) {
     return hash;
 }
 
-/* Reset and Retry exist to draw a Hello, which goes only to an address that the node itself has chosen. */
-static bool may_draw_hello(const struct recording *recording) {
-    return recording->bytes[0] == SEALED_GATED && recording->size == SEALED_OVERHEAD + GATED_PAIR_SIZE;
-}
-
 static void replay_to(struct process *target, unsigned from_address, const struct recording *recording) {
     struct world *world = target->world;
     const struct selkie_inet from = network_inet(world, from_address);
@@ -85,8 +79,7 @@ static void replay_to(struct process *target, unsigned from_address, const struc
     process_after_call(target);
     if (target->node == NULL || hash_visible_state(target) != state) {
         violate(world, REPLAY_INERT, NO_SUBJECTS, "a replayed datagram changes the state of %s", target->name);
-    } else if (target->datagrams_sent - datagrams > 1 ||
-               (target->bytes_sent - bytes > recording->size && !may_draw_hello(recording))) {
+    } else if (target->datagrams_sent - datagrams > 1 || target->bytes_sent - bytes > recording->size) {
         violate(world, REPLAY_INERT, NO_SUBJECTS,
                 "%s answers a copy of %zu bytes with %" PRIu64 " in %" PRIu64 " datagrams", target->name,
                 recording->size, target->bytes_sent - bytes, target->datagrams_sent - datagrams);

@@ -206,6 +206,19 @@ static void retries_draw_one_hello_for_seven(void **state) {
 }
 
 /* Rules: P40.8 */
+static void a_replayed_retry_draws_nothing(void **state) {
+    (void)state;
+    start_as(B, authority_credential(0, "b", long_rights(), 1));
+    dropped_kind = GATED_REPLY;
+    assert_int_equal(ping(A, B), 0);
+    network_run(&network, SELKIE_MS(200));
+    const uint64_t sent = network.members[A].sent;
+    replay(&seen[B][GATED_RETRY].last);
+    network_run(&network, SELKIE_MS(50));
+    assert_int_equal(network.members[A].sent, sent);
+}
+
+/* Rules: P40.8 */
 static void forged_retries_do_not_displace_the_cookie(void **state) {
     (void)state;
     start_as(B, authority_credential(0, "b", long_rights(), 1));
@@ -296,6 +309,7 @@ int main(void) {
         WITH_MEMBERS(an_invalid_reply_ends_no_handshake),
         WITH_MEMBERS(a_larger_reply_needs_a_cookie_of_the_source_address),
         WITH_MEMBERS(retries_draw_one_hello_for_seven),
+        WITH_MEMBERS(a_replayed_retry_draws_nothing),
         WITH_MEMBERS(forged_retries_do_not_displace_the_cookie),
         WITH_MEMBERS(forged_revocations_do_not_delay_replies),
         WITH_MEMBERS(a_flood_of_hellos_is_bounded_and_takes_turns),

@@ -195,13 +195,22 @@ void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to,
     }
 }
 
+static bool holds_cookie(const struct started_handshake *handshake, const unsigned char *cookie) {
+    for (size_t i = 0; i < HELLO_COOKIES; i++) {
+        if (memcmp(handshake->hello + hello_cookie_offset(handshake->first_size, i), cookie, COOKIE_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* P40.8: forged Retries cannot displace the real cookie, because each cookie is in a Hello before it is overwritten. */
 bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *retry) {
     struct started_handshake *handshake = find_by_id(node, retry);
     if (handshake == NULL) {
         return false;
     }
-    if (!has_current_hello(node, handshake)) {
+    if (!has_current_hello(node, handshake) || holds_cookie(handshake, retry->bytes + GATED_HEAD)) {
         return true;
     }
     const size_t offset = hello_cookie_offset(handshake->first_size, handshake->retries++ % HELLO_COOKIES);
