@@ -31,6 +31,12 @@ static void on_handler_ended(void *run, const struct program_end *end) {
     run_log_failure(run, end);
 }
 
+/* The pipes of a handler that has ended are unreferenced, and a loop without a referenced handle reads nothing. */
+static void reference_handle(uv_handle_t *handle, void *context) {
+    (void)context;
+    uv_ref(handle);
+}
+
 static void run_programs(const char *command) {
     static struct agent agent = {.options.log.level = SELKIE_LOG_ERROR}; /* only the listener gets warnings */
     struct run run = {.agent = &agent, .invocation = invocation_make(command, false)};
@@ -40,10 +46,10 @@ static void run_programs(const char *command) {
     FUZZ_MUST(uv_loop_init(&loop) == 0);
     (void)attempt_run(&loop, command, environment_make(""), on_check_ended, NULL);
     (void)program_start(&loop, &handler);
-    do { /* the pipes of a handler that has ended do not keep the loop running */
-        (void)uv_run(&loop, UV_RUN_DEFAULT);
-        (void)uv_run(&loop, UV_RUN_NOWAIT);
-    } while (uv_loop_close(&loop) != 0);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    uv_walk(&loop, reference_handle, NULL);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    FUZZ_MUST(uv_loop_close(&loop) == 0);
     invocation_free(&run.invocation);
 }
 
