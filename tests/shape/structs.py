@@ -11,6 +11,7 @@ HEADERS = sorted((_tree.SOURCE / "include/selkie").glob("*.h"))
 SIZES = pathlib.Path(__file__).with_name("structs.txt")
 ROOM = ("reserved_pointers", "reserved_numbers")
 FILLED = {"selkie_broadcasts"}  # only programs put one into selkie_options
+FULL = {"selkie_node_message"}  # its reserved space is used up, so another field needs a new SONAME
 
 
 def versioned_structs():
@@ -57,7 +58,7 @@ names = handed_out(structs)
 complaints = [
     f"struct {name} is handed out, and has no reserved room: end it as struct selkie_member ends"
     for name in names
-    if not any(re.search(rf"\b{room}\[\d+\]\)?;", structs[name]) for room in ROOM)
+    if name not in FULL and not any(re.search(rf"\b{room}\[\d+\];", structs[name]) for room in ROOM)
 ]
 now, before = sizes_of(names), SIZES.read_text().splitlines()
 known = [line.split()[0] for line in before]
