@@ -97,7 +97,7 @@ static void endorse_page(struct agent *agent, struct http_request *request, stru
 /* `when_synced` reads the body again. */
 static void serve_endorse(struct agent *agent, struct http_request *request,
                           void (*when_synced)(struct agent *agent, struct http_request *request)) {
-    struct endorsing endorsing;
+    struct endorsing endorsing = {0};
     struct error error;
     json_t *body = kv_require_store(agent, request) ? read_object(request, endorse_fields) : NULL;
     if (body == NULL) {

@@ -261,7 +261,8 @@ static int find_election_to_operate(selkie_node *node, const char *name, struct 
         return SELKIE_NODE_E_REVOKED;
     }
     if (!voters_may_operate(node, name != NULL ? name : "")) {
-        return trust_refuse(node, RIGHT_OPERATE, NULL);
+        (void)trust_refuse(node, RIGHT_OPERATE, NULL);
+        return SELKIE_NODE_E_NOT_ALLOWED;
     }
     struct election *election = table_find(node, name);
     bool is_visible = election != NULL && (election->name[0] == '\0' || voters_count(node, election).voters != 0);
