@@ -168,6 +168,7 @@ BODIES = {
     "jobs/finish": tuple('{"name": "a", "id": "%016x", "signal": %d}' % (run, run) for run in (0, 9, 9, 999)),
     "jobs/forget": ("{}", '{"name": "a"}'),
     "tags": ("", '{"a": "\\n"}'),
+    "reload": ('{"force": 1}', '{"x": 1}', "{}"),
 }
 
 
@@ -260,6 +261,8 @@ def requests_of_clients(request: Callable[..., bytes]) -> Seeds:
         yield f"client-{route}", b"---\n".join(b"8" + part for part in (first, *changes))
     view = request("POST", "query", '{"name": "selkie:view", "payload": "10.0.0.1:7946", "timeout_s": 1}')
     refused = (request("POST", "query", "{}"), request("POST", "leave"), request("GET", "kv"), request("GET", "none"))
+    reads = ("kv?key=a", "members", "nothing")
+    yield "client-reads", b"---\n".join(b"8" + request("GET", path) for path in reads)
     yield "client-routes", b"---\n".join(b"8" + part for part in (view, view, request("GET", "services"), *refused))
 
 

@@ -1,5 +1,5 @@
 /* Fuzzes the text of credentials and revocations, and the pairwise sessions of two nodes. The target has the gate key,
- * and the sessions of the first node. A node opens a session only with the certificate of the other. */
+ * and the sessions of the first node. A node opens a session only with a certificate of the other. */
 #include "fuzz/input.h"
 #include "fuzz/wire.h"
 #include "node/core/state.h"
@@ -111,8 +111,38 @@ static void damage_session(unsigned how) {
     }
 }
 
+static void deliver_from_elsewhere(unsigned how) {
+    const struct datagram *next = wire_take(&wire);
+    if (next != NULL) {
+        struct datagram moved = *next;
+        moved.from = host_address(WIRE_MALICIOUS);
+        moved.size = how == 0 ? WIRE_ROOM : moved.size;
+        wire_deliver(&wire, &moved);
+        wire_deliver(&wire, &moved);
+    }
+}
+
+/* The second node changes its data, its certificate or its address. */
+static void change_second_node(unsigned how) {
+    static const char *const rights[] = {"tag:zone=*", "none"};
+    char credential[SELKIE_CREDENTIAL_SIZE];
+    selkie_node *node = wire.hosts[1].node;
+    const struct selkie_inet address = host_address(WIRE_MALICIOUS);
+    if (how < 4) {
+        FUZZ_MUST(selkie_credential_issue(credential, authority, how < 2 ? "*.c" : "d", rights[how % 2], 1,
+                                          secrets[1]) == NULL);
+        (void)!selkie_node_set_credential(node, credential);
+    } else if (how < 6) {
+        (void)!selkie_node_set_tag(node, how == 4 ? "zone" : "role", "a");
+    } else if (how == 6) {
+        (void)!selkie_node_move(node, &address);
+    } else if (selkie_node_add_key(node, secrets[0]) == 0) {
+        (void)!selkie_node_set_credential(node, NULL);
+    }
+}
+
 static void run_step(struct input *input) {
-    const unsigned step = input_u8(input) % 8, argument = input_u8(input);
+    const unsigned step = input_u8(input) % 10, argument = input_u8(input);
     if (step == 0) {
         change_next(input);
     } else if (step == 1 || step == 2) {
@@ -125,8 +155,12 @@ static void run_step(struct input *input) {
         damage_session(argument);
     } else if (step == 6) {
         wire.hosts[argument % 2].allocations_until_failure = argument / 2;
-    } else {
+    } else if (step == 7) {
         (void)!selkie_node_revoke(wire.hosts[1].node, revocation);
+    } else if (step == 8) {
+        deliver_from_elsewhere(argument);
+    } else {
+        change_second_node(argument % 8);
     }
 }
 
@@ -139,10 +173,11 @@ static void run_sessions(struct input *input) {
         run_step(input);
     }
     wire_run(&wire, SELKIE_MS(200));
+    const unsigned char *authority_key = wire.hosts[0].node->trust->authorities[0].keys->key;
     for (unsigned i = 0; i < WIRE_NODES; i++) {
         LIST_EACH (session, &wire.hosts[i].node->pairwise.sessions.by_age, struct pairwise_session, by_age) {
-            const struct certificate *peer = &session->peer.certificate, *own = trust_own(wire.hosts[1 - i].node);
-            FUZZ_MUST(peer->size == own->size && memcmp(peer->bytes, own->bytes, own->size) == 0);
+            FUZZ_MUST(certificate_is_signed_by(&session->peer.certificate, authority_key));
+            FUZZ_MUST((strcmp(session->peer.certificate.name, "a") == 0) == (i == 1));
         }
     }
     wire_end(&wire);
