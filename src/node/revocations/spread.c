@@ -98,13 +98,13 @@ void revocations_receive(selkie_node *node, const struct selkie_inet *from, cons
     while (selkie_get_u64(&reader, &id) && revocation_read(&reader, &revocation)) {
         struct authority *authority = trust_find_authority(node, id);
         const int added = authority != NULL ? trust_add_revocation(node, authority, &revocation) : 0;
-        if (added == SELKIE_NODE_E_BAD_CREDENTIAL) { /* so a forged payload costs one verification */
-            problem_report(node, PROBLEM_REVOCATION, from, "its signature is not valid");
-            return;
-        }
+        const bool is_forged = added == SELKIE_NODE_E_BAD_CREDENTIAL;
         if (added < 0) {
             problem_report(node, PROBLEM_REVOCATION, from,
-                           added == SELKIE_NODE_E_TOO_MANY ? "its authority has too many" : "out of memory");
+                           is_forged ? "its signature is not valid" : selkie_node_strerror(added));
+        }
+        if (is_forged) { /* so a forged payload costs one verification */
+            return;
         }
     }
 }
