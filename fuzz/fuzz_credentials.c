@@ -168,6 +168,7 @@ static void run_sessions(struct input *input) {
     const struct selkie_node_options first = {.struct_size = sizeof first, .credential = credentials[0]};
     const struct selkie_node_options second = {
         .struct_size = sizeof second, .credential = credentials[1], .name = "x.b"};
+    memset(&wire, 0, sizeof wire); /* the last input may have left a failing allocation */
     wire_begin_unlike(&wire, &first, &second);
     for (unsigned i = 0; i < STEPS_MAX && input->left > 0; i++) {
         run_step(input);

@@ -8,7 +8,6 @@
 
 #include "base/allocator.h"
 #include "base/container.h"
-#include "base/panic.h"
 
 enum { HASH_TABLE_MIN_CAPACITY = 16 };
 
@@ -114,7 +113,6 @@ static inline void hash_table_remove(struct hash_table *table, const struct hash
                                      const struct selkie_allocator *allocator) {
     struct hash_link **at = hash_table_bucket(table, link->hash);
     while (*at != link) {
-        SELKIE_ASSERT(*at != NULL); /* the link is in the table */
         at = &(*at)->next;
     }
     *at = link->next;

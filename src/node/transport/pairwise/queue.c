@@ -71,9 +71,6 @@ void fair_queue_push(selkie_node *node, struct fair_queue *queue, const struct g
     if (hash_table_find(&queue->by_content, hash) != NULL) {
         return;
     }
-    if (fair_queue_length(queue) == FAIR_QUEUE_MAX) {
-        drop_oldest(node, queue, find_longest(queue));
-    }
     struct queued_message *message = node_allocate(node, sizeof *message + gated->size);
     struct source *source = message != NULL ? find_or_add_source(node, queue, &gated->from) : NULL;
     if (source == NULL) {
@@ -85,6 +82,9 @@ void fair_queue_push(selkie_node *node, struct fair_queue *queue, const struct g
     hash_table_add(&queue->by_content, &message->by_content, hash, &node->allocator);
     list_append(&source->messages, &message->of_source);
     source->count++;
+    if (fair_queue_length(queue) > FAIR_QUEUE_MAX) {
+        drop_oldest(node, queue, find_longest(queue));
+    }
     node_lower_deadline(node, DEADLINE_PAIRWISE, node->now);
 }
 
