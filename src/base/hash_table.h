@@ -112,7 +112,7 @@ static inline void hash_table_add(struct hash_table *table, struct hash_link *li
 static inline void hash_table_remove(struct hash_table *table, const struct hash_link *link,
                                      const struct selkie_allocator *allocator) {
     struct hash_link **at = hash_table_bucket(table, link->hash);
-    while (*at != link) {
+    while (*at != link) { /* NOLINT(clang-analyzer-core.NullDereference): the link is in the table */
         at = &(*at)->next;
     }
     *at = link->next;
