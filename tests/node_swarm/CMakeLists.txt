@@ -6,7 +6,8 @@ target_compile_definitions(node_swarm PRIVATE _POSIX_C_SOURCE=200809L)
 target_include_directories(node_swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/.. ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(node_swarm PRIVATE selkie_node_inside) # for kv_set_tombstone_lifetimes
 foreach(function rights_allow certified_name_covers revocation_set_lacks signature_create signature_is_valid
-        crypto_aead_xchacha20poly1305_ietf_encrypt crypto_scalarmult crypto_scalarmult_base crypto_sign_detached
+        crypto_aead_xchacha20poly1305_ietf_encrypt crypto_aead_xchacha20poly1305_ietf_decrypt crypto_auth_hmacsha256
+        crypto_scalarmult crypto_scalarmult_base crypto_sign_seed_keypair crypto_sign_detached
         crypto_sign_verify_detached)
     target_link_options(node_swarm PRIVATE -Wl,--wrap=${function}) # see wrap.h
 endforeach()

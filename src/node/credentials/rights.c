@@ -11,9 +11,10 @@
 
 static const struct {
     const char *name;
+    size_t name_size;
     enum pattern_kind pattern;
 } kinds[RIGHT_COUNT] = {
-#define SELKIE_X(name, text, pattern, files) {text, pattern},
+#define SELKIE_X(name, text, pattern, files) {text, sizeof(text) - 1, pattern},
     RIGHTS(SELKIE_X)
 #undef SELKIE_X
 };
@@ -28,17 +29,24 @@ bool rights_is_text(const char *rights) {
     return utf8_is_text(rights) && strchr(rights, ' ') == NULL;
 }
 
+/* Returns true if these bytes name the right, and then sets its pattern. No name begins with another. */
+static bool read_pattern(const char *item, size_t size, enum right right, struct pattern *pattern) {
+    const size_t name_size = kinds[right].name_size;
+    const bool fits = kinds[right].pattern == PATTERN_NONE ? size == name_size : size >= name_size;
+    if (!fits || item[0] != kinds[right].name[0] || memcmp(item, kinds[right].name, name_size) != 0) {
+        return false;
+    }
+    *pattern = (struct pattern){item + name_size, size - name_size};
+    return true;
+}
+
 /* Returns the right that these bytes name, and its pattern, or RIGHT_COUNT. */
 static enum right read_right(const char *item, size_t size, struct pattern *pattern) {
-    for (enum right right = 0; right < RIGHT_COUNT; right++) {
-        const size_t name_size = strlen(kinds[right].name);
-        const bool fits = kinds[right].pattern == PATTERN_NONE ? size == name_size : size >= name_size;
-        if (fits && memcmp(item, kinds[right].name, name_size) == 0) {
-            *pattern = (struct pattern){item + name_size, size - name_size};
-            return right;
-        }
+    enum right right = 0;
+    while (right < RIGHT_COUNT && !read_pattern(item, size, right, pattern)) {
+        right++;
     }
-    return RIGHT_COUNT;
+    return right;
 }
 
 bool rights_next_pattern(const char **rights, enum right right, struct pattern *pattern) {
@@ -46,7 +54,7 @@ bool rights_next_pattern(const char **rights, enum right right, struct pattern *
         const char *item = *rights;
         const size_t size = strcspn(item, ",");
         *rights += item[size] == ',' ? size + 1 : size;
-        if (read_right(item, size, pattern) == right) {
+        if (read_pattern(item, size, right, pattern)) {
             return true;
         }
     }

@@ -182,7 +182,8 @@ bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member 
 
 /* Returns NULL if the member has no signed data. For our own address, the engine would return our own data. */
 static const unsigned char *signed_data_of(const selkie_node *node, const struct selkie_member *member, size_t *size) {
-    const bool is_signed = signer_of(node, member->slot) != NULL && !signed_data_is_missing(node, member) &&
+    const struct data_signer *signer = signer_of(node, member->slot);
+    const bool is_signed = signer != NULL && (member->state == SELKIE_DOWN || !signer->is_revoked) &&
                            !selkie_inet_same_address(member->identity, node_self(node));
     return is_signed ? history_data(node, member, size) : NULL;
 }

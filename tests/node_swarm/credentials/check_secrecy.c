@@ -7,6 +7,7 @@
 #include "node/transport/pairwise/session.h"
 #include "node_swarm/world.h"
 #include "node_swarm/wrap.h"
+#include "stand_ins.h"
 
 enum { NONCE_SIZE = 24, SESSION_ID_SIZE = 8 };
 
@@ -18,9 +19,10 @@ static bool is_alone(const struct intruder *intruder) {
 /* ---- The map ---- */
 
 static uint64_t *find_slot(const struct hash_map *map, uint64_t key) {
-    size_t i = key % map->capacity;
+    const size_t mask = map->capacity - 1; /* the capacity is a power of two */
+    size_t i = key & mask;
     while (map->slots[i][0] != 0 && map->slots[i][0] != key) {
-        i = (i + 1) % map->capacity;
+        i = (i + 1) & mask;
     }
     return map->slots[i];
 }
@@ -73,8 +75,9 @@ WRAP(int, crypto_aead_xchacha20poly1305_ietf_encrypt, unsigned char *ciphertext,
     memcpy(latest_encryption.nonce, nonce, NONCE_SIZE);
     latest_encryption.size = size;
     latest_encryption.kind = size > PAIRWISE_DIGEST_SIZE ? text[PAIRWISE_DIGEST_SIZE] : 0;
-    return __real_crypto_aead_xchacha20poly1305_ietf_encrypt(ciphertext, ciphertext_size, text, size, associated,
-                                                             associated_size, unused, nonce, key);
+    (void)ciphertext_size, (void)unused; /* the node passes NULL */
+    stand_in_encrypt(ciphertext, text, size, associated, associated_size, nonce, key);
+    return 0;
 }
 
 bool secrecy_is_in_session(const unsigned char *datagram) {
