@@ -56,7 +56,8 @@ def signature(flags: int = 0, ttl_us: int = 0, author: bytes = b"a", rest: bytes
 
 SIGNED_UPDATES = (
     bytes([CERTIFICATE]) + UNTRUSTED,
-    bytes([HORIZON]) + number(LATE) + UNTRUSTED,
+    bytes([HORIZON]) + number(LATE) + b"\2k/",
+    bytes([HORIZON]) + number(LATE) + b"\x40" + bytes(64),
     update(b"s", b"value", SIGNED) + signature(),
     update(b"t", b"", SIGNED | TOMBSTONE, 5000) + signature(0, 1, rest=bytes(96)),
     update(b"u", b"", SIGNED | RELAYED, 1) + signature(0, 1000),

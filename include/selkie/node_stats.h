@@ -65,6 +65,7 @@
     X(refused_not_allowed, "member data, events, votes and records that were refused for lack of a right")             \
     X(refused_unauthentic, "data, events, payloads and records that were refused as unsigned, forged or revoked")      \
     X(sessions_opened, "pairwise sessions that were established")                                                      \
+    X(kv_replays_refused, "relayed records that the store refused because they are old and may be replays")            \
     X(revocations_ignored, "revocations that were not valid, or beyond the limit")                                     \
     X(revoked_names_returned, "times that a revoked name came back with a newer certificate")
 

@@ -282,6 +282,17 @@ groups:
             A member that missed these deletes can bring the values back. Remove the kv-file of machines that have been
             off before you start them, and raise kv-size on all agents.
 
+      # Members with different stores offer each other the record again and again.
+      - alert: SelkieStoreRefusesRecords
+        expr: sum by (job) (increase(selkie_kv_replays_refused_total[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the key-value stores of {{ $labels.job }} differ, because members refuse old records'
+          description: >-
+            Such a record may be a replay, and writes with --wait can fail meanwhile. The logs of the agents whose
+            selkie_kv_replays_refused_total rises name the keys. Check the clocks, and set or delete these keys.
+
       # The members compare their limits, so this also finds an embedded program that is not scraped.
       - alert: SelkieStoreLimitsDiffer
         expr: max by (job) (selkie_kv_other_limit_links) > 0

@@ -349,6 +349,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="SelkieStoreDeletesForgotten", job="now"}', value: 1}
 
+  - name: records that are refused again and again fire an alert, and a single refusal does not
+    interval: 1m
+    input_series:
+      - {series: 'selkie_kv_replays_refused_total{job="stuck", instance="a"}', values: 0+3x30}
+      - {series: 'selkie_kv_replays_refused_total{job="once", instance="b"}', values: 0x17 5x13}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="SelkieStoreRefusesRecords", job="stuck"}', value: 1}
+
   - name: limits or versions differ for an hour, also while agents restart; a shorter rollout is fine
     interval: 1m
     input_series:

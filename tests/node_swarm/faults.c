@@ -409,6 +409,9 @@ static void set_wall_clock(const struct fault *fault, struct machine *machine, i
         kv_before_clock_step(machine->process);
     }
     machine->wall_clock_error_ms = error_ms;
+    if (machine->process != NULL) {
+        kv_history_on_clock(machine->process);
+    }
     world->wrong_clock = machine;
     world->leaders.wall_clock_was_wrong |= imaxabs(error_ms) > WALL_CLOCK_TOLERANCE_MS;
     trace(world, TOPIC_FAULTS, NULL, "the wall clock of %s is off by %" PRId64 " ms", machine->name, error_ms);

@@ -63,15 +63,6 @@ static bool review_own_entry(selkie_node *node, struct kv_entry *entry) {
     return error != SELKIE_NODE_E_NO_MEMORY;
 }
 
-static void review_other_entry(selkie_node *node, struct kv_entry *entry) {
-    const enum kv_ownership ownership = kv_check_owner(node, kv_entry_member(entry), kv_entry_signer(entry));
-    if (kv_entry_is_orphan(node, entry) || ownership == KV_OWNER_FORGED) {
-        kv_entries_remove(node, entry);
-    } else if (ownership == KV_OWNER_UNKNOWN) { /* we have dropped the data of its member */
-        kv_ephemeral_hide_entry(node, entry);
-    }
-}
-
 void kv_review_run(selkie_node *node) {
     struct kv_review *review = &node->kv->review;
     if (node->kv->signers.has_unverified) { /* until they are verified, we cannot tell the orphans */
@@ -91,7 +82,7 @@ void kv_review_run(selkie_node *node) {
             continue;
         }
         if (!node_same_identity(kv_entry_member(entry), &node->kv->own.identity)) {
-            review_other_entry(node, entry);
+            kv_ephemeral_review_entry(node, entry);
             continue;
         }
         steps += KV_STEPS_PER_SIGNATURE;

@@ -1,6 +1,5 @@
 #include "node/kv/replays.h"
 
-#include "node/kv/key_rights.h"
 #include "node/kv/store.h"
 
 enum { KV_MEMBER_HORIZONS_FIRST = 16 };
@@ -39,7 +38,7 @@ static void raise_member_horizon(selkie_node *node, const struct selkie_inet *id
 }
 
 void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombstone) {
-    struct kv_signer *signer = kv_entry_signer(tombstone);
+    const struct kv_signer *signer = kv_entry_signer(tombstone);
     if (tombstone->is_ephemeral) {
         if (signer != NULL && !kv_entry_is_hidden(tombstone)) {
             raise_member_horizon(node, kv_entry_member(tombstone), min_u64(tombstone->time, kv_wall_clock(node)));
@@ -50,12 +49,15 @@ void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombsto
         return;
     }
 
-    /* A restricted signer can have its recent deletes evicted, which must not hold up the writes of others. */
-    const bool is_restricted = signer != NULL && signer->is_restricted && signer->validity != CERTIFICATE_UNTRUSTED;
-    const uint64_t time = is_restricted ? kv_tombstones_limit_horizon(node, tombstone->time) : tombstone->time;
+    /* A restricted signer can have recent deletes evicted, also as copies of an endorser. That must not hold up the
+     * writes to other keys. */
+    const uint64_t time = signer != NULL ? kv_tombstones_limit_horizon(node, tombstone->time) : tombstone->time;
     kv_tombstones_raise_horizon(node, time);
-    if (is_restricted && time < tombstone->time) {
-        kv_signer_raise_horizon(node, signer, tombstone->time);
+    if (time < tombstone->time) {
+        struct kv_horizon_record horizon = {.time = tombstone->time,
+                                            .size = (uint8_t)min_u64(tombstone->key_size, KV_HORIZON_PREFIX_MAX)};
+        memcpy(horizon.prefix, tombstone->bytes, horizon.size);
+        kv_prefix_horizons_raise(node, &horizon);
     }
 }
 
@@ -74,8 +76,11 @@ static bool is_far_ahead(const selkie_node *node, uint64_t time) {
 /* A horizon is far ahead if our clock has stepped back. We cannot tell which time was right, so we keep the horizon,
  * but let through what is recent by our clock. */
 static bool is_covered(const selkie_node *node, uint64_t time, uint64_t horizon) {
+    if (time > horizon) {
+        return false;
+    }
     const bool is_recent = time > kv_tombstones_limit_horizon(node, time) && !is_far_ahead(node, time);
-    return time <= horizon && !(is_recent && is_far_ahead(node, horizon));
+    return !(is_recent && is_far_ahead(node, horizon));
 }
 
 static bool is_behind_horizon(const selkie_node *node, const struct kv_update *update) {
@@ -84,9 +89,11 @@ static bool is_behind_horizon(const selkie_node *node, const struct kv_update *u
         const struct kv_member_horizon *horizon = find_member_horizon(node, &update->member);
         return horizon != NULL && is_covered(node, update->time, horizon->time);
     }
-    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
-        if (update->time <= signer->horizon && is_covered(node, update->time, signer->horizon) &&
-            kv_rights_allow(signer->certificate.rights, NULL, update)) {
+    const struct kv_prefix_horizons *prefixes = &node->kv->prefix_horizons;
+    for (unsigned i = 0; i < prefixes->count; i++) {
+        const struct kv_horizon_record *horizon = &prefixes->all[i];
+        if (is_covered(node, update->time, horizon->time) &&
+            kv_horizon_has_key(horizon, update->key, update->key_size)) {
             return true;
         }
     }
@@ -162,7 +169,12 @@ void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, stru
     const uint64_t longest_us = min_u64(update->signature.ttl_us, SELKIE_KV_TTL_MAX);
     const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), longest_us);
     const uint64_t latest_us = is_held ? expected_us : time_until(node, latest_end(node, update));
-    update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, KV_CLOCK_SKEW_US));
+    if (is_held) {
+        /* If it gained time on its return, members whose clocks are behind would return it to each other forever. */
+        update->is_estimated = true;
+    } else {
+        update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, KV_CLOCK_SKEW_US));
+    }
     if (kv_is_synced(node) && !update->is_ephemeral && update->ttl_us > latest_us) {
         update->ttl_us = max_u64(latest_us, 1);
         update->is_estimated = true; /* if our clock is wrong, a writer can return the value (P39.6) */

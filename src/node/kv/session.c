@@ -63,13 +63,10 @@ static void receive_certificate(selkie_node *node, struct kv_link *link, const s
 }
 
 /* P43.15: a starting member depends on its neighbour anyway. Any other would let it hold up the writes of others. */
-static void receive_horizon(selkie_node *node, struct kv_link *link, const struct kv_record *record) {
-    if (kv_is_synced(node) || !kv_link_is_complete(link)) {
-        return;
-    }
-    node->kv->links.is_yielding = true;
-    if (!kv_signers_receive_horizon(node, record)) {
-        note_lack_of_memory(node, link);
+static void receive_horizon(selkie_node *node, const struct kv_link *link, const struct kv_horizon_record *horizon) {
+    if (!kv_is_synced(node) && kv_link_is_complete(link)) {
+        kv_prefix_horizons_raise(node, horizon);
+        kv_file_rewrite(node); /* only a rewrite stores horizons */
     }
 }
 
@@ -84,7 +81,7 @@ static void receive_update(selkie_node *node, struct kv_link *link, struct kv_up
     const int error = kv_merge(node, update, link);
     if (error == SELKIE_NODE_E_KV_FULL && is_restricted_update(node, &update)) {
         problem_report(node, PROBLEM_KV_STALL, NULL, "members without store:* have written more than their share");
-        kv_withhold_marks(node, link, update.signature.signer);
+        kv_link_note_refusal(node, link);
     } else if (error == SELKIE_NODE_E_KV_FULL) {
         kv_stall_refuse(node, link, &update);
     } else if (error == SELKIE_NODE_E_NO_MEMORY) {
@@ -94,6 +91,16 @@ static void receive_update(selkie_node *node, struct kv_link *link, struct kv_up
         if (kv_link_is_temporary(node, link)) {
             kv_repair_doubt_parent(node);
         }
+    }
+}
+
+/* P39.24, P43.16: after a refusal, we may lack what a mark stands for. That holds for the marks of all members, because
+ * the refused update may have replaced their writes. */
+static void receive_mark(selkie_node *node, struct kv_link *link, const struct kv_mark_record *mark) {
+    if (link->session.refused_at != NEVER) {
+        link->session.has_ignored_mark = true;
+    } else if (kv_link_is_complete(link)) {
+        kv_marks_raise(node, mark, kv_link_bit(link));
     }
 }
 
@@ -110,7 +117,7 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
         receive_certificate(node, link, &record->certificate);
         return true;
     case KV_HORIZON:
-        receive_horizon(node, link, record);
+        receive_horizon(node, link, &record->horizon);
         return true;
     case KV_SUMS:
         return kv_reconcile_receive_sums(node, link, record->hashes);
@@ -120,10 +127,7 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
         kv_reconcile_receive_lists_end(node, link);
         return true;
     case KV_MARK:
-        /* P39.24, P43.16: otherwise we may lack what the mark stands for. */
-        if (kv_link_is_complete(link) && !kv_is_mark_withheld(node, link, &record->mark.member)) {
-            kv_marks_raise(node, &record->mark, kv_link_bit(link));
-        }
+        receive_mark(node, link, &record->mark);
         return true;
     case KV_SYNCED:
         link->session.is_peer_incomplete = record->is_incomplete; /* P39.18 */
@@ -265,6 +269,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
 #define KV_BATCH_US SELKIE_MS(20)
 #define KV_OPENING_TIMEOUT_US SELKIE_S(2)
 #define KV_STUCK_US SELKIE_S(2)
+#define KV_REFUSAL_RETRY_US SELKIE_S(2)
 #define KV_SILENCE_US SELKIE_S(5)
 
 enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4 };
@@ -321,7 +326,7 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
     write_once(link, out, (struct kv_record){.type = KV_CHECKED});
     if (may_send_synced(node) && !kv_link_has_sent(link, KV_SYNCED)) {
         const bool needs_horizons = !session->peer.is_synced && !kv_is_incomplete(node);
-        if (needs_horizons && !kv_signers_write_horizons(node, kv_link_bit(link), out)) {
+        if (needs_horizons && !kv_prefix_horizons_write(node, out)) {
             return false;
         }
         write_once(link, out, (struct kv_record){.type = KV_SYNCED, .is_incomplete = kv_is_incomplete(node)});
@@ -443,6 +448,11 @@ static bool holds_up_marks(selkie_node *node, const struct kv_link *link) {
     return may_hold_marks && kv_has_come(node, session->handled_at + KV_STUCK_US);
 }
 
+/* P43.16: only a new session shows whether we still lack what we have refused. It also brings the marks again. */
+static bool must_retry_refusal(selkie_node *node, const struct kv_link *link) {
+    return link->session.has_ignored_mark && kv_has_come(node, link->session.refused_at + KV_REFUSAL_RETRY_US);
+}
+
 static bool is_link_finished(const selkie_node *node, const struct kv_link *link) {
     const bool is_reconciled = kv_link_has_sent(link, KV_CHECKED) && kv_link_has_received(link, KV_CHECKED);
     const bool is_idle = link->session.pending_count == 0 && sending_time(node, link) == NEVER;
@@ -497,7 +507,7 @@ static void run_link(selkie_node *node, struct kv_link *link) {
     } else if (kv_has_come(node, silence_deadline(link))) {
         kv_topology_avoid(node, link);
         kv_link_close(node, link);
-    } else if (holds_up_marks(node, link)) {
+    } else if (holds_up_marks(node, link) || must_retry_refusal(node, link)) {
         kv_link_break(node, link, 0);
     }
 }

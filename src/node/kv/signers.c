@@ -49,20 +49,13 @@ struct kv_signer *kv_signers_add(selkie_node *node, const struct certificate *ce
 
 void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer) {
     struct kv_signers *signers = &node->kv->signers;
-    if (signer == NULL || signer->references > 0 || signer->received_from != 0 || signer->horizon != 0) {
+    if (signer == NULL || signer->references > 0 || signer->received_from != 0) {
         return;
     }
     kv_tree_remove(&signers->by_id, &signer->by_id, &signer->id, order_by_id);
     list_remove(&signers->all, &signer->link);
     signers->count--;
     node_release(node, signer, sizeof *signer + signer->certificate.size);
-}
-
-void kv_signers_free(selkie_node *node) {
-    LIST_EACH_SAFE (signer, &node->kv->signers.all, struct kv_signer, link) {
-        signer->horizon = 0;
-        kv_signer_free_if_unused(node, signer);
-    }
 }
 
 /* P43.2: anybody can make up untrusted certificates, so their number is limited. */
@@ -87,7 +80,6 @@ bool kv_signers_receive(selkie_node *node, const struct certificate *certificate
 void kv_signers_forget(selkie_node *node, uint64_t sent_to, uint64_t received_from) {
     LIST_EACH_SAFE (signer, &node->kv->signers.all, struct kv_signer, link) {
         signer->sent_to &= ~sent_to;
-        signer->horizon_sent_to &= ~sent_to;
         signer->received_from &= ~received_from;
         kv_signer_free_if_unused(node, signer);
     }
@@ -111,41 +103,6 @@ bool kv_signers_review(selkie_node *node, bool have_authorities_changed) {
         has_changed = has_changed || signer->validity != former;
     }
     return has_changed;
-}
-
-/* ---- Horizons (P43.15) ---- */
-
-void kv_signer_raise_horizon(const selkie_node *node, struct kv_signer *signer, uint64_t time) {
-    signer->horizon = max_u64(signer->horizon, min_u64(time, kv_wall_clock(node)));
-    signer->horizon_sent_to = 0;
-}
-
-bool kv_signers_receive_horizon(selkie_node *node, const struct kv_record *record) {
-    struct kv_signer *signer = kv_signers_add(node, &record->certificate);
-    if (signer == NULL) {
-        return false;
-    }
-    if (signer->is_restricted && signer->validity != CERTIFICATE_UNTRUSTED) {
-        kv_signer_raise_horizon(node, signer, record->horizon);
-    }
-    kv_signer_free_if_unused(node, signer);
-    return true;
-}
-
-bool kv_signers_write_horizons(selkie_node *node, uint64_t receiver, struct selkie_writer *out) {
-    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
-        if (signer->horizon == 0 || (signer->horizon_sent_to & receiver) != 0) {
-            continue;
-        }
-        if (kv_is_full(out)) {
-            return false;
-        }
-        const struct kv_record record = {
-            .type = KV_HORIZON, .certificate = signer->certificate, .horizon = signer->horizon};
-        kv_record_write(out, &record, 0);
-        signer->horizon_sent_to |= receiver;
-    }
-    return true;
 }
 
 /* ---- Orphans ---- */

@@ -19,10 +19,9 @@ struct kv_signer {
     bool is_unverified;  /* it is untrusted, but the authorities have changed since we checked that */
     bool is_restricted;  /* it lacks `store:*` */
     uint64_t references; /* entries, including those that only wait for their report */
-    uint64_t horizon;    /* the latest time of its deletes that we have forgotten early; above 0, it stays */
 
     /* Receivers of the queue, as bits. */
-    uint64_t sent_to, horizon_sent_to;
+    uint64_t sent_to;
     uint64_t received_from; /* these may refer to it, so it stays */
 
     /* Of its entries; entries.c maintains them. */
@@ -48,9 +47,6 @@ bool kv_signers_resolve(const selkie_node *node, struct kv_signature *signature)
 struct kv_signer *kv_signers_add(selkie_node *node, const struct certificate *certificate);
 void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer);
 
-/* Call this after the entries and links are freed. */
-void kv_signers_free(selkie_node *node);
-
 /* A link or a file, given as a bit, has brought a certificate. Returns false if out of memory. */
 bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t source);
 
@@ -60,17 +56,6 @@ void kv_signers_forget(selkie_node *node, uint64_t sent_to, uint64_t received_fr
 /* Checks all signers against the current revocations, and against the authorities if those have changed. Returns true
  * if the validity of a signer has changed. Call it again while has_unverified is set. */
 bool kv_signers_review(selkie_node *node, bool have_authorities_changed);
-
-/* ---- Horizons (P43.15) ---- */
-
-/* Raises the horizon, but not into our future. */
-void kv_signer_raise_horizon(const selkie_node *node, struct kv_signer *signer, uint64_t time);
-
-/* Returns false if out of memory. */
-bool kv_signers_receive_horizon(selkie_node *node, const struct kv_record *record);
-
-/* Writes the horizons that a receiver, given as a bit, lacks. Returns false if `out` is full before that is done. */
-bool kv_signers_write_horizons(selkie_node *node, uint64_t receiver, struct selkie_writer *out);
 
 /* ---- These take NULL for the signer of an unsigned record ---- */
 

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "base/fnv.h"
 #include "base/panic.h"
 #include "node/core/codec.h"
 #include "node/kv/key_rights.h"
@@ -10,7 +9,6 @@
 #include "node/members/signed_data.h"
 
 #define KV_TIME_AHEAD_MAX (UINT64_C(1) << 61)
-#define KV_WITHHOLD_US SELKIE_S(60) /* the repair has had a dozen tries by then */
 
 /* ---- Rights (P43.3) ---- */
 
@@ -141,6 +139,19 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
            trust_check_right(node, certificate, RIGHT_STORE, kv_terminate_key(key, update));
 }
 
+/* P43.16, P43.18. Members collect a tombstone at different times, so refusing one is routine unless it ends a value. */
+static void note_possible_replay(selkie_node *node, struct kv_link *link, const struct kv_entry *ours,
+                                 const struct kv_update *update) {
+    char key[SELKIE_KV_KEY_MAX + 1];
+    if (update->is_tombstone && (ours == NULL || ours->is_tombstone)) {
+        return;
+    }
+    problem_report(node, PROBLEM_KV_REPLAY, &link->peer, kv_terminate_key(key, update));
+    if (ours == NULL || !kv_entry_has_version(ours, update)) {
+        kv_link_note_refusal(node, link);
+    }
+}
+
 /* P43.5, P43.6, P43.17: a record gains no authority on its way. A writer that has it from a relay knows no more than we
  * do, and perhaps less, as that relay may have given it its whole store. */
 static bool admit_from_neighbour(selkie_node *node, struct kv_link *link, const struct kv_entry *ours,
@@ -149,12 +160,8 @@ static bool admit_from_neighbour(selkie_node *node, struct kv_link *link, const 
     const bool is_from_writer = is_from_owner || kv_rights_allow(rights_of(node, &link->peer), NULL, update);
     update->is_relayed = update->is_relayed || !is_from_writer;
     if (update->is_relayed && kv_may_be_replay(node, ours, update)) {
-        const bool would_change_reads = !update->is_tombstone || (ours != NULL && !ours->is_tombstone);
-        if (would_change_reads) {
-            kv_withhold_marks(node, link, update->signature.signer);
-        }
-        return refuse_update(node, link, update,
-                             "is old, and its sender may not write the key, or has it from a relay");
+        note_possible_replay(node, link, ours, update);
+        return false;
     }
     if (update->is_tombstone && !kv_is_unrestricted(node, &link->peer)) {
         kv_correct_tombstone(node, update);
@@ -177,25 +184,9 @@ bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ou
     if (!verify_update(node, link, update)) {
         return false;
     }
-    if (!update->is_tombstone) {
+    const bool keeps_our_timer = ours != NULL && !ours->is_tombstone && kv_entry_has_version(ours, update); /* P43.10 */
+    if (!update->is_tombstone && !keeps_our_timer) {
         update->ttl_us = min_u64(update->ttl_us, signature->ttl_us); /* P43.5 */
     }
     return link == NULL || trust_accepts_unsigned(node) || admit_from_neighbour(node, link, ours, update);
-}
-
-/* ---- Marks (P43.16) ---- */
-
-static size_t slot_of_name(const char *name) {
-    return (size_t)(fnv64_add(FNV64_INIT, name, strlen(name)) % KV_NAME_SLOTS);
-}
-
-void kv_withhold_marks(const selkie_node *node, struct kv_link *link, const struct kv_signer *signer) {
-    link->session.withheld_until[slot_of_name(signer->certificate.name)] = node->now + KV_WITHHOLD_US;
-}
-
-bool kv_is_mark_withheld(const selkie_node *node, const struct kv_link *link, const struct selkie_inet *member) {
-    struct signed_data data;
-    return node->trust != NULL && !node_same_identity(member, node_self(node)) &&
-           signed_data_find(node, member, &data) &&
-           node->now < link->session.withheld_until[slot_of_name(data.certificate.name)];
 }

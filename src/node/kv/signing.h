@@ -27,9 +27,4 @@ enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_in
 /* Returns true if this neighbour has `store:*`, or we accept unsigned records from anybody. */
 bool kv_is_unrestricted(const selkie_node *node, const struct selkie_inet *neighbour);
 
-/* We have refused an authentic record of this signer. So for a while, the marks of its members prove nothing on this
- * link. */
-void kv_withhold_marks(const selkie_node *node, struct kv_link *link, const struct kv_signer *signer);
-bool kv_is_mark_withheld(const selkie_node *node, const struct kv_link *link, const struct selkie_inet *member);
-
 #endif

@@ -3,7 +3,7 @@
 #include "node/kv/store.h"
 
 enum { KV_ENDS_PER_RUN = 4096, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
-enum { KV_SIGNERS_PER_END = 64 }; /* an eviction goes through all signers, and so counts as several ends */
+enum { KV_STEPS_PER_END = 32 }; /* an eviction goes through all signers and horizons, and so counts as several ends */
 
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
@@ -102,7 +102,7 @@ static void end_tombstones(selkie_node *node) {
         if (kv_has_come(node, kv_entry_end(entry))) {
             end_tombstone(node, entry);
         } else if (has_too_many_tombstones(node->kv)) {
-            count += (unsigned)(node->kv->signers.count / KV_SIGNERS_PER_END);
+            count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_STEPS_PER_END);
             evict_tombstone(node, kv_entries_tombstone_to_evict(node));
         } else {
             return;

@@ -90,8 +90,40 @@ static void evicted_deletes_of_a_restricted_signer_concern_only_its_keys(void **
     assert_string_equal(stores_get(0, "a"), "1");
 }
 
+/* Rules: P43.7, P43.15. The flood fits into the space for tombstones, until its endorser deletes more. */
+static void evicted_copies_of_deletes_concern_only_their_keys(void **state) {
+    (void)state;
+    char key[SELKIE_KV_KEY_MAX + 1];
+    certified_form(RIGHTS_OF("store:k*", "store-read", "all"), SELKIE_KV_SIZE_MIN);
+    stores_cut(0, 2);
+    stores_set(2, "a", "1");
+    stores.network.partition = 1;
+    capture_and_delete(0);
+    for (unsigned i = 0; i < 2900; i++) {
+        snprintf(key, sizeof key, "k%0254u", i);
+        stores_delete(0, key);
+    }
+    certified_issue(0, 0, "all", 2);
+    certified_revoke(0, 0);
+    stores_node(0)->kv->tombstones.lasting_us -= DAYS(1); /* as if this delete were a day old */
+    stores_delete(0, "own");
+    stores_node(0)->kv->tombstones.lasting_us += DAYS(1);
+    stores_run(SELKIE_MS(10));
+    assert_int_equal(certified_endorse(0), 2901);
+    for (unsigned i = 0; i < 200; i++) {
+        snprintf(key, sizeof key, "z%0254u", i);
+        stores_delete(0, key);
+    }
+    stores_run(SELKIE_MS(10));
+    assert_null(kv_entries_find_for(stores_node(0), &captured.update));
+    assert_true(stores_update(0, "own").is_tombstone);
+    certified_capture(2, "a");
+    assert_int_equal(certified_merge(0, 1), 0);
+    assert_string_equal(stores_get(0, "a"), "1");
+}
+
 /* Rules: P43.15. Member 0 restarts from a rewritten file before member 1 joins. */
-static void the_horizon_of_a_signer_reaches_files_and_newcomers(void **state) {
+static void the_horizon_of_a_prefix_reaches_files_and_newcomers(void **state) {
     (void)state;
     certified_init(RIGHTS_OF("store:k*", "all", "store-read"), SELKIE_KV_SIZE_MIN);
     start_newcomer(0);
@@ -112,7 +144,7 @@ static void the_horizon_of_a_signer_reaches_files_and_newcomers(void **state) {
     assert_string_equal(stores_get(1, "k"), "-");
 }
 
-/* Rules: P43.17. Member 0 is the parent of all, and tells the newcomer of no horizon. */
+/* Rules: P43.17, P43.18. Member 0 is the parent of all, and tells the newcomer of no horizon. */
 static void a_writer_does_not_vouch_for_what_a_relay_gave_it(void **state) {
     (void)state;
     certified_init(RIGHTS_OF("store-read", "all", "all"), LIMIT);
@@ -134,7 +166,12 @@ static void a_writer_does_not_vouch_for_what_a_relay_gave_it(void **state) {
     certified_restart(2);
     stores_run(SELKIE_S(60));
     assert_string_equal(stores_get(1, "k"), "-");
+    const uint64_t refused = stores_stats(1).kv_replays_refused;
+    stores_run(SELKIE_S(10));
+    assert_true(stores_stats(1).kv_replays_refused > refused); /* so the alert keeps firing */
+    assert_int_not_equal(stores_logged(1, "as a possible replay, from 10.0.0.3:7946: k"), 0);
     stores_delete(1, "k");
+    assert_int_equal(stores_wait(1, 0), 0);
     stores_until_equal(SELKIE_S(10));
 }
 
@@ -150,7 +187,7 @@ static void a_horizon_from_a_wrong_clock_holds_up_no_write(void **state) {
     stores_set(1, "a", "1");
     stores_run(SELKIE_MS(200));
     assert_string_equal(stores_get(2, "a"), "1");
-    assert_int_equal(stores_stats(2).refused_unauthentic, 0);
+    assert_int_equal(stores_stats(2).kv_replays_refused, 0);
 }
 
 /* Rules: P43.4 */
@@ -191,23 +228,47 @@ static void a_wait_does_not_confirm_a_refused_write(void **state) {
         stores_run(SELKIE_S(1));
         const bool is_confirmed = stores_wait(1, 0) == 0;
         assert_true(!is_confirmed || strcmp(stores_get(2, "a"), "1") == 0);
-        assert_int_not_equal(stores_stats(2).refused_unauthentic, 0);
+        assert_int_not_equal(stores_stats(2).kv_replays_refused, 0);
         stores_until_equal(SELKIE_S(60));
     }
 }
 
-/* Rules: P43.16 */
-static void refusals_of_one_signer_do_not_prolong_those_of_another(void **state) {
-    (void)state;
-    certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
-    for (unsigned signer = 1; signer <= 2; signer++) {
-        stores_set(signer, "a", "1");
-        certified_capture(signer, "a");
-        kv_withhold_marks(stores_node(0), stores_link(0, 1), &(struct kv_signer){.certificate = captured.certificate});
-        stores_run(SELKIE_S(40));
+/* Member 2 has a clock that is two hours ahead, and reaches the others only through the relay, member 0. */
+static void form_with_fast_clock_behind_relay(void) {
+    certified_form(RIGHTS_OF("store-read", "all", "store-read", "all"), LIMIT);
+    stores.hosts[2].clock_error_s = 7200;
+    for (unsigned member = 0; member < 4; member++) {
+        stores_node(member)->kv->repair.send_at = NEVER;
     }
-    assert_false(kv_is_mark_withheld(stores_node(0), stores_link(0, 1), node_self(stores_node(1))));
-    assert_true(kv_is_mark_withheld(stores_node(0), stores_link(0, 1), node_self(stores_node(2))));
+}
+
+/* Rules: P43.16 */
+static void waits_fail_for_as_long_as_a_record_is_refused_and_no_longer(void **state) {
+    (void)state;
+    form_with_fast_clock_behind_relay();
+    stores_set_ttl(1, "a", "1", SELKIE_S(600));
+    for (unsigned round = 0; round < 2; round++) {
+        assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+        stores_run(SELKIE_S(100));
+    }
+    stores_set_ttl(1, "a", "2", SELKIE_S(600));
+    stores_run(SELKIE_MS(100));
+    stores_set(1, "a", "3");
+    assert_int_equal(stores_wait(1, 0), 0);
+    assert_string_equal(stores_get(2, "a"), "3");
+}
+
+/* Rules: P43.16 */
+static void a_wait_does_not_confirm_a_write_whose_successor_is_refused(void **state) {
+    (void)state;
+    form_with_fast_clock_behind_relay();
+    reopen_link(2, 0, SELKIE_MS(300));
+    stores_set(1, "a", "1");
+    stores_run(SELKIE_MS(100));
+    stores_set_ttl(3, "a", "2", SELKIE_S(600));
+    stores_run(SELKIE_S(1));
+    assert_string_equal(stores_get(2, "a"), "-");
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
 }
 
 /* ---- The time that is left ---- */
@@ -278,6 +339,27 @@ static void a_withheld_value_does_not_get_its_whole_ttl(void **state) {
     stores_run(SELKIE_S(5));
     certified_replay(1);
     assert_true(stores_entry(0, "grant").ttl_us <= HOURS(1));
+}
+
+/* Rules: P43.5. By the clock of member 0, the value has a day left. */
+static void a_returned_value_gains_no_time(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
+    stores.hosts[2].clock_error_s = 86400;
+    stores_cut(0, 2);
+    stores_set_ttl(2, "ban", "1", SELKIE_S(10));
+    certified_capture(2, "ban");
+    stores_crash(2);
+    captured.update.is_estimated = true;
+    assert_int_equal(certified_merge(0, 1), 0);
+    stores_crash(1);
+    stores_run(SELKIE_S(11));
+    assert_string_equal(stores_get(0, "ban"), "-");
+    certified_restart(1);
+    stores_run(SELKIE_S(5));
+    captured.update.ttl_us = SELKIE_S(2);
+    assert_int_equal(certified_merge(0, 1), 0);
+    assert_in_range(stores_entry(0, "ban").ttl_us, 1, SELKIE_S(2));
 }
 
 /* Rules: P43.5 */
@@ -446,12 +528,15 @@ int main(void) {
         STORES_TEST(an_abandoned_ephemeral_delete_raises_no_horizon),
         STORES_TEST(a_writer_cannot_shorten_its_own_delete),
         STORES_TEST(evicted_deletes_of_a_restricted_signer_concern_only_its_keys),
-        STORES_TEST(the_horizon_of_a_signer_reaches_files_and_newcomers),
+        STORES_TEST(evicted_copies_of_deletes_concern_only_their_keys),
+        STORES_TEST(the_horizon_of_a_prefix_reaches_files_and_newcomers),
         STORES_TEST(a_writer_does_not_vouch_for_what_a_relay_gave_it),
         STORES_TEST(a_horizon_from_a_wrong_clock_holds_up_no_write),
         STORES_TEST(a_claimed_horizon_outlasts_its_source_and_restarts),
         STORES_TEST(a_wait_does_not_confirm_a_refused_write),
-        STORES_TEST(refusals_of_one_signer_do_not_prolong_those_of_another),
+        STORES_TEST(waits_fail_for_as_long_as_a_record_is_refused_and_no_longer),
+        STORES_TEST(a_wait_does_not_confirm_a_write_whose_successor_is_refused),
+        STORES_TEST(a_returned_value_gains_no_time),
         STORES_TEST(a_relay_cannot_end_a_value_with_its_renewal),
         STORES_TEST(a_relay_cannot_end_a_value_through_a_newcomer),
         STORES_TEST(an_expired_value_is_remembered_until_its_replay_is_refused),

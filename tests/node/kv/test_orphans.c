@@ -204,6 +204,45 @@ static void a_reissued_member_keeps_its_ephemeral_entries(void **state) {
     assert_int_equal(stores.hosts[0].removals, 1);
 }
 
+/* Rules: P43.12. The older value has a certificate that is still valid. */
+static void an_ephemeral_orphan_keeps_older_values_out(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all"), LIMIT);
+    certified_issue(1, 0, "all", 2);
+    stores_set_ephemeral(1, "e", "old");
+    certified_capture(1, "e");
+    certified_issue(1, 0, "all", 1);
+    stores_set_ephemeral(1, "e", "new");
+    stores_run(SELKIE_S(2));
+    certified_issue(1, 0, "all", 3);
+    stores_node(1)->kv->review.is_running = false; /* as if its new signature were late */
+    stores_run(SELKIE_S(2));
+    stores.network.partition = 1;
+    certified_revoke(0, 1);
+    stores_run(SELKIE_MS(10));
+    assert_int_equal(certified_merge(0, 1), 0);
+    assert_string_equal(stores_list(0), "");
+    stores.network.partition = 0;
+    STORES_UNTIL(strcmp(stores_list(0), "e@1=new") == 0, SELKIE_S(10));
+}
+
+/* Rules: P43.10. The endorser's clock is behind, so it signs only the time that it has left. */
+static void the_copy_of_an_unsigned_value_does_not_shorten_it(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("", "all"), LIMIT);
+    certified_set_key(true);
+    certified_start(0, 0);
+    certified_start(1, -DAY_S);
+    stores_set_ttl(0, "a", "1", HOURS(1));
+    stores_until_equal(SELKIE_S(30));
+    struct kv_entry *entry = kv_entries_find(stores_node(1), &(struct kv_name){"a", 1, NULL});
+    kv_entries_set_end(stores_node(1), entry, stores_node(1)->now + SELKIE_S(10), NEVER);
+    certified_issue(0, 0, "all", 1);
+    assert_int_equal(certified_endorse(1), 1);
+    STORES_UNTIL(stores_entry(0, "a").endorser != NULL, SELKIE_S(5));
+    assert_true(stores_entry(0, "a").ttl_us > HOURS(1) / 2);
+}
+
 /* Rules: P39.26 */
 static void an_endorsed_early_write_can_still_fail_its_wait(void **state) {
     (void)state;
@@ -393,6 +432,8 @@ int main(void) {
         STORES_TEST(a_valid_copy_replaces_the_copy_of_a_revoked_endorser),
         STORES_TEST(a_copy_neither_revives_nor_ends_a_value),
         STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries),
+        STORES_TEST(an_ephemeral_orphan_keeps_older_values_out),
+        STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it),
         STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
         STORES_TEST(a_store_survives_the_migration_and_its_rollback),
         STORES_TEST(a_store_survives_the_replacement_of_its_authority),

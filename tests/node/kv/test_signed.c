@@ -269,7 +269,7 @@ static void a_relay_cannot_revive_an_expired_value(void **state) {
     STORES_UNTIL(selkie_node_kv_is_synced(stores_node(1)), SELKIE_S(20));
     certified_replay(1);
     assert_string_equal(stores_get(0, "ban"), "-");
-    assert_int_not_equal(stores_logged(0, "is old, and its sender may not write the key"), 0);
+    assert_int_not_equal(stores_logged(0, "refuses an old record as a possible replay"), 0);
 }
 
 /* Rules: P43.5 */

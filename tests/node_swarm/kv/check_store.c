@@ -93,6 +93,7 @@ int kv_after_start(struct process *process) {
     if (plan->lasting_tombstone_us != 0) {
         kv_set_tombstone_lifetimes(process->node, plan->lasting_tombstone_us, plan->brief_tombstone_us);
     }
+    kv_history_on_clock(process);
     process->kv.loaded_size = NEVER; /* until it is known */
     int error = process->machine->plan->has_store_file ? kv_disk_load(process) : 0;
     process->kv.loaded_size = kv_status(process).size;

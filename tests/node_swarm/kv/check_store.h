@@ -8,7 +8,8 @@
  *   kv-limit     A set that enlarges the store fails exactly if the store would exceed its limit, and a delete never
  *                fails for that. The store never grows beyond twice the limit. A node without a store refuses all.
  *   kv-converge  After the faults, all processes with space for the entries show the same ones, also while other
- *                processes are stalled. Once enough entries are deleted, those have them too.
+ *                processes are stalled. Once enough entries are deleted, those have them too. Only a relayed
+ *                record that is refused as a possible replay needs the operator, and only while a counter shows that.
  *   kv-quiet     Then the stores exchange no more records, and open no more links. */
 #ifndef NODE_SWARM_KV_CHECK_STORE_H
 #define NODE_SWARM_KV_CHECK_STORE_H
@@ -24,6 +25,7 @@ struct kv_history {
     struct kv_key *keys;
     uint64_t writes, bytes; /* shared writes, and the size of all writes as the store counts it */
     uint64_t merged_us;     /* when a process last merged a file */
+    uint64_t refused_us;    /* when a process last refused a possible replay, after the faults */
     uint32_t ephemeral_writes;
     bool clocks_drift;
     bool is_power_cut_due; /* after the next confirmed wait */
@@ -43,6 +45,7 @@ struct kv_view {
     uint64_t unreported_since_us;             /* 0: host.kv_changed is up to date */
     uint64_t scanned_hash;                    /* of its state when all keys were last read */
     uint64_t activity, datagrams_sent;        /* its counters, when kv-quiet was last checked */
+    uint64_t replays_refused;                 /* its counter, when the operator last looked */
     bool has_written_before_sync;
     bool has_file_aside; /* since its start */
 };

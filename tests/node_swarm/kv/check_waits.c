@@ -7,7 +7,6 @@
 #include "node_swarm/world.h"
 
 #define WAIT_MAX_US SELKIE_MS(5500) /* 5 s on a slow clock */
-#define CLOCK_SKEW_US SELKIE_S(1)   /* that a member tolerates before it reports a write as superseded */
 
 enum { DEFAULT_DISKS = 2 };
 
@@ -56,7 +55,7 @@ static bool are_rivals_from_the_future(const struct process *writer, unsigned ke
     const struct world *world = writer->world;
     FOR_EACH_WRITE(kv_rivals(world, key, number), rival) {
         if (rival > number ||
-            kv_write_of(world, key, rival)->earliest_time <= kv_highest_wall_clock(writer) + CLOCK_SKEW_US) {
+            kv_write_of(world, key, rival)->earliest_time <= kv_highest_wall_clock(writer) + KV_SKEW_US) {
             return false;
         }
     }

@@ -32,6 +32,13 @@ static void place_write(const struct process *process, unsigned key, struct kv_w
         write->replaces |= bit((unsigned)known) | kv_write_of(world, key, known)->replaces;
         write->earliest_time = larger(write->earliest_time, kv_write_of(world, key, known)->earliest_time + 1);
     }
+
+    /* A write that has yielded may be later than what we replace, and can return with an endorsement or a file. */
+    uint64_t certain =
+        view->shown != KV_NO_WRITE ? bit(view->shown) | kv_write_of(world, key, view->shown)->replaces : 0;
+    FOR_EACH_WRITE(write->replaces & ~certain, other) {
+        write->replaces &= kv_write_of(world, key, other)->may_return ? ~bit((unsigned)other) : UINT64_MAX;
+    }
     uint64_t possible_entries =
         view->shown != KV_NO_WRITE ? bit(view->shown) : kv_tombstones(world, key, world->kv.keys[key].accepted);
     FOR_EACH_WRITE(possible_entries, entry) {
@@ -75,37 +82,50 @@ uint64_t kv_rivals(const struct world *world, unsigned key, uint64_t number) {
 
 /* An orphan from the future loses to every write after its revocation (P43.11), and its endorsed copy wins again. So the
  * writes between the two have no order any more. */
-static void dissolve_order(const struct world *world, unsigned key, uint64_t revoked, uint64_t before) {
-    uint64_t last_time = 0, between = 0;
-    FOR_EACH_WRITE(revoked, number) {
-        last_time = larger(last_time, kv_write_of(world, key, number)->latest_time);
-    }
-    FOR_EACH_WRITE(last_time > before ? world->kv.keys[key].accepted : 0, number) {
+static void dissolve_order(const struct world *world, unsigned key, const struct kv_write *orphan) {
+    uint64_t between = 0;
+    FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
         const struct kv_write *write = kv_write_of(world, key, number);
-        between |= write->latest_time >= before && write->earliest_time <= last_time ? bit((unsigned)number) : 0;
+        bool is_between = write->latest_time >= orphan->revoked_before && write->earliest_time <= orphan->latest_time;
+        between |= is_between ? bit((unsigned)number) : 0;
     }
     FOR_EACH_WRITE(between, number) {
         struct kv_write *write = kv_write_of(world, key, number);
-        write->earliest_time = smaller(write->earliest_time, before);
+        write->earliest_time = smaller(write->earliest_time, orphan->revoked_before);
         write->replaces &= ~between;
         write->may_return = true;
     }
 }
 
-/* In a settled cluster the endorser has the latest write of each key, so nothing may change. */
-void kv_history_on_retirement(const struct world *world, uint64_t before) {
-    for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
-        uint64_t retired = 0;
+void kv_history_on_clock(const struct process *process) {
+    const struct world *world = process->world;
+    for (unsigned key = 0; process->kv.keys != NULL && key < world->plan->kv.key_count; key++) {
         FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
             struct kv_write *write = kv_write_of(world, key, number);
-            if (write->is_endorsed || operator_retires(world, &write->signer)) {
-                write->may_be_orphan = true;
-                retired |= bit((unsigned)number);
+            if (write->revoked_before != 0 && write->latest_time > process_wall_clock(process) + KV_SKEW_US) {
+                dissolve_order(world, key, write);
+                write->revoked_before = 0;
             }
         }
-        if (retired != 0 && before != NEVER && world->phase != PHASE_CALM) {
-            dissolve_order(world, key, retired, before);
+    }
+}
+
+/* In a settled cluster the endorser has the latest write of each key, so nothing may change. */
+void kv_history_on_retirement(struct world *world, uint64_t before) {
+    for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
+        FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
+            struct kv_write *write = kv_write_of(world, key, number);
+            if (!write->is_endorsed && !operator_retires(world, &write->signer)) {
+                continue;
+            }
+            write->may_be_orphan = true;
+            if (before < write->latest_time && write->revoked_before == 0 && world->phase != PHASE_CALM) {
+                write->revoked_before = before;
+            }
         }
+    }
+    FOR_EACH_PROCESS(world, process) {
+        kv_history_on_clock(process);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "node_swarm/credentials/operator.h"
 
 #define KV_SHORT_TTL_MAX_US SELKIE_S(20) /* other TTLs outlast the run */
+#define KV_SKEW_US SELKIE_S(1)           /* a member takes a time that is further ahead for a time from the future */
 #define KV_TTL_ROUNDING_US SELKIE_MS(50) /* a TTL may be rounded at each hop */
 
 /* The writes of a key count from 1, so that a set of them fits into 64 bits. */
@@ -39,9 +40,10 @@ struct kv_write {
     bool was_aged;               /* a wall clock may have aged a copy, when a file was read */
 
     struct signer signer;
-    bool is_endorsed;   /* a copy may have another signer */
-    bool may_be_orphan; /* which is not replicated until it is endorsed */
-    bool may_return;    /* after a later write that became an orphan */
+    uint64_t revoked_before; /* of a revocation that is earlier than the write, until its order is dissolved; or 0 */
+    bool is_endorsed;        /* a copy may have another signer */
+    bool may_be_orphan;      /* which is not replicated until it is endorsed */
+    bool may_return;         /* after a later write that became an orphan */
 
     bool is_confirmed;
     uint64_t awaited_since_us; /* the start of a wait that confirmed it */
@@ -51,7 +53,8 @@ struct kv_write {
 struct kv_key {
     struct kv_write writes[KV_WRITES_PER_KEY];
     unsigned count;
-    uint64_t accepted; /* the set of writes that were not refused */
+    uint64_t differs_since_us; /* between stores, after the faults */
+    uint64_t accepted;         /* the set of writes that were not refused */
 };
 
 /* Keys are "k/000" and so on. */
@@ -81,7 +84,10 @@ bool kv_may_be_forgotten(const struct world *world, unsigned key, unsigned numbe
 void kv_history_age(const struct world *world, unsigned key, uint64_t writes, uint64_t excess_us);
 
 /* Credentials are about to end (operator_retires): by a revocation with this `before`, or with NEVER otherwise. */
-void kv_history_on_retirement(const struct world *world, uint64_t before);
+void kv_history_on_retirement(struct world *world, uint64_t before);
+
+/* The wall clock of a process is new, or has stepped. Revoked writes that are in its future lose their order. */
+void kv_history_on_clock(const struct process *process);
 
 /* Returns true if a write may be an orphan that still waits for its endorsement. */
 bool kv_may_be_orphan(const struct world *world, unsigned key, unsigned number);

@@ -6,6 +6,8 @@
 
 #include "node_swarm/world.h"
 
+#define DISPUTE_US SELKIE_S(40) /* for which a key differs before the operator deletes it */
+
 #define LONG_TTL_US SELKIE_S(3600)
 
 enum {
@@ -279,7 +281,61 @@ static void resolve_file_aside(struct process *process) {
     selkie_node_kv_set_aside(process->node, false);
 }
 
+/* P43.18. Returns true if the alert fires for a value that only a relay may have had, and that may be a replay. */
+static bool may_be_disputed(const struct world *world, unsigned key, unsigned number) {
+    uint64_t writes = bit(number) | kv_rivals(world, key, number);
+    bool may_be_old = world->plan->kv.lasting_tombstone_us != 0, may_be_relayed = false;
+    FOR_EACH_WRITE(writes, other) {
+        may_be_old |= kv_write_of(world, key, other)->ttl_us != 0;
+        may_be_relayed |= intruders_could_relay_since(world, kv_write_of(world, key, other)->at_us);
+    }
+    return may_be_old && may_be_relayed && world->kv.refused_us + DISPUTE_US / 2 > world->now_us;
+}
+
+static bool do_stores_differ(struct world *world, unsigned key) {
+    uint64_t shown = 0;
+    FOR_EACH_PROCESS(world, process) {
+        shown |=
+            process->kv.keys != NULL && process->kv.stalled_us != world->now_us ? bit(process->kv.keys[key].shown) : 0;
+    }
+    return (shown & (shown - 1)) != 0;
+}
+
+static void note_refusals(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        struct selkie_node_stats stats;
+        selkie_node_get_stats(process->node, &stats);
+        if (stats.kv_replays_refused != process->kv.replays_refused) {
+            process->kv.replays_refused = stats.kv_replays_refused;
+            world->kv.refused_us = world->now_us;
+        }
+    }
+}
+
+/* While refusals go on, the operator compares the stores, and deletes the keys that stay different. */
+static void settle_disputes(struct world *world) {
+    note_refusals(world);
+    for (unsigned key = 0; world->kv.refused_us != 0 && key < world->plan->kv.key_count; key++) {
+        uint64_t *since_us = &world->kv.keys[key].differs_since_us;
+        if (*since_us == 0 || !do_stores_differ(world, key)) {
+            *since_us = world->now_us;
+        }
+        FOR_EACH_PROCESS(world, process) {
+            bool is_due = world->now_us > *since_us + DISPUTE_US && process->kv.keys != NULL;
+            unsigned shown = is_due ? process->kv.keys[key].shown : KV_NO_WRITE;
+            if (shown != KV_NO_WRITE && may_be_disputed(world, key, shown) && process_can_call(process) &&
+                has_writes_left(world, key)) {
+                trace(world, TOPIC_FAULTS, process, "the operator deletes k/%03u, which stays different", key);
+                kv_write_shared(process, key, (struct kv_write){.is_delete = true});
+                process_after_call(process);
+                *since_us = world->now_us - DISPUTE_US / 2;
+            }
+        }
+    }
+}
+
 void kv_workload_operate(struct world *world) {
+    settle_disputes(world);
     FOR_EACH_PROCESS(world, process) {
         if (process_can_call(process) && kv_status(process).is_file_aside && !is_any_synced_with_entries(world)) {
             resolve_file_aside(process);

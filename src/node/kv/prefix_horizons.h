@@ -1,0 +1,25 @@
+/* Which signed deletes we have forgotten early (P43.15). A flood of deletes stays within the rights of its author, so
+ * the prefixes that sum it up do, too. */
+#ifndef SELKIE_NODE_KV_PREFIX_HORIZONS_H
+#define SELKIE_NODE_KV_PREFIX_HORIZONS_H
+
+#include "selkie/node.h"
+
+#include "node/kv/records.h"
+
+enum { KV_PREFIX_HORIZONS_MAX = 64 };
+
+struct kv_prefix_horizons {
+    struct kv_horizon_record all[KV_PREFIX_HORIZONS_MAX + 1]; /* sorted by prefix; the last is for an insertion */
+    unsigned count;
+};
+
+bool kv_horizon_has_key(const struct kv_horizon_record *horizon, const char *key, size_t key_size);
+
+/* Raises the horizon of a prefix, but not into our future. */
+void kv_prefix_horizons_raise(selkie_node *node, const struct kv_horizon_record *raised);
+
+/* Writes all of them. Returns false, and writes none, if `out` is full. */
+bool kv_prefix_horizons_write(const selkie_node *node, struct selkie_writer *out);
+
+#endif
