@@ -61,14 +61,17 @@ static void merge_closest_horizons(struct kv_prefix_horizons *horizons) {
     insert_horizon(horizons, merged);
 }
 
-void kv_prefix_horizons_raise(selkie_node *node, const struct kv_horizon_record *raised) {
+void kv_prefix_horizons_prune(selkie_node *node, uint64_t horizon_of_all_keys) {
     struct kv_prefix_horizons *horizons = &node->kv->prefix_horizons;
-    const uint64_t horizon_of_all_keys = kv_tombstones_proven_horizon(node);
     for (unsigned i = horizons->count; i-- > 0;) {
         if (horizons->all[i].time <= horizon_of_all_keys) {
             remove_horizon(horizons, i);
         }
     }
+}
+
+void kv_prefix_horizons_raise(selkie_node *node, const struct kv_horizon_record *raised) {
+    struct kv_prefix_horizons *horizons = &node->kv->prefix_horizons;
     struct kv_horizon_record horizon = *raised;
     horizon.time = min_u64(horizon.time, kv_wall_clock(node));
     insert_horizon(horizons, horizon);

@@ -16,6 +16,9 @@ struct kv_prefix_horizons {
 
 bool kv_horizon_has_key(const struct kv_horizon_record *horizon, const char *key, size_t key_size);
 
+/* Drops those that are not later than the horizon of all keys. */
+void kv_prefix_horizons_prune(selkie_node *node, uint64_t horizon_of_all_keys);
+
 /* Raises the horizon of a prefix, but not into our future. */
 void kv_prefix_horizons_raise(selkie_node *node, const struct kv_horizon_record *raised);
 

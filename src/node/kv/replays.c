@@ -53,6 +53,7 @@ void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombsto
      * writes to other keys. */
     const uint64_t time = signer != NULL ? kv_tombstones_limit_horizon(node, tombstone->time) : tombstone->time;
     kv_tombstones_raise_horizon(node, time);
+    kv_prefix_horizons_prune(node, kv_tombstones_proven_horizon(node));
     if (time < tombstone->time) {
         struct kv_horizon_record horizon = {.time = tombstone->time,
                                             .size = (uint8_t)min_u64(tombstone->key_size, KV_HORIZON_PREFIX_MAX)};
