@@ -1,14 +1,16 @@
 /* Records the shared writes, and orders them; history.h explains how. */
 #include "history.h"
 
-#include <stdio.h>
+#include <string.h>
 
 #include "node_swarm/world.h"
 
 #define GENERATION_STEP_US SELKIE_MS(1) /* the resolution of the wall clock of a node without host.wall_clock */
 
 const char *kv_key_text(unsigned key, char text[KV_KEY_TEXT_SIZE]) {
-    snprintf(text, KV_KEY_TEXT_SIZE, "k/%03u", key);
+    const char digits[] = {'k', '/', (char)('0' + key / 100), (char)('0' + key / 10 % 10), (char)('0' + key % 10),
+                           '\0'};
+    memcpy(text, digits, sizeof digits); /* snprintf showed in the profile */
     return text;
 }
 
@@ -52,6 +54,25 @@ static bool needs_lasting_tombstone(const struct process *process, unsigned key,
     return write->is_delete || write->is_before_sync || replaces_value_without_ttl;
 }
 
+/* An orphan from the future loses to every write after its revocation (P43.11), and its endorsed copy wins again. So the
+ * writes between the two have no order any more. */
+static void dissolve_order(const struct world *world, unsigned key, uint64_t orphan_number) {
+    const struct kv_write *orphan = kv_write_of(world, key, orphan_number);
+    uint64_t between = 0;
+    FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
+        const struct kv_write *write = kv_write_of(world, key, number);
+        bool is_above =
+            write->earliest_time > orphan->latest_time || (write->replaces & bit((unsigned)orphan_number)) != 0;
+        between |= write->latest_time >= orphan->revoked_before && !is_above ? bit((unsigned)number) : 0;
+    }
+    FOR_EACH_WRITE(between, number) {
+        struct kv_write *write = kv_write_of(world, key, number);
+        write->earliest_time = smaller(write->earliest_time, orphan->revoked_before);
+        write->replaces &= ~between;
+        write->may_return = true;
+    }
+}
+
 unsigned kv_history_add(struct process *process, unsigned key, struct kv_write request) {
     struct world *world = process->world;
     struct kv_key *history = &world->kv.keys[key];
@@ -66,6 +87,9 @@ unsigned kv_history_add(struct process *process, unsigned key, struct kv_write r
     write->is_lasting = needs_lasting_tombstone(process, key, write);
     place_write(process, key, write);
     history->accepted |= bit(number);
+    FOR_EACH_WRITE(history->yielding, orphan) {
+        dissolve_order(world, key, orphan);
+    }
     return number;
 }
 
@@ -80,31 +104,14 @@ uint64_t kv_rivals(const struct world *world, unsigned key, uint64_t number) {
 
 /* ---- Orphans ---- */
 
-/* An orphan from the future loses to every write after its revocation (P43.11), and its endorsed copy wins again. So the
- * writes between the two have no order any more. */
-static void dissolve_order(const struct world *world, unsigned key, const struct kv_write *orphan) {
-    uint64_t between = 0;
-    FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
-        const struct kv_write *write = kv_write_of(world, key, number);
-        bool is_between = write->latest_time >= orphan->revoked_before && write->earliest_time <= orphan->latest_time;
-        between |= is_between ? bit((unsigned)number) : 0;
-    }
-    FOR_EACH_WRITE(between, number) {
-        struct kv_write *write = kv_write_of(world, key, number);
-        write->earliest_time = smaller(write->earliest_time, orphan->revoked_before);
-        write->replaces &= ~between;
-        write->may_return = true;
-    }
-}
-
 void kv_history_on_clock(const struct process *process) {
     const struct world *world = process->world;
     for (unsigned key = 0; process->kv.keys != NULL && key < world->plan->kv.key_count; key++) {
-        FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
-            struct kv_write *write = kv_write_of(world, key, number);
+        FOR_EACH_WRITE(world->kv.keys[key].accepted & ~world->kv.keys[key].yielding, number) {
+            const struct kv_write *write = kv_write_of(world, key, number);
             if (write->revoked_before != 0 && write->latest_time > process_wall_clock(process) + KV_SKEW_US) {
-                dissolve_order(world, key, write);
-                write->revoked_before = 0;
+                world->kv.keys[key].yielding |= bit((unsigned)number);
+                dissolve_order(world, key, number);
             }
         }
     }

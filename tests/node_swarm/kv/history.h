@@ -40,7 +40,7 @@ struct kv_write {
     bool was_aged;               /* a wall clock may have aged a copy, when a file was read */
 
     struct signer signer;
-    uint64_t revoked_before; /* of a revocation that is earlier than the write, until its order is dissolved; or 0 */
+    uint64_t revoked_before; /* of a revocation that is earlier than the write, or 0 */
     bool is_endorsed;        /* a copy may have another signer */
     bool may_be_orphan;      /* which is not replicated until it is endorsed */
     bool may_return;         /* after a later write that became an orphan */
@@ -54,6 +54,7 @@ struct kv_key {
     struct kv_write writes[KV_WRITES_PER_KEY];
     unsigned count;
     uint64_t differs_since_us; /* between stores, after the faults */
+    uint64_t yielding;         /* the set of revoked writes that a member may have had in its future */
     uint64_t accepted;         /* the set of writes that were not refused */
 };
 
