@@ -122,6 +122,34 @@ static void evicted_copies_of_deletes_concern_only_their_keys(void **state) {
     assert_string_equal(stores_get(0, "a"), "1");
 }
 
+static uint64_t prefix_horizon_of(const char *key) {
+    const struct kv_prefix_horizons *horizons = &stores_node(0)->kv->prefix_horizons;
+    uint64_t time = 0;
+    for (unsigned i = 0; i < horizons->count; i++) {
+        time = max_u64(time, kv_horizon_has_key(&horizons->all[i], key, strlen(key)) ? horizons->all[i].time : 0);
+    }
+    return time;
+}
+
+/* Rules: P43.15 */
+static void merged_horizons_cover_their_keys_and_no_other_prefix(void **state) {
+    (void)state;
+    static struct kv_horizon_record raised[2000];
+    certified_form(RIGHTS_OF("all"), LIMIT);
+    for (unsigned i = 0; i < 2000; i++) {
+        raised[i].time = 1 + kv_mix(i) % 1000;
+        raised[i].size = (uint8_t)snprintf(raised[i].prefix, sizeof raised[i].prefix, "app/%s/%c%u", i % 2 ? "a" : "c",
+                                           (char)('!' + i % 89), i);
+        kv_prefix_horizons_raise(stores_node(0), &raised[i]);
+    }
+    for (unsigned i = 0; i < 2000; i++) {
+        assert_true(prefix_horizon_of(raised[i].prefix) >= raised[i].time);
+    }
+    assert_int_equal(prefix_horizon_of("app/b/1"), 0);
+    kv_prefix_horizons_prune(stores_node(0), 1000);
+    assert_int_equal(stores_node(0)->kv->prefix_horizons.count, 0);
+}
+
 /* Rules: P43.15. Member 0 restarts from a rewritten file before member 1 joins. */
 static void the_horizon_of_a_prefix_reaches_files_and_newcomers(void **state) {
     (void)state;
@@ -529,6 +557,7 @@ int main(void) {
         STORES_TEST(a_writer_cannot_shorten_its_own_delete),
         STORES_TEST(evicted_deletes_of_a_restricted_signer_concern_only_its_keys),
         STORES_TEST(evicted_copies_of_deletes_concern_only_their_keys),
+        STORES_TEST(merged_horizons_cover_their_keys_and_no_other_prefix),
         STORES_TEST(the_horizon_of_a_prefix_reaches_files_and_newcomers),
         STORES_TEST(a_writer_does_not_vouch_for_what_a_relay_gave_it),
         STORES_TEST(a_horizon_from_a_wrong_clock_holds_up_no_write),
