@@ -2,7 +2,7 @@
 
 #include "node/kv/store.h"
 
-_Static_assert(KV_PREFIX_HORIZONS_MAX * 2 * sizeof(struct kv_horizon_record) <= KV_RECORD_MAX,
+_Static_assert(sizeof(struct kv_horizon_record) * 2 * KV_PREFIX_HORIZONS_MAX <= KV_RECORD_MAX,
                "all Horizons fit into the space of one record");
 
 bool kv_horizon_has_key(const struct kv_horizon_record *horizon, const char *key, size_t key_size) {
