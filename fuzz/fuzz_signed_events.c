@@ -94,6 +94,15 @@ static void ask_for_revocation(bool is_trusted, const uint8_t *bytes, size_t siz
     FUZZ_MUST(credential_query_answer(target.node, &query, answer, sizeof answer) <= sizeof answer);
 }
 
+/* A Known, or an Ask that ends with the right generation. */
+static void send_repair(bool is_ask, const uint8_t *bytes, size_t size) {
+    unsigned char payload[1 + TEXT_MAX + 8] = {is_ask ? PAYLOAD_ASK : PAYLOAD_KNOWN};
+    struct selkie_writer writer = {payload + 1, sizeof payload - 1, false};
+    selkie_put(&writer, bytes, size);
+    selkie_put_u64(&writer, selkie_inet_generation(node_self(target.node)));
+    handle(is_ask ? event_repair_receive_ask : event_repair_receive_known, payload, sizeof payload - writer.left);
+}
+
 static void step(struct input *input) {
     const unsigned what = input_u8(input) % 5;
     const uint8_t number = (uint8_t)input_u8(input);
@@ -108,6 +117,8 @@ static void step(struct input *input) {
         send_summary(number, changed != 0, bytes, size);
     } else if (what == 3) {
         ask_for_revocation(changed != 0, bytes, size);
+    } else if (size > 0) {
+        send_repair(number % 2 == 0, bytes, size);
     } else {
         target.now += SELKIE_MS(100) * number;
         selkie_node_wake(target.node);

@@ -866,6 +866,7 @@ def signed_events() -> Seeds:
 
     event = b"event\0payload"
     yield "events", step(0, 0, event) + step(0, 0, b"other\0") + step(0, 3) + step(0, 9, b"later") + step(4, 20)
+    yield "floors", step(0, 0, event) + step(4, 0, b"\2" + bytes(8)) + step(4, 1, b"\4" + bytes(16))
     yield "changed", b"".join(step(0, 0, event, offset) for offset in (0, 1, 21, 22, 30, 36, 50, 150, 200))
     yield "queries", b"".join(map(query, (b"echo", b"selkie:credentials", b"selkie:reach", b"selkie:keys")))
     yield "revoked", query(b"echo") + step(0, 0, event) + step(1, 1) + step(0, 0, event) + step(4, 20)

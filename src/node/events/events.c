@@ -100,8 +100,7 @@ static void event_queue_free(selkie_node *node) {
 #define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock may advance this far at any time, */
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and this far once per CLOCK_LEAP_INTERVAL */
 #define CLOCK_LEAP_INTERVAL SELKIE_S(600)
-#define CLOCK_CEILING (UINT64_C(1) << 60)  /* with credentials, plus the wall clock */
-#define CLOCK_PUSH_MAX (UINT64_C(1) << 22) /* what members without an event right can add at once: 4 s of catching up */
+#define CLOCK_CEILING (UINT64_C(1) << 60) /* with credentials, plus the wall clock */
 
 enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spreads in about a second */
 
@@ -150,55 +149,42 @@ void events_note_missing(selkie_node *node) {
 
 /* ---- Receiving ---- */
 
-static bool is_below_ceiling(const selkie_node *node, uint64_t clock, uint64_t ceiling) {
-    return clock <= ceiling + node_date(node, node->now) * 1000;
+static bool is_out_of_reach(const selkie_node *node, uint64_t time) {
+    return !trust_accepts_unsigned(node) && time > node->events.clock &&
+           time > CLOCK_CEILING + node_date(node, node->now) * 1000;
 }
 
-/* Members without an event right advance every clock at the same limited rate, whatever the wall clocks say. We pass
- * each advance on in Known, so the others keep up. Whoever uses up their allowance has only brought them closer. */
-static bool push_clock(selkie_node *node, uint64_t clock) {
-    struct events *events = &node->events;
-    events->pushed -= min_u64(events->pushed, node->now - events->pushed_at);
-    events->pushed_at = node->now;
-    const uint64_t step = min_u64(clock - events->clock, CLOCK_PUSH_MAX - events->pushed);
-    events->pushed += step;
-    events->clock += step;
-    events->received_at = node->now;
-    schedule_repair(node);
-    return events->clock == clock;
+/* Our base says nothing about the times of a clock that we do not follow. */
+static bool may_predate_join(const selkie_node *node, uint64_t time) {
+    return (node->events.knows_clock && time <= node->events.base) || is_out_of_reach(node, time);
 }
 
-/* P42.14: a hostile member could use up the leaps of P32.16, and so move a sender's clock out of the others' reach. */
-static bool follow_certified_clock(selkie_node *node, uint64_t clock, const struct certificate *source) {
-    if (!may_send_events(source)) {
-        return push_clock(node, clock);
+/* Its sender may say that it is new (P42.22). */
+static void note_held_event(selkie_node *node) {
+    if (!trust_accepts_unsigned(node)) {
+        node->events.holds_until = node->now + EVENT_RETENTION;
+        node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
     }
-    if (!is_below_ceiling(node, clock, CLOCK_CEILING)) {
-        return false;
-    }
-    node->events.clock = clock;
-    return true;
 }
 
-/* All will follow the joiner's clock. The lower ceiling keeps it within the reach of any wall clock. */
-bool events_adopt_clock(selkie_node *node, uint64_t clock) {
-    struct events *events = &node->events;
-    if (events->knows_clock || !may_send_events(trust_own(node)) || !is_below_ceiling(node, clock, CLOCK_CEILING / 2)) {
-        return false;
-    }
-    events->clock = clock;
-    events->must_spread_clock = true;
-    return true;
+static uint8_t signer_bucket(const struct event_header *head) {
+    const char *name = head->certificate.name;
+    return name != NULL ? (uint8_t)(1 + certified_name_hash(name) % (SIGNER_BUCKETS - 1)) : 0;
 }
 
 /* A malicious member could move the clock to its maximum, after which no event can be sent. With rate-limited leaps
  * that takes a year. Other members follow a clock that is far ahead as fast as it got there. A node that has just
- * joined has no clock yet, and accepts any. */
-bool events_advance_clock(selkie_node *node, uint64_t clock, const struct certificate *source) {
+ * joined has no clock yet, and accepts any.
+ *
+ * With credentials, a hostile member could use up the leaps, and keep clocks apart for good. A ceiling that rises with
+ * the wall clock cannot be used up (P42.14). */
+bool events_advance_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
     if (!trust_accepts_unsigned(node)) {
-        return ahead == 0 || follow_certified_clock(node, clock, source);
+        const bool is_followed = !is_out_of_reach(node, clock);
+        events->clock += is_followed ? ahead : 0;
+        return is_followed;
     }
     if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
         if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) { /* P32.16 */
@@ -215,8 +201,17 @@ bool events_advance_clock(selkie_node *node, uint64_t clock, const struct certif
 }
 
 /* P42.8: most copies are duplicates, and need no verification. */
-static enum selkie_verdict admit_event(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
-    if (event_log_is_duplicate(&node->events.log, &(struct event){.time = head->time, .id = head->id})) {
+static enum selkie_verdict admit_event(selkie_node *node, struct event_header *head, struct event *event,
+                                       const void *bytes, size_t size) {
+    const struct events *events = &node->events;
+    if (event_log_contains(&events->log, event)) { /* P32.13 */
+        return SELKIE_KNOWN;
+    }
+    const bool may_be_evicted = event_log_is_below_watermark(&events->log, event);
+    if (may_be_evicted || may_predate_join(node, head->time)) {
+        event->is_confirmed = event_sender_confirms(node, head);
+    }
+    if (may_be_evicted && !event->is_confirmed) {
         return SELKIE_KNOWN;
     }
     const enum selkie_verdict verdict = event_verify(node, head, bytes, size);
@@ -227,10 +222,7 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
         problem_report(node, PROBLEM_NOT_ALLOWED, NULL, "a member without an event right sends too many queries");
         return SELKIE_KNOWN;
     }
-    if (!events_advance_clock(node, head->time, event_signer(head))) {
-        return trust_accepts_unsigned(node) ? SELKIE_REFUSED : SELKIE_KNOWN;
-    }
-    return SELKIE_NEW;
+    return events_advance_clock(node, head->time) || !trust_accepts_unsigned(node) ? SELKIE_NEW : SELKIE_REFUSED;
 }
 
 enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
@@ -239,12 +231,13 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
     if (!is_valid(head, &lifetime_us)) { /* P32.4 */
         return SELKIE_REFUSED;
     }
-    const enum selkie_verdict verdict = admit_event(node, head, bytes, size);
+    struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .signer = signer_bucket(head)};
+    const enum selkie_verdict verdict = admit_event(node, head, &event, bytes, size);
     if (verdict != SELKIE_NEW) {
         return verdict;
     }
-    bool is_old = events->knows_clock && head->time <= events->base;
-    struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .delivered = is_old};
+    bool is_old = may_predate_join(node, head->time) && !event.is_confirmed;
+    event.delivered = is_old;
     event.authority = head->certificate.authority;
     event.received_at = is_old ? 0 : node->now;
     event.ends_at = expiry_of(node, lifetime_us);
@@ -257,6 +250,9 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
         return SELKIE_KNOWN;
     }
     snapshot_change(node, false);
+    if (is_old) {
+        note_held_event(node);
+    }
     if (!is_old || !trust_accepts_unsigned(node)) { /* P42.15: if our base is too high, Known spreads our clock */
         events->received_at = node->now;
         schedule_repair(node);
@@ -340,6 +336,9 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
                                 .received_at = node->now,
                                 .ends_at = draft->ends_at,
                                 .authority = head.certificate.authority,
+                                .is_own = true,
+                                .is_confirmed = true,
+                                .signer = signer_bucket(&head),
                                 .size = (uint16_t)size};
     if (event_log_add(node, &event, bytes) != EVENT_ADDED) {
         return false;
@@ -466,13 +465,13 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     events->delivered_time = max_u64(events->delivered_time, events->base);
     for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
         if (!events->log.events[i]->delivered) {
+            note_held_event(node);
             events->log.events[i]->received_at = 0;
             event_log_mark_delivered(&events->log, events->log.events[i]);
         }
     }
     /* With a higher base we would ignore the others' next events. An event of ours advances their clocks. */
-    if (events->base > base || events->must_spread_clock) {
-        events->must_spread_clock = false;
+    if (events->base > base) {
         (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER); /* P32.25 */
     }
 }
@@ -532,7 +531,8 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     if (event == NULL) {
         return false;
     }
-    bool follows_gap = event->time > events->delivered_time + 1;
+    const bool is_ordered = event->time <= events->clock; /* P42.14 */
+    bool follows_gap = is_ordered && event->time > events->delivered_time + 1;
     if (follows_gap && node->now - event_log_waiting_since(event) < ORDER_WAIT) { /* P32.17 */
         node_lower_deadline(node, DEADLINE_ORDER, event_log_waiting_since(event) + ORDER_WAIT);
         return false;
@@ -540,7 +540,7 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     if (follows_gap) {
         events_note_missing(node);
     }
-    events->delivered_time = max_u64(events->delivered_time, event->time);
+    events->delivered_time = max_u64(events->delivered_time, is_ordered ? event->time : 0);
     event_log_mark_delivered(&events->log, event);
     next->ends_at = event->ends_at;
     memcpy(next->bytes, event->bytes, event->size);

@@ -50,8 +50,6 @@ struct events {
     struct event_quota quota;
     uint64_t clock;          /* the Lamport clock: the highest time that we know */
     uint64_t leapt_at;       /* when the clock last jumped by more than CLOCK_STEP_MAX */
-    uint64_t pushed;         /* how far members without an event right have advanced it, less 1 per microsecond */
-    uint64_t pushed_at;      /* when that was computed */
     uint64_t base;           /* events up to this time are not delivered */
     uint64_t joined_time;    /* events up to this time predate our membership; above `base` only with replay */
     uint64_t delivered_time; /* the highest time of a delivered event */
@@ -63,11 +61,12 @@ struct events {
     size_t backlog_bytes;    /* of the events in the engine's broadcast queue; may overestimate */
     uint64_t repaired_at;    /* when the last periodic round of repair ran */
     uint64_t pulls_until;    /* an event was missed recently: send frequent Asks until this time */
-    bool knows_clock;        /* we know the cluster's clock, or are the first member */
-    bool must_spread_clock;  /* while joining, we took a clock that others follow only from an event of ours */
-    uint64_t joined_at;      /* when we first saw another member, if we did not know the clock then; 0: not yet */
-    uint64_t asked_at;       /* when we last asked for the clock */
-    uint64_t answered_at;    /* when the first member answered that does not know the clock either; 0: not yet */
+    uint64_t holds_until;    /* an event was held back recently: ask for floors until this time */
+    uint64_t floors_asked_at;
+    bool knows_clock;     /* we know the cluster's clock, or are the first member */
+    uint64_t joined_at;   /* when we first saw another member, if we did not know the clock then; 0: not yet */
+    uint64_t asked_at;    /* when we last asked for the clock */
+    uint64_t answered_at; /* when the first member answered that does not know the clock either; 0: not yet */
     uint64_t answered_base;
     bool replays;           /* the option replay_events */
     uint64_t absence_us;    /* how long recently returned members were silent; repair looks back this much further */
@@ -94,13 +93,8 @@ bool events_start_clock(selkie_node *node);
 /* See selkie_node_send_event. */
 int events_send_plain(selkie_node *node, const char *name, const void *payload, size_t size);
 
-/* Advances the clock to that of another member. `source` is its certificate, or NULL. Returns false if that clock is too
- * far ahead for now. */
-bool events_advance_clock(selkie_node *node, uint64_t clock, const struct certificate *source);
-
-/* For a joiner with an event right that finds only members without one: takes a clock that events_advance_clock has
- * refused. Returns false if this is no such joiner, or the clock is too high. */
-bool events_adopt_clock(selkie_node *node, uint64_t clock);
+/* Advances the clock to that of another member. Returns false if that clock is too far ahead for now. */
+bool events_advance_clock(selkie_node *node, uint64_t clock);
 
 /* Handles an event from gossip or repair. It must not be a marker. */
 enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size);

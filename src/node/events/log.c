@@ -31,13 +31,13 @@ static bool is_above_watermark(const struct event_log *log, const struct event *
     return is_before(log->last_time, log->last_id, event->time, event->id);
 }
 
-static bool contains(const struct event_log *log, const struct event *event) {
+bool event_log_contains(const struct event_log *log, const struct event *event) {
     uint32_t index = index_of(log, event);
     return index < log->count && log->events[index]->id == event->id && log->events[index]->time == event->time;
 }
 
-bool event_log_is_duplicate(const struct event_log *log, const struct event *event) {
-    return !is_above_watermark(log, event) || contains(log, event); /* P32.14, P32.13 */
+bool event_log_is_below_watermark(const struct event_log *log, const struct event *event) {
+    return !is_above_watermark(log, event) || event->time <= log->signer_times[event->signer]; /* P32.14, P42.13 */
 }
 
 uint64_t event_log_waiting_since(const struct event *event) {
@@ -60,28 +60,43 @@ static void free_event(selkie_node *node, struct event *event) {
 
 static void raise_watermark(selkie_node *node, const struct event *event) {
     struct event_log *log = &node->events.log;
-    SELKIE_ASSERT(is_above_watermark(log, event));
-    log->last_time = event->time;
-    log->last_id = event->id;
+    if (!trust_accepts_unsigned(node)) { /* P42.13 */
+        log->signer_times[event->signer] = max_u64(log->signer_times[event->signer], event->time);
+        log->evicted_time = max_u64(log->evicted_time, event->time <= node->events.clock ? event->time : 0);
+    } else if (is_above_watermark(log, event)) {
+        log->last_time = event->time;
+        log->last_id = event->id;
+    }
+    log->evicted_at = max_u64(log->evicted_at, event->received_at);
+    log->own_evicted_time = max_u64(log->own_evicted_time, event->is_own ? event->time : 0);
+    event_sender_note_eviction(node, event);
     node->stats.events_dropped += event->delivered ? 0 : 1;
+}
+
+/* Returns NULL if the log is empty. */
+static struct event *first_to_evict(const selkie_node *node) {
+    const struct event_log *log = &node->events.log;
+    const bool is_by_time = log->count > 0 && trust_accepts_unsigned(node);
+    return is_by_time ? log->events[0] : LIST_FRONT(&log->by_arrival, struct event, by_arrival);
 }
 
 static void evict_first(selkie_node *node) {
     struct event_log *log = &node->events.log;
-    struct event *first = log->events[0];
+    struct event *first = first_to_evict(node);
+    const uint32_t index = index_of(log, first);
     SELKIE_ASSERT(log->bytes >= event_log_footprint(first->size));
     raise_watermark(node, first);
     event_log_mark_delivered(log, first);
     log->bytes -= event_log_footprint(first->size);
-    memmove(log->events, log->events + 1, --log->count * sizeof *log->events);
+    memmove(log->events + index, log->events + index + 1, (--log->count - index) * sizeof *log->events);
+    list_remove(&log->by_arrival, &first->by_arrival);
     free_event(node, first);
 }
 
 static bool may_evict_first(const selkie_node *node, uint64_t retention_us) {
-    const struct event_log *log = &node->events.log;
-    const struct event *first = log->count > 0 ? log->events[0] : NULL;
+    const struct event *first = first_to_evict(node);
     return first != NULL && first->delivered &&
-           (first->received_at == 0 || node->now - event_log_waiting_since(first) >= retention_us);
+           (first->received_at == 0 || node->now - first->received_at >= retention_us);
 }
 
 static bool fits_capacity(const struct event_log *log, uint32_t count, size_t bytes) {
@@ -112,24 +127,24 @@ static bool reserve_slot(selkie_node *node) {
     return events != NULL;
 }
 
-/* Evicts only events that sort before the new one, which would otherwise fall below the watermark. Returns its
- * index. */
+/* With a shared key, it evicts only events that sort before the new one, which would otherwise fall below the
+ * watermark. Returns its index. */
 static uint32_t evict_for(selkie_node *node, const struct event *event) {
     const struct event_log *log = &node->events.log;
     size_t bytes = event_log_footprint(event->size);
-    uint32_t index = index_of(log, event);
-    for (; index > 0 && !fits_capacity(log, 1, bytes); index--) {
+    uint32_t evictable = trust_accepts_unsigned(node) ? index_of(log, event) : log->count;
+    for (; evictable > 0 && !fits_capacity(log, 1, bytes); evictable--) {
         if (fits_reserve(log, bytes) && !may_evict_first(node, EVENT_RETENTION)) { /* P32.15 */
             break;
         }
         evict_first(node);
     }
-    return index;
+    return index_of(log, event);
 }
 
 enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes) {
     struct event_log *log = &node->events.log;
-    if (event_log_is_duplicate(log, event)) {
+    if (event_log_contains(log, event) || (!event->is_confirmed && event_log_is_below_watermark(log, event))) {
         return EVENT_DUPLICATE;
     }
     size_t footprint = event_log_footprint(event->size);
@@ -143,7 +158,7 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
         return EVENT_NO_MEMORY;
     }
     *copy = *event;
-    if (index < log->count && !trust_accepts_unsigned(node)) { /* P42.13 */
+    if (index < log->count && !log->events[index]->delivered && !trust_accepts_unsigned(node)) { /* P42.13 */
         const uint64_t late_us = node->now - event_log_waiting_since(log->events[index]);
         copy->late_ms = (uint16_t)min_u64((late_us + 999) / 1000, UINT16_MAX);
     }
@@ -151,6 +166,7 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
     copy->bytes[event->size] = '\0';
     memmove(log->events + index + 1, log->events + index, (log->count - index) * sizeof *log->events);
     log->events[index] = copy;
+    list_insert_after(&log->by_arrival, event->received_at != 0 ? log->by_arrival.last : NULL, &copy->by_arrival);
     log->count++;
     log->bytes += footprint;
     log->undelivered += event->delivered ? 0 : 1;
@@ -177,6 +193,16 @@ void event_log_mark_delivered(struct event_log *log, struct event *event) {
         log->undelivered--;
         event->delivered = true;
     }
+}
+
+void event_log_release(selkie_node *node, struct event *event) {
+    struct event_log *log = &node->events.log;
+    SELKIE_ASSERT(event->delivered);
+    event->delivered = false;
+    event->received_at = node->now;
+    log->undelivered++;
+    list_remove(&log->by_arrival, &event->by_arrival);
+    list_append(&log->by_arrival, &event->by_arrival);
 }
 
 void event_log_free(selkie_node *node) {

@@ -14,6 +14,7 @@
 enum {
     KNOWN_ANSWER = 1,       /* this Known answers an Ask */
     KNOWN_GUESS = 2,        /* but the sender is still joining, or joined after the asker */
+    KNOWN_FLOOR = 4,        /* it answers ASK_FLOOR, and its base is the floor */
     ASK_MEMBERS = 3,        /* fan-out of Ask */
     ASK_ALL = 1,            /* list all events, not only recent events */
     REPLY_BYTES_MAX = 32768 /* bytes of events in reply to one Want */
@@ -134,16 +135,18 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     if (!selkie_get_u64(&reader, &ours.salt)) {
         return;
     }
-    const bool has_clock = events_advance_clock(node, clock, node->peer != NULL ? &node->peer->certificate : NULL) ||
-                           (!events->knows_clock && may_give_base(node) && events_adopt_clock(node, clock));
-    if (!has_clock && trust_accepts_unsigned(node)) { /* otherwise the signer of each event decides (P42.14) */
+    const bool has_clock = events_advance_clock(node, clock);
+    if (!has_clock && trust_accepts_unsigned(node)) { /* signed events count whatever their times are (P42.14) */
         return;
     }
     if (has_clock && (flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
         receive_base(node, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
     }
-    if (has_clock && (flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
+    if ((flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
         finish_clock_check(node, from);
+    }
+    if ((flags & KNOWN_FLOOR) != 0) {
+        event_sender_learn_floor(node, base);
     }
     for (uint32_t i = 0; i < events->log.count; i++) {
         hashes_add(&ours, short_hash(events->log.events[i]->id, ours.salt));
@@ -247,11 +250,11 @@ static void send_ask(selkie_node *node, const struct selkie_inet *to) {
 static uint64_t clock_at(const selkie_node *node, uint64_t then) {
     const struct events *events = &node->events;
     for (uint32_t i = events->log.count; i > 0 && events->log.events[i - 1]->time > events->joined_time; i--) {
-        if (events->log.events[i - 1]->received_at <= then) {
+        if (events->log.events[i - 1]->received_at <= then && events->log.events[i - 1]->time <= events->clock) {
             return events->log.events[i - 1]->time;
         }
     }
-    return max_u64(events->log.last_time, events->joined_time);
+    return max_u64(max_u64(events->log.last_time, events->log.evicted_time), events->joined_time);
 }
 
 void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
@@ -264,6 +267,13 @@ void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from,
         return;
     }
     uint64_t joined_at = node->now > joined_us ? node->now - joined_us : 0;
+    if ((flags & ASK_FLOOR) != 0) { /* P42.22: we cannot speak for a former process at our address */
+        uint64_t generation;
+        if (selkie_get_u64(&reader, &generation) && generation == selkie_inet_generation(node_self(node))) {
+            send_known(node, from, KNOWN_FLOOR, event_sender_own_floor(node, joined_at), recent_since(node));
+        }
+        return;
+    }
     bool is_authoritative =
         node->events.knows_clock && node->events.joined_at <= joined_at; /* else our base may be too high */
     send_known(node, from, is_authoritative ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS, clock_at(node, joined_at),
@@ -349,6 +359,7 @@ void event_repair_run(selkie_node *node) {
     } else {
         check_clock(node);
         pull_missing(node);
+        event_senders_ask_again(node);
     }
     repair_periodically(node);
 }

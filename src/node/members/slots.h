@@ -3,6 +3,7 @@
 #ifndef SELKIE_NODE_MEMBERS_SLOTS_H
 #define SELKIE_NODE_MEMBERS_SLOTS_H
 
+#include "node/events/senders.h"
 #include "node/members/changes.h"
 #include "node/members/duplicate_names.h"
 #include "node/members/signed_data.h"
@@ -93,6 +94,7 @@ struct member_slot {
     struct reported_member reported;
     struct data_summary summary;
     struct data_signer signer;
+    struct event_sender event_sender;
     bool is_replaced; /* see duplicate_names.h */
 };
 

@@ -314,7 +314,7 @@ static void earlier_events_that_keep_coming_hold_back_neither_delivery_nor_evict
         network_run(&network, SELKIE_MS(500));
         assert_int_equal(network.members[0].events, i >= 2);
     }
-    assert_true(event_log_make_space(node_of(0), EVENTS_MAX, 0, EVENT_RETENTION));
+    assert_true(event_log_make_space(node_of(0), EVENTS_MAX - 39, 0, EVENT_RETENTION)); /* all but those of 20 s */
 }
 
 /* Rules: P42.14 */
@@ -333,86 +333,82 @@ static void a_hostile_clock_blocks_nobody(void **state) {
     RUN_UNTIL(all_have(2), SELKIE_S(5));
 }
 
-/* Member 1 has a wall clock that is decades ahead. The hostile member pushes its clock in both ways. */
-static void push_the_member_with_the_fastest_wall_clock(const char *its_rights) {
-    init(false, "none");
-    signers_issue(1, 0, its_rights);
-    selkie_inet_set_generation(&network.members[1].address, UINT64_C(4102444800000));
-    signers_start();
-    for (unsigned bits = 20; bits <= 60; bits++) {
-        const uint64_t time = (UINT64_C(1) << bits) + (bits < 59 ? 0 : node_date(node_of(1), network.now) * 1000);
-        const struct crafted empty = craft(HOSTILE, HOSTILE, EVENT_KIND_EMPTY, "", time, 0);
-        send_known(1, time, 0);
-        relay(HOSTILE, 1, &empty);
-    }
-    signers_revoke(0, HOSTILE);
-    network_crash(&network, HOSTILE);
-    network_run(&network, SELKIE_S(10));
-    network_crash(&network, 1);
-    network_start(&network, 1, "10.0.0.1");
+static void restart(unsigned member) {
+    network_crash(&network, member);
+    network_start(&network, member, "10.0.0.3");
     network_run(&network, SELKIE_S(10));
 }
 
-/* Rules: P42.14 */
-static void a_member_without_event_rights_cannot_move_a_clock_out_of_reach(void **state) {
+/* Member 1 has a wall clock that is decades ahead, so no other member can follow it to its ceiling. */
+static void push_the_member_with_the_fastest_wall_clock(const char *its_rights) {
+    init(false, "event:other");
+    signers_issue(1, 0, its_rights);
+    selkie_inet_set_generation(&network.members[1].address, UINT64_C(4102444800000));
+    signers_start();
+    const uint64_t ceiling = (UINT64_C(1) << 60) + node_date(node_of(1), network.now) * 1000;
+    for (unsigned i = 0; i < 2; i++) {
+        const struct crafted empty = craft(HOSTILE, HOSTILE, EVENT_KIND_EMPTY, "", i == 0 ? ceiling : UINT64_MAX, 0);
+        relay(HOSTILE, 1, &empty);
+    }
+    assert_int_equal(node_of(1)->events.clock, ceiling);
+    network_run(&network, SELKIE_S(2));
+    signers_revoke(0, HOSTILE);
+    network_crash(&network, HOSTILE);
+    network_run(&network, SELKIE_S(10));
+}
+
+static void expect_events_and_answers_between_all(unsigned *events) {
+    for (unsigned sender = 0; sender < HOSTILE; sender++) {
+        const unsigned answers = seen[sender].answers;
+        *events += send_event(sender, "deploy") == 0;
+        assert_int_equal(send_query(sender, "selkie:version"), 0);
+        RUN_UNTIL(all_have(*events) && seen[sender].answers == answers + HOSTILE, SELKIE_S(4));
+    }
+}
+
+/* Rules: P42.14, P42.22 */
+static void clocks_that_were_driven_apart_lose_no_event_after_restarts(void **state) {
     (void)state;
-    for (unsigned sender = 0; sender <= 1; sender++) {
-        push_the_member_with_the_fastest_wall_clock(sender == 1 ? "all" : "none");
-        assert_int_equal(send_event(sender, "deploy"), 0);
-        RUN_UNTIL(all_have(1), SELKIE_S(3));
-        assert_int_equal(send_query(1, "selkie:version"), 0);
-        RUN_UNTIL(seen[1].answers == HOSTILE, SELKIE_S(3));
+    for (unsigned i = 0; i < 2; i++) {
+        unsigned events = 0;
+        push_the_member_with_the_fastest_wall_clock(i == 0 ? "all" : "none");
+        expect_events_and_answers_between_all(&events);
+        for (unsigned member = 0; member < 2; member++) {
+            restart(member);
+            network.members[member].events += events * (network.members[member].events == 0);
+            assert_true(all_have(events)); /* none from before the restart has come again */
+            expect_events_and_answers_between_all(&events);
+        }
         network_free(&network);
     }
 }
 
-/* Rules: P42.14 */
-static void a_sender_that_joins_gets_a_high_clock_from_members_without_event_rights(void **state) {
-    (void)state;
-    init(false, "none");
-    for (unsigned i = 1; i < HOSTILE; i++) {
-        signers_issue(i, 0, "none");
+static void evict_all(void) {
+    network_run(&network, EVENT_RETENTION + SELKIE_S(2));
+    for (unsigned i = 0; i < HOSTILE; i++) {
+        assert_true(event_log_make_space(node_of(i), EVENTS_MAX, 0, EVENT_RETENTION));
     }
-    signers_start();
-    network_crash(&network, 0);
-    for (unsigned i = 1; i < HOSTILE; i++) {
-        node_of(i)->events.clock = node_of(i)->events.base = UINT64_C(1) << 50;
-    }
-    network_start(&network, 0, "10.0.0.2");
-    network_run(&network, SELKIE_S(5));
-    assert_true(node_of(HOSTILE)->events.clock > UINT64_C(1) << 50);
-    assert_int_equal(send_event(0, "deploy"), 0);
-    RUN_UNTIL(all_have(1), SELKIE_S(3));
 }
 
-/* Member 1 follows member 0 without using its allowance, and can then be pushed further than member 0 can follow. */
-/* Rules: P42.14 */
-static void a_member_that_is_pushed_ahead_of_all_senders_loses_no_event(void **state) {
+/* Rules: P42.13, P42.22 */
+static void evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay(void **state) {
     (void)state;
-    init(false, "none");
-    signers_issue(1, 0, "none");
-    signers_start();
-    for (unsigned i = 0; i < HOSTILE; i++) {
-        if (i != 1) {
-            send_known(i, UINT64_C(1) << 40, 0);
+    unsigned events = 0;
+    push_the_member_with_the_fastest_wall_clock("all");
+    for (unsigned round = 0; round < 3; round++) {
+        const struct crafted copy = craft(0, 0, EVENT_KIND_PLAIN, "deploy", node_of(0)->events.clock + 1, 0);
+        expect_events_and_answers_between_all(&events);
+        evict_all();
+        for (unsigned i = 0; i < 2; i++) {
+            relay(RELAY, 1 + i, &copy);
+            relay(RELAY, 1 + i, &copy);
         }
+        for (unsigned i = 0; i < HOSTILE; i++) { /* as if all names shared one watermark */
+            memset(node_of(i)->events.log.signer_times, 0xff, sizeof node_of(i)->events.log.signer_times);
+        }
+        network_run(&network, SELKIE_S(2));
+        assert_true(all_have(events));
     }
-    assert_int_equal(send_event(0, "deploy"), 0);
-    RUN_UNTIL(all_have(1), SELKIE_S(3));
-    send_known(1, UINT64_C(1) << 40, 0);
-    const struct crafted empty = craft(HOSTILE, HOSTILE, EVENT_KIND_EMPTY, "", node_of(1)->events.clock, 0);
-    relay(HOSTILE, 1, &empty);
-    signers_revoke(0, HOSTILE);
-    network_crash(&network, HOSTILE);
-    network_run(&network, SELKIE_S(30));
-    network_crash(&network, 1);
-    network_start(&network, 1, "10.0.0.1");
-    for (unsigned i = 2; i < 10; i++) {
-        network_run(&network, SELKIE_S(600));
-        assert_int_equal(send_event(0, "deploy"), 0);
-        network_run(&network, SELKIE_S(5));
-    }
-    assert_true(all_have(9));
 }
 
 /* Makes member 0 wait for its base again, as when it has just joined. */
@@ -430,16 +426,16 @@ static void a_joiner_prefers_the_base_of_a_member_with_an_event_right(void **sta
     assert_int_equal(node_of(0)->events.base, 0);
 }
 
-static void a_base_that_is_too_high_soon_raises_the_clocks_of_the_others(void **state) {
+static void a_base_that_is_too_high_loses_no_event(void **state) {
     (void)state;
     form("event:other");
     rejoin();
     send_known(0, 1000, UINT64_MAX);
     assert_int_equal(node_of(0)->events.base, 1000);
-    assert_int_equal(send_event(1, "lost"), 0);
+    assert_int_equal(send_event(1, "held"), 0);
     RUN_UNTIL(node_of(1)->events.clock == 1000, SELKIE_S(10));
     assert_int_equal(send_event(1, "deploy"), 0);
-    RUN_UNTIL(network.members[0].events == 1, SELKIE_S(2));
+    RUN_UNTIL(network.members[0].events == 2, SELKIE_S(2));
 }
 
 static void members_of_a_migration_get_each_others_events(void **state) {
@@ -477,11 +473,10 @@ int main(void) {
         NETWORK_TEST(earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction),
         NETWORK_TEST(a_hostile_clock_blocks_nobody),
         NETWORK_TEST(a_joiner_prefers_the_base_of_a_member_with_an_event_right),
-        NETWORK_TEST(a_base_that_is_too_high_soon_raises_the_clocks_of_the_others),
+        NETWORK_TEST(a_base_that_is_too_high_loses_no_event),
         NETWORK_TEST(members_of_a_migration_get_each_others_events),
-        NETWORK_TEST(a_member_without_event_rights_cannot_move_a_clock_out_of_reach),
-        NETWORK_TEST(a_member_that_is_pushed_ahead_of_all_senders_loses_no_event),
-        NETWORK_TEST(a_sender_that_joins_gets_a_high_clock_from_members_without_event_rights),
+        NETWORK_TEST(clocks_that_were_driven_apart_lose_no_event_after_restarts),
+        NETWORK_TEST(evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

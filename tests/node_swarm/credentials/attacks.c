@@ -81,6 +81,16 @@ static int send_event(struct intruder *intruder) {
     return selkie_node_send_event(intruder->node, draw_event_name(intruder), &mark, sizeof mark);
 }
 
+/* The ceiling of a member with a fast wall clock is out of the reach of the others (P42.14). */
+static int push_event_clock(struct intruder *intruder) {
+    const struct world *world = intruder->world;
+    const int64_t error_ms = draw_victim(intruder)->wall_clock_error_ms;
+    const uint64_t ceiling = (UINT64_C(1) << 60) + SELKIE_MS(WALL_CLOCK_START_MS + error_ms - 100) + world->now_us;
+    const uint64_t clocks[] = {1, UINT64_C(1) << 21, UINT64_C(1) << 59, ceiling, ceiling, ceiling, UINT64_MAX / 2};
+    switches_set_event_clock(intruder->node, clocks[draw_below(dice(intruder), COUNT_OF(clocks))]);
+    return send_event(intruder);
+}
+
 static int send_query(struct intruder *intruder) {
     static const char install_key[] =
         "{\"do\": \"install\", \"key\": \"00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff\"}";
@@ -183,6 +193,7 @@ static const struct {
     {"raises a term", {1, 3, 0}, false, raise_term},
     {"asks for a handover", {1, 3, 0}, false, hand_over},
     {"sends an event", {5, 1, 0}, false, send_event},
+    {"pushes the event clock", {2, 0, 0}, false, push_event_clock},
     {"sends a query", {3, 0, 0}, false, send_query},
     {"sends a message", {3, 1, 0}, false, send_message},
     {"writes or deletes", {6, 0, 12}, true, write_entry},

@@ -15,6 +15,10 @@ void switches_spoil_secrets(selkie_node *node) {
     memset(node->trust->credential->signing_secret, 1, SEED_SIZE);
 }
 
+void switches_set_event_clock(selkie_node *node, uint64_t clock) {
+    node->events.clock = clock;
+}
+
 bool switches_has_session(const selkie_node *node, const unsigned char *id) {
     uint64_t number;
     return selkie_get_u64(&(struct selkie_reader){id, sizeof number, false}, &number) &&

@@ -12,6 +12,9 @@ extern bool checks_are_off;
 /* Leaves a node with a certificate whose secrets it does not have. */
 void switches_spoil_secrets(selkie_node *node);
 
+/* Sets the Lamport clock of a node. */
+void switches_set_event_clock(selkie_node *node, uint64_t clock);
+
 /* Returns true if a node has the session with this ID of 8 bytes. */
 bool switches_has_session(const selkie_node *node, const unsigned char *id);
 

@@ -1,0 +1,138 @@
+#include "node/events/senders.h"
+
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+#include "node/transport/envelope.h"
+
+#define LOOK_BACK_MAX SELKIE_S(30) /* as far as repair does */
+
+enum { ASKS_AT_ONCE = 16 };
+
+/* Returns NULL unless this identity is an active member with this certified name. */
+static struct event_sender *find_sender(const selkie_node *node, const struct selkie_inet *identity,
+                                        const char *certified_name) {
+    struct selkie_member member;
+    if (certified_name == NULL || selkie_inet_same_address(identity, node_self(node)) ||
+        !node_find_active(node, identity, &member) || !node_same_identity(member.identity, identity)) {
+        return NULL;
+    }
+    const char *name = signed_data_certified_name(node, &member);
+    if (name == NULL || strcmp(name, certified_name) != 0) {
+        return NULL;
+    }
+    struct event_sender *sender = &slots_find(node, member.slot)->event_sender;
+    const uint64_t identity_hash = codec_secret_hash(node->pairwise.hash_secret, identity, sizeof *identity);
+    if (sender->identity_hash != identity_hash) {
+        *sender = (struct event_sender){.identity_hash = identity_hash};
+    }
+    return sender;
+}
+
+/* ---- Asking ---- */
+
+/* Events that were published within this time are from after our join, and we have evicted none of them. The margin is
+ * for a sender whose monotonic clock is slow. */
+static uint64_t look_back_us(const selkie_node *node) {
+    const struct events *events = &node->events;
+    const uint64_t member_us = node->now - max_u64(events->joined_at, node->created_at);
+    const uint64_t kept_us = events->log.evicted_at != 0 ? (node->now - events->log.evicted_at) / 16 * 15 : NEVER;
+    return min_u64(min_u64(member_us, kept_us), LOOK_BACK_MAX);
+}
+
+/* Returns true if it has sent an Ask. */
+static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const struct selkie_inet *identity) {
+    if (sender->asked_at == NEVER || (sender->asked_at != 0 && node->now - sender->asked_at < EVENTS_PULL_INTERVAL)) {
+        return false;
+    }
+    sender->asked_at = node->now;
+    unsigned char payload[2 + 8 + 8] = {PAYLOAD_ASK, ASK_FLOOR};
+    struct selkie_writer writer = {payload + 2, sizeof payload - 2, false};
+    selkie_put_u64(&writer, look_back_us(node));
+    selkie_put_u64(&writer, selkie_inet_generation(identity));
+    envelope_send(node, identity, payload, sizeof payload);
+    return true;
+}
+
+bool event_sender_confirms(selkie_node *node, const struct event_header *head) {
+    struct event_sender *sender =
+        trust_accepts_unsigned(node) ? NULL : find_sender(node, &head->sender, head->certificate.name);
+    if (sender == NULL || head->time <= sender->floor) {
+        return false;
+    }
+    const bool has_answered = sender->asked_at == NEVER;
+    (void)ask_for_floor(node, sender, &head->sender);
+    return has_answered;
+}
+
+/* ---- The events that are held back. They are in the log, so no further copy reminds us of them ---- */
+
+static struct event_sender *sender_of_held(const selkie_node *node, const struct event *event,
+                                           struct event_header *head) {
+    const bool is_held = event->received_at == 0 && event->authority != 0 && event->ends_at > node->now;
+    return is_held && event_head_read_fields(event->bytes, event->size, head)
+               ? find_sender(node, &head->sender, head->certificate.name)
+               : NULL;
+}
+
+void event_senders_ask_again(selkie_node *node) {
+    struct events *events = &node->events;
+    struct event_header head;
+    if (node->now >= events->holds_until || trust_accepts_unsigned(node)) {
+        return;
+    }
+    if (node->now - events->floors_asked_at >= EVENTS_PULL_INTERVAL) {
+        events->floors_asked_at = node->now;
+        for (uint32_t i = events->log.count, asks = 0; i > 0 && asks < ASKS_AT_ONCE; i--) {
+            struct event_sender *sender = sender_of_held(node, events->log.events[i - 1], &head);
+            asks += sender != NULL && ask_for_floor(node, sender, &head.sender);
+        }
+    }
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, events->floors_asked_at + EVENTS_PULL_INTERVAL);
+}
+
+void event_sender_learn_floor(selkie_node *node, uint64_t floor) {
+    struct event_log *log = &node->events.log;
+    struct selkie_member member;
+    struct event_header head;
+    if (node->peer == NULL || !node_find_active(node, &node->peer->address, &member)) {
+        return;
+    }
+    const struct selkie_inet identity = node_identity_of(&member);
+    struct event_sender *sender = find_sender(node, &identity, node->peer->certificate.name);
+    if (sender == NULL || sender->asked_at == 0 || sender->asked_at == NEVER) {
+        return;
+    }
+    sender->asked_at = NEVER;
+    sender->floor = max_u64(sender->floor, floor);
+    for (uint32_t i = 0; i < log->count; i++) {
+        if (log->events[i]->time > sender->floor && sender_of_held(node, log->events[i], &head) == sender) {
+            event_log_release(node, log->events[i]);
+        }
+    }
+}
+
+/* ---- Floors ---- */
+
+void event_sender_note_eviction(selkie_node *node, const struct event *event) {
+    struct event_header head;
+    if (event->received_at == 0 || event->authority == 0 || !event_head_read_fields(event->bytes, event->size, &head)) {
+        return;
+    }
+    struct event_sender *sender = find_sender(node, &head.sender, head.certificate.name);
+    if (sender != NULL) {
+        sender->floor = max_u64(sender->floor, event->time);
+    }
+}
+
+uint64_t event_sender_own_floor(const selkie_node *node, uint64_t then) {
+    const struct event_log *log = &node->events.log;
+    for (uint32_t i = log->count; i > 0; i--) {
+        const struct event *event = log->events[i - 1];
+        if (event->is_own && event->received_at <= then) {
+            return max_u64(event->time, log->own_evicted_time);
+        }
+    }
+    return log->own_evicted_time;
+}

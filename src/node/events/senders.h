@@ -1,0 +1,36 @@
+/* Tells the new events of a sender whose clock is behind from old events (P42.22).
+ *
+ * A hostile member can drive clocks apart: whatever limit keeps it from exhausting them, it can move one member to where
+ * another may not follow. So with credentials, our base and watermarks only say that an event may be old. Its sender
+ * decides. It tells us its *floor*, the time above which its events are new to us, and our evictions raise that. */
+#ifndef SELKIE_NODE_EVENTS_SENDERS_H
+#define SELKIE_NODE_EVENTS_SENDERS_H
+
+#include "node/events/head.h"
+#include "node/events/log.h"
+
+enum { ASK_FLOOR = 2 }; /* a flag of Ask: the generation of the member that is asked follows */
+
+/* Is part of a member's slot. */
+struct event_sender {
+    uint64_t identity_hash; /* whose floor this is */
+    uint64_t floor;
+    uint64_t asked_at; /* 0: we have not asked for the floor; NEVER: the sender has answered */
+};
+
+/* Returns true if an event is above the floor of its sender. Asks for a floor that we do not know. */
+bool event_sender_confirms(selkie_node *node, const struct event_header *head);
+
+/* Timer: asks the senders of the events that are held back. */
+void event_senders_ask_again(selkie_node *node);
+
+/* Handles the answer of the session's peer, and releases its events that are held back. */
+void event_sender_learn_floor(selkie_node *node, uint64_t floor);
+
+/* Raises the floor of the sender of an event that leaves the log. */
+void event_sender_note_eviction(selkie_node *node, const struct event *event);
+
+/* Returns our own floor for a member that has had none of our events from after `then`. */
+uint64_t event_sender_own_floor(const selkie_node *node, uint64_t then);
+
+#endif
