@@ -1,6 +1,10 @@
 /* Pairwise sessions, step by step. */
 #include "pairs.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
 
 /* Rules: P40.11 */
@@ -341,6 +345,44 @@ static void probes_in_a_session_still_count_just_after_a_rollback(void **state) 
     assert_int_equal(node_of(B)->pairwise.sessions.by_id.count, 0);
 }
 
+/* Rules: P40.13 */
+static void a_copy_of_a_reset_draws_no_hello(void **state) {
+    (void)state;
+    assert_int_equal(ping(A, B), 1);
+    dropped_kind = GATED_HELLO;
+    for (unsigned i = 0; i < 3; i++) {
+        forge_pair(address_of(B), A, GATED_RESET, session_of(A, B)->remote_id, 0);
+        network_run(&network, SELKIE_S(6));
+    }
+    assert_int_equal(seen[A][GATED_HELLO].count, 2);
+    dropped_kind = 0;
+    const uint64_t id = session_of(A, B)->id;
+    assert_int_equal(ping(A, B), 1);
+    assert_true(session_of(A, B)->id != id);
+}
+
+/* Linux lists the flag `lo` for a locked mapping. Sanitizers make mlock do nothing. */
+static bool is_locked(const void *memory) {
+    char line[512], *end;
+    bool is_in_mapping = false, has_flag = false;
+    FILE *maps = fopen("/proc/self/smaps", "r");
+    while (maps != NULL && fgets(line, sizeof line, maps) != NULL) {
+        const unsigned long long first = strtoull(line, &end, 16);
+        if (*end == '-') {
+            is_in_mapping = first <= (uintptr_t)memory && (uintptr_t)memory < strtoull(end + 1, NULL, 16);
+        }
+        has_flag |= is_in_mapping && strstr(line, "VmFlags:") == line && strstr(line, " lo") != NULL;
+    }
+    assert_true(maps == NULL || fclose(maps) == 0);
+    return has_flag;
+}
+
+static void the_keys_of_a_session_are_locked_like_the_credential(void **state) {
+    (void)state;
+    assert_int_equal(ping(A, B), 1);
+    assert_int_equal(is_locked(session_of(A, B)->slot), is_locked(node_of(A)->trust->credential));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         WITH_MEMBERS(a_datagram_counts_once_and_only_unchanged_at_its_receiver),
@@ -362,6 +404,8 @@ int main(void) {
         WITH_MEMBERS(messages_need_the_certified_name_of_the_member),
         WITH_MEMBERS(only_a_member_with_the_key_accepts_the_key),
         WITH_MEMBERS(probes_in_a_session_still_count_just_after_a_rollback),
+        WITH_MEMBERS(a_copy_of_a_reset_draws_no_hello),
+        WITH_MEMBERS(the_keys_of_a_session_are_locked_like_the_credential),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,7 @@ struct started_handshake {
     struct list_link by_age, unsent;
     struct selkie_inet address;
     struct list waiting;
+    union vault_slot *ephemeral;
     bool is_contact;
     uint64_t created_at;
     size_t first_size; /* of the Noise message; 0: the Hello is not written, and the fields below are not set */
@@ -31,7 +32,6 @@ struct started_handshake {
     struct own_claim own;
     uint64_t repeat_after, retry_after;
     size_t retries, retries_at_hello; /* how many have arrived, and had when the last Hello was sent */
-    unsigned char ephemeral_secret[NOISE_KEY_SIZE];
     unsigned char hello[GATED_MAX];
 };
 
@@ -64,10 +64,12 @@ static void await_budget(selkie_node *node, struct started_handshake *handshake)
 
 static struct started_handshake *add_handshake(selkie_node *node, const struct selkie_inet *to) {
     struct started_handshake *handshake = node_allocate(node, sizeof *handshake);
-    if (handshake == NULL) {
+    union vault_slot *ephemeral = handshake != NULL ? vault_take(node) : NULL;
+    if (ephemeral == NULL) {
+        node_release(node, handshake, sizeof *handshake);
         return NULL;
     }
-    *handshake = (struct started_handshake){.address = *to, .created_at = node->now};
+    *handshake = (struct started_handshake){.address = *to, .ephemeral = ephemeral, .created_at = node->now};
     hash_table_add(&node->pairwise.started.by_address, &handshake->by_address, pairwise_hash(node, to, NULL, 0),
                    &node->allocator);
     list_append(&node->pairwise.started.by_age, &handshake->by_age);
@@ -82,7 +84,7 @@ static void drop_first_payload(selkie_node *node, struct started_handshake *hand
 
 static void erase_hello(selkie_node *node, struct started_handshake *handshake) {
     hash_table_remove(&node->pairwise.started.by_id, &handshake->by_id, &node->allocator);
-    sodium_memzero(handshake->ephemeral_secret, sizeof handshake->ephemeral_secret);
+    sodium_memzero(handshake->ephemeral->secret, sizeof handshake->ephemeral->secret);
     handshake->first_size = 0;
 }
 
@@ -97,6 +99,7 @@ static void end_handshake(selkie_node *node, struct started_handshake *handshake
     }
     hash_table_remove(&node->pairwise.started.by_address, &handshake->by_address, &node->allocator);
     list_remove(&node->pairwise.started.by_age, &handshake->by_age);
+    vault_return(node, handshake->ephemeral);
     node_release(node, handshake, sizeof *handshake);
 }
 
@@ -135,8 +138,8 @@ static void write_hello(selkie_node *node, struct started_handshake *handshake) 
     handshake->authority = trust_own(node)->authority;
     handshake->id = pairwise_session_draw_id(node, handshake->authority);
     hash_table_add(&node->pairwise.started.by_id, &handshake->by_id, handshake->id, &node->allocator);
-    node_random(node, handshake->ephemeral_secret, sizeof handshake->ephemeral_secret);
-    const struct noise_party party = introduction_party(node, handshake->ephemeral_secret);
+    node_random(node, handshake->ephemeral->secret, sizeof handshake->ephemeral->secret);
+    const struct noise_party party = introduction_party(node, handshake->ephemeral->secret);
     const size_t size = introduction_write(node, handshake->id, introduction);
     memset(handshake->hello, 0, sizeof handshake->hello);
     handshake->hello[0] = GATED_HELLO;
@@ -264,7 +267,7 @@ static void open_session(selkie_node *node, struct started_handshake *handshake,
     if (session == NULL) {
         return;
     }
-    session->keys = *keys;
+    session->slot->keys = *keys;
     session->source = reply->from;
     session->is_initiator = true;
     pairwise_session_confirm(node, session);
@@ -283,7 +286,7 @@ void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *repl
     if (handshake == NULL || !has_current_hello(node, handshake)) {
         return;
     }
-    const struct noise_party party = introduction_party(node, handshake->ephemeral_secret);
+    const struct noise_party party = introduction_party(node, handshake->ephemeral->secret);
     const struct noise_bytes first = {handshake->hello + GATED_HEAD, handshake->first_size};
     const struct noise_bytes second = {reply->bytes + GATED_HEAD, reply->size - GATED_HEAD};
     if (!noise_read_second(&party, first, second, remote_static, payload, &keys)) {

@@ -67,7 +67,7 @@ static void renew_session(selkie_node *node, struct pairwise_session *session, c
 
 static bool needs_renewal(const selkie_node *node, const struct pairwise_session *session) {
     const uint64_t age_max = session->is_initiator ? INITIATOR_RENEWS_AFTER : RESPONDER_RENEWS_AFTER;
-    return node->now - session->created_at >= age_max || is_silent(node, session) ||
+    return node->now - session->created_at >= age_max || session->is_reset || is_silent(node, session) ||
            !own_claim_is_current(node, &session->own);
 }
 
@@ -101,6 +101,10 @@ static void receive_reset(selkie_node *node, const struct gated *reset) {
     /* An outsider can draw a Reset from another member with a copy of a datagram that the peer has handled. */
     const bool is_from_peer = gate_is_reset_from(reset, &session->peer.address);
     const size_t size = is_from_peer ? sent_take_for_session(node, id + counter, &session->address, payload) : 0;
+    if (session->is_reset && size == 0) { /* it may be a replay, which must not draw a Hello */
+        return;
+    }
+    session->is_reset = true;
     if (session->is_current) {
         renew_session(node, session, payload, size, !is_from_peer || !session->is_direct);
     } else if (size > 0) {
@@ -447,4 +451,5 @@ void pairwise_free(selkie_node *node) {
     hash_table_free(&pairwise->sessions.by_id, &node->allocator);
     hash_table_free(&pairwise->sessions.by_address, &node->allocator);
     hash_table_free(&pairwise->sessions.by_remote_id, &node->allocator);
+    vault_free(node);
 }

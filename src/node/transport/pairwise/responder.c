@@ -156,7 +156,8 @@ static bool write_reply(selkie_node *node, const struct hello *hello, struct ans
     answered->reply_size = GATED_HEAD + NOISE_SECOND_OVERHEAD + payload.size;
     node_random(node, ephemeral_secret, sizeof ephemeral_secret);
     const struct noise_party party = introduction_party(node, ephemeral_secret);
-    const bool is_valid = noise_write_second(&party, hello->first, payload, writer.next, &answered->session->keys);
+    const bool is_valid =
+        noise_write_second(&party, hello->first, payload, writer.next, &answered->session->slot->keys);
     sodium_memzero(ephemeral_secret, sizeof ephemeral_secret);
     return is_valid;
 }

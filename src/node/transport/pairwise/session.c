@@ -107,10 +107,13 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
                                               const struct selkie_inet *address) {
     const struct certificate *certificate = &introduction->peer.certificate;
     struct pairwise_session *session = node_allocate(node, sizeof *session + certificate->size);
-    if (session == NULL) {
+    union vault_slot *slot = session != NULL ? vault_take(node) : NULL;
+    if (slot == NULL) {
+        node_release(node, session, sizeof *session + certificate->size);
         return NULL;
     }
     *session = (struct pairwise_session){.id = id,
+                                         .slot = slot,
                                          .remote_id = introduction->id,
                                          .address = *address,
                                          .source = *address,
@@ -133,7 +136,7 @@ void pairwise_session_close(selkie_node *node, struct pairwise_session *session)
         hash_table_remove(&pairwise->sessions.by_address, &session->by_address, &node->allocator);
         hash_table_remove(&pairwise->sessions.by_remote_id, &session->by_remote_id, &node->allocator);
     }
-    sodium_memzero(&session->keys, sizeof session->keys);
+    vault_return(node, session->slot);
     node_release(node, session, sizeof *session + session->peer.certificate.size);
 }
 
@@ -239,7 +242,7 @@ void pairwise_session_send(selkie_node *node, struct pairwise_session *session, 
     }
     const size_t text_size = (size_t)(writer.next - text);
     crypto_aead_xchacha20poly1305_ietf_encrypt(text, NULL, text, text_size, NULL, 0, NULL, datagram + 1,
-                                               session->keys.send);
+                                               session->slot->keys.send);
     output_send(node, &session->address, datagram, PAIRWISE_HEAD + text_size + NOISE_TAG_SIZE);
 }
 
@@ -247,5 +250,5 @@ bool pairwise_session_decrypt(const struct pairwise_session *session, const unsi
                               unsigned char *plaintext) {
     return crypto_aead_xchacha20poly1305_ietf_decrypt(plaintext, NULL, NULL, datagram + PAIRWISE_HEAD,
                                                       size - PAIRWISE_HEAD, NULL, 0, datagram + 1,
-                                                      session->keys.receive) == 0;
+                                                      session->slot->keys.receive) == 0;
 }

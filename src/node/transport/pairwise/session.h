@@ -10,6 +10,7 @@
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_SESSION_H
 
 #include "node/transport/pairwise/gate.h"
+#include "node/transport/pairwise/vault.h"
 #include "node/transport/replay_window.h"
 
 enum { PAIRWISE_HEAD = 25, PAIRWISE_DIGEST_SIZE = 4, PAIRWISE_OVERHEAD = 45, PAIRWISE_RECENT = 16 };
@@ -33,8 +34,8 @@ bool own_claim_covers(const selkie_node *node, const struct own_claim *claim, co
 struct pairwise_session {
     struct hash_link by_id, by_address, by_remote_id;
     struct list_link by_age;
-    uint64_t id, remote_id; /* under which we receive, and the peer receives */
-    struct noise_keys keys;
+    uint64_t id, remote_id;            /* under which we receive, and the peer receives */
+    union vault_slot *slot;            /* with its keys */
     uint64_t counter;                  /* of our last datagram */
     struct replay_window window;       /* of the peer's datagrams */
     uint16_t randoms[PAIRWISE_RECENT]; /* from the latest of them, by counter */
@@ -46,6 +47,7 @@ struct pairwise_session {
     bool is_direct;
     bool is_current;
     bool is_initiator;
+    bool is_reset; /* a Reset has named it, so sending renews it */
     uint64_t created_at;
     uint64_t renew_after;      /* limits the rate of handshakes that replace it */
     uint64_t unanswered_since; /* when we sent a Ping or Who after the peer's last datagram; NEVER: we did not */

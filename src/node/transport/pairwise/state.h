@@ -4,6 +4,7 @@
 
 #include "base/hash_table.h"
 #include "base/list.h"
+#include "node/transport/pairwise/vault.h"
 
 struct fair_queue {
     struct hash_table by_content, sources;
@@ -35,6 +36,7 @@ struct pairwise {
     } answered; /* the unconfirmed handshakes of others: responder.c */
 
     struct fair_queue hellos, replies, revoked;
+    struct vault vault;
 
     struct {
         uint64_t ends_at;
