@@ -94,6 +94,8 @@ static void answer_request(selkie_node *node, struct election *election, const s
 enum { RESTORED_ELECTIONS_MAX = SELKIE_NODE_CLUSTER_ELECTIONS_MAX + SELKIE_NODE_ELECTIONS_MAX };
 
 static void restore_terms(selkie_node *node, const struct terms_record *record) {
+    uint64_t added_by = 0;
+    (void)selkie_get_u64(&node->snapshot.shares, &added_by); /* P42.20 */
     struct election *election = table_find(node, record->name);
     if (election == NULL && entry_is_name(record->name) && node->leader.named_count < RESTORED_ELECTIONS_MAX) {
         election = table_add_election(node, record->name);
@@ -102,6 +104,7 @@ static void restore_terms(selkie_node *node, const struct terms_record *record) 
         node->leader.forgotten_floor = max_u64(node->leader.forgotten_floor, record->floor);
         return;
     }
+    election->added_by = added_by;
     election->terms.floor = record->floor;
     election->terms.highest = record->highest;
 }

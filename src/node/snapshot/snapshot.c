@@ -254,11 +254,12 @@ enum {
     SECTION_DRAINING = 6,          /* a list of services */
     SECTION_TERMS = 7,             /* of elections */
     SECTION_DRAINED_INSTANCES = 8, /* a list of instances, with the maintenance */
+    SECTION_SHARES = 9,            /* who added each election of SECTION_TERMS */
     SECTION_HEAD = 5,
     IDENTITY_MIN = 13,
     IDENTITY_MAX = 25,
-    TOTAL_MAX = MAGIC_SIZE + 8 * SECTION_HEAD + 8 + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX + KEY_DATES_SIZE_MAX +
-                2 * INSTANCE_LIST_MAX + CHECKSUM /* without SECTION_REMEMBERED and SECTION_TERMS */
+    TOTAL_MAX = MAGIC_SIZE + 9 * SECTION_HEAD + 8 + (SNAPSHOT_MEMBERS_MAX + 1) * IDENTITY_MAX + KEY_DATES_SIZE_MAX +
+                2 * INSTANCE_LIST_MAX + CHECKSUM /* without SECTION_REMEMBERED and those of elections */
 };
 
 static const unsigned char magic[MAGIC_SIZE] = {'s', 'e', 'l', 'k', 'i', 'e', 0, 1};
@@ -332,6 +333,20 @@ static void put_terms(selkie_node *node, struct selkie_writer *writer) {
     }
 }
 
+/* P42.20 */
+static void put_shares(selkie_node *node, struct selkie_writer *writer) {
+    if (node->trust == NULL || node->leader.named_count == 0) {
+        return;
+    }
+    struct selkie_writer size_field = begin_section(writer, SECTION_SHARES);
+    FOR_EACH_ELECTION(node, election) {
+        if (election->terms.floor != 0) {
+            selkie_put_u64(writer, election->added_by);
+        }
+    }
+    end_section(writer, size_field);
+}
+
 static void put_sections(selkie_node *node, struct selkie_writer *writer) {
     struct selkie_writer size_field = begin_section(writer, SECTION_SELF);
     codec_put_marked_identity(writer, node_self(node));
@@ -355,10 +370,12 @@ static void put_sections(selkie_node *node, struct selkie_writer *writer) {
     put_optional_section(node, writer, SECTION_DRAINING, own_services_put_draining);
     put_optional_section(node, writer, SECTION_DRAINED_INSTANCES, own_services_put_drained_instances);
     put_terms(node, writer);
+    put_shares(node, writer);
 }
 
 static void store(selkie_node *node) {
-    size_t size = TOTAL_MAX + remembered_size(node) + stored_terms_size(node);
+    const size_t shares_size = (1 + node->leader.named_count) * sizeof(uint64_t);
+    size_t size = TOTAL_MAX + remembered_size(node) + stored_terms_size(node) + shares_size;
     unsigned char *bytes = node_allocate(node, size), checksum[CHECKSUM];
     if (bytes == NULL) {
         problem_report(node, PROBLEM_MEMORY, NULL, "the snapshot is not stored");
@@ -430,6 +447,9 @@ static bool read_section(selkie_node *node, uint8_t kind, struct selkie_reader r
     }
     if (kind == SECTION_TERMS) {
         node->snapshot.terms = reader;
+    }
+    if (kind == SECTION_SHARES) {
+        node->snapshot.shares = reader;
     }
     if (kind == SECTION_DRAINING) {
         node->snapshot.draining = reader.next;

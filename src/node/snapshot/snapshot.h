@@ -65,7 +65,7 @@ struct snapshot {
     size_t remembered_size;
     const void *draining, *instances; /* point into the host's snapshot: valid only in selkie_node_new */
     size_t draining_size, instances_size;
-    struct selkie_reader terms; /* likewise */
+    struct selkie_reader terms, shares; /* likewise */
 };
 
 /* Reads the snapshot of the previous run. A damaged snapshot is logged and ignored. Returns false if there is no

@@ -176,6 +176,12 @@ static void the_right_to_some_elections_takes_neither_the_places_nor_the_terms_o
     signers_start();
     for (unsigned first = 0; first < 300; first += 25) {
         announce_elections(first, 25);
+        if (first == 100) { /* the snapshot has to remember whose share its elections are */
+            network_run(&network, SELKIE_S(11));
+            network_crash(&network, 1);
+            network_start(&network, 1, "10.0.0.1");
+            network_run(&network, SELKIE_S(5));
+        }
     }
     for (unsigned i = 0; i < VOTERS; i++) {
         assert_in_range(node_of(i)->leader.named_count, 25, 32);
