@@ -24,12 +24,11 @@ int life_cycle_join(selkie_node *node, const char *seeds) {
     return error;
 }
 
-/* Returns true if the data of some live member has arrived, or if that of some live member has not. */
-static bool has_member(const selkie_node *node, bool with_data) {
-    struct selkie_cursor cursor = {0};
+/* Returns true if the data of some live member from the cursor on has arrived, or has not. The cursor stays before it. */
+static bool find_by_data(const selkie_node *node, struct selkie_cursor *cursor, bool with_data) {
     struct selkie_member member;
     size_t size;
-    while (selkie_next(node->engine, &cursor, &member)) {
+    for (struct selkie_cursor next = *cursor; selkie_next(node->engine, &next, &member); *cursor = next) {
         if (member.state != SELKIE_DOWN && !signed_data_is_overdue(node, &member) && /* P41.5 */
             (selkie_member_data(node->engine, member.identity, &size) != NULL) == with_data) {
             return true;
@@ -38,21 +37,34 @@ static bool has_member(const selkie_node *node, bool with_data) {
     return false;
 }
 
+static bool has_some_data(const selkie_node *node) {
+    return find_by_data(node, &(struct selkie_cursor){0}, true);
+}
+
+/* Every call of a joining node asks this, so the search starts where it ended last time. */
+static bool lacks_some_data(selkie_node *node) {
+    if (find_by_data(node, &node->joining.lacking, false)) {
+        return true;
+    }
+    node->joining.lacking = (struct selkie_cursor){0};
+    return find_by_data(node, &node->joining.lacking, false);
+}
+
 /* Owners depend on tags, so joining ends only when the data of all members has arrived. */
-static bool is_done_joining(const selkie_node *node) {
+static bool is_done_joining(selkie_node *node) {
     if (node->now >= node->joining.ends_at) {
         return true;
     }
-    return selkie_active_count(node->engine) > 0 ? !has_member(node, false) : !seeds_expect_members(node);
+    return selkie_active_count(node->engine) > 0 ? !lacks_some_data(node) : !seeds_expect_members(node);
 }
 
-static enum selkie_node_state next_state(const selkie_node *node) {
+static enum selkie_node_state next_state(selkie_node *node) {
     enum selkie_node_state state = node->joining.state;
     if (state == SELKIE_NODE_STATE_JOINING && !is_done_joining(node)) { /* P37.2 */
         return state;
     }
     bool has_joined =
-        selkie_active_count(node->engine) > 0 && (state == SELKIE_NODE_STATE_JOINED || has_member(node, true));
+        selkie_active_count(node->engine) > 0 && (state == SELKIE_NODE_STATE_JOINED || has_some_data(node));
     return has_joined ? SELKIE_NODE_STATE_JOINED : SELKIE_NODE_STATE_ALONE;
 }
 
@@ -65,7 +77,7 @@ static bool still_awaits_seeds(selkie_node *node) {
     if (joining->data_due_at == 0) {
         joining->data_due_at = node->now + joining->timeout_us;
     }
-    return node->now < joining->data_due_at && has_member(node, false);
+    return node->now < joining->data_due_at && lacks_some_data(node);
 }
 
 bool life_cycle_deliver(selkie_node *node) {
