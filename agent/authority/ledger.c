@@ -210,13 +210,23 @@ struct name_history name_history_find(const char *name, const struct ledger *led
     return history;
 }
 
-uint64_t name_history_next(const struct name_history *history) {
+static uint64_t next_number(const struct name_history *history) {
     const uint64_t now = ledger_clock_us();
     const uint64_t highest = history->serial > history->before ? history->serial : history->before;
     if (now > highest) {
         return now;
     }
     return highest < UINT64_MAX ? highest + 1 : highest;
+}
+
+uint64_t name_history_next_serial(const struct name_history *history) {
+    const uint64_t below_step = (next_number(history) - 1) | (SELKIE_SERIAL_STEP - 1);
+    return below_step < UINT64_MAX ? below_step + 1 : below_step;
+}
+
+uint64_t name_history_next_before(const struct name_history *history) {
+    const uint64_t number = next_number(history);
+    return number % SELKIE_SERIAL_STEP != 0 ? number : number + 1;
 }
 
 uint64_t ledger_clock_us(void) {

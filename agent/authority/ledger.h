@@ -44,8 +44,10 @@ bool ledger_next_line(const char **text, struct ledger_line *line);
 struct name_history name_history_find(const char *name, const struct ledger *ledger, const json_t *view,
                                       const char *fingerprint);
 
-/* Returns the next serial or `before`: the wall-clock time, raised above all of the history. */
-uint64_t name_history_next(const struct name_history *history);
+/* These return the wall-clock time, raised above all of the history. Only a serial is a multiple of SELKIE_SERIAL_STEP,
+ * so that members recognise `revoke --keep`. */
+uint64_t name_history_next_serial(const struct name_history *history);
+uint64_t name_history_next_before(const struct name_history *history);
 
 /* Microseconds since 1970. */
 uint64_t ledger_clock_us(void);

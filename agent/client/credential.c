@@ -26,8 +26,8 @@ static bool sign_credential(char *text, const struct authority_file *authority, 
     if (uv_random(NULL, NULL, secret, sizeof secret, 0, NULL) != 0) {
         return error_set(error, "cannot get random numbers from the operating system");
     }
-    const char *failure =
-        selkie_credential_issue(text, authority->secret, history->name, rights, name_history_next(history), secret);
+    const char *failure = selkie_credential_issue(text, authority->secret, history->name, rights,
+                                                  name_history_next_serial(history), secret);
     return failure == NULL || error_set(error, "%s", failure);
 }
 

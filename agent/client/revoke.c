@@ -202,7 +202,7 @@ static bool choose_before(const struct issuing *issuing, const struct name_histo
                           struct error *error) {
     const struct revoke_options *options = issuing->options;
     if (options->keep[0] == '\0') {
-        *before = name_history_next(history);
+        *before = name_history_next_before(history);
         return history->is_known || options->force ||
                error_set(error, "neither the ledger nor the agent knows \"%s\": check the name, or add --force",
                          history->name);

@@ -44,6 +44,10 @@ SELKIE_API bool selkie_rights_allow(const char *rights, const char *right);
 /* Writes the `authority` line that makes a member trust this authority. */
 SELKIE_API const char *selkie_authority_public(char text[SELKIE_CREDENTIAL_SIZE], const unsigned char *authority);
 
+/* Serials should be multiples of this. A revocation whose `before` is a multiple *keeps* the certificate with that serial:
+ * members then take up to 2 s to get a covered member's new data, before they mark it as left. */
+#define SELKIE_SERIAL_STEP 1024
+
 /* Writes a credential. `serial` must exceed all earlier serials and revocations of this name; use the time in
  * microseconds since 1970. `secret` is 64 random bytes, which become the member's keys. */
 SELKIE_API const char *selkie_credential_issue(char text[SELKIE_CREDENTIAL_SIZE], const unsigned char *authority,

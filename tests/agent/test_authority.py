@@ -18,6 +18,7 @@ from _agents import DEADLINE, _selkie, until
 SAMPLE = "# a comment\nauthority-secret " + "01" * 32 + "02" * 32 + "\n"
 SAMPLE_LINE = "authority 8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c " + "02" * 32 + "\n"
 FUTURE = 4102444800 * 10**6  # 2100
+STEP = 1024  # serials are multiples of it, and so is FUTURE
 
 
 def number_of(text, keyword):
@@ -116,7 +117,7 @@ class Offline(unittest.TestCase):
     def test_numbers_rise_above_the_ledger_for_the_same_name_only(self):
         self.append(f"certificate db-1 {FUTURE} all {'0' * 256}")  # an editor has dropped the newline
         self.assertEqual(number_of(self.succeed("revoke", "db-1", "--print"), "revocation"), FUTURE + 1)
-        self.assertEqual(number_of(self.issue(), "certificate"), FUTURE + 2)
+        self.assertEqual(number_of(self.issue(), "certificate"), FUTURE + STEP)
         self.assertLess(number_of(self.issue("db-2"), "certificate"), FUTURE)
 
     def test_a_damaged_line_still_counts_and_stops_no_revocation(self):
@@ -133,7 +134,7 @@ class Offline(unittest.TestCase):
             until(lambda: len(re.findall(waiter, pathlib.Path("/proc/locks").read_text())) >= 4 or results[0].done())
             held.write(f"certificate db-1 {FUTURE} all {'0' * 256}\n")
         serials = sorted(number_of(result.result(), "certificate") for result in results)
-        self.assertEqual(serials, [FUTURE + 1, FUTURE + 2, FUTURE + 3, FUTURE + 4])
+        self.assertEqual(serials, [FUTURE + STEP * i for i in range(1, 5)])
 
     def test_nothing_is_printed_that_the_ledger_lacks(self):
         before = self.ledger.read_bytes()

@@ -358,7 +358,9 @@ static void queue_down(selkie_node *node, const struct selkie_member *member) {
 /* A member that never had valid data is only reported if the host knows a former identity of it as active. */
 static void report_down(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = find_reported(node, member->slot);
-    if (reported != NULL && (signed_data_is_missing(node, member) || signed_data_is_revoked(node, member->slot))) {
+    struct selkie_member alive = *member;
+    alive.state = SELKIE_ALIVE; /* as stop_waiting would report it */
+    if (reported != NULL && (signed_data_is_missing(node, &alive) || signed_data_is_revoked(node, member->slot))) {
         reported->waits_for_data = false;
         if (!is_active_for_host(reported)) {
             return;

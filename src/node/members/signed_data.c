@@ -110,6 +110,16 @@ static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *id
     return false;
 }
 
+/* P41.9: the engine answers such an item with our current data, and stores nothing. */
+static bool is_our_former_data(const selkie_node *node, const void *identity, uint32_t version) {
+    struct signature_section section;
+    size_t size = 0;
+    const unsigned char *data =
+        node_same_identity(identity, node_self(node)) ? selkie_member_data(node->engine, identity, &size) : NULL;
+    return data != NULL && read_signature_section(data, size, find_signature_section(data, size), &section) &&
+           version < section.version;
+}
+
 static bool check_data(void *ctx, const void *identity, uint32_t version, const void *data, size_t size) {
     selkie_node *node = ctx;
     struct signature_section section;
@@ -118,6 +128,9 @@ static bool check_data(void *ctx, const void *identity, uint32_t version, const 
         return false; /* the engine asks for the data again */
     }
     enum data_verdict verdict = verify_data(node, identity, data, size, &section);
+    if (verdict == DATA_REVOKED && is_our_former_data(node, identity, version)) {
+        return true;
+    }
     if (verdict == DATA_VALID && section.version != version) {
         verdict = DATA_FORGED;
     }
@@ -202,7 +215,7 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
         return false;
     }
     if (selkie_inet_same_address(address, node_self(node))) {
-        *found = (struct signed_data){node->trust->own, node->tags.data + 1, trust_accepts_unsigned(node), 0};
+        *found = (struct signed_data){node->trust->own, node->tags.data + 1, trust_accepts_unsigned(node), 0, false};
         return trust_own(node) != NULL;
     }
     const unsigned char *data =
@@ -210,9 +223,10 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
     if (data == NULL || !read_signature_section(data, size, signer_of(node, member.slot)->section_at, &section)) {
         return false;
     }
+    const struct data_signer *signer = signer_of(node, member.slot);
     *found = (struct signed_data){section.certificate, (const char *)data + 1, (section.flags & DATA_TRUSTS_KEY) != 0,
-                                  section.version};
-    found->certificate.authority = signer_of(node, member.slot)->authority;
+                                  section.version, signer->grace_ends_at != 0 && !signer->is_revoked};
+    found->certificate.authority = signer->authority;
     return true;
 }
 

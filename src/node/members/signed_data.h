@@ -20,26 +20,29 @@ struct signed_data {
     const char *name;               /* of the member */
     bool trusts_key;
     uint32_t version; /* of another member's data */
+    bool is_in_grace; /* it is revoked, but still counts (P41.9) */
 };
 
 /* Who signed the data that we hold of a member. */
 struct data_signer {
     uint64_t authority;
-    uint64_t serial;     /* of the latest certificate at this address; it outlasts the data */
-    uint16_t section_at; /* offset of the signature section's contents; 0: the data is unsigned, or there is none */
-    uint16_t name_at;    /* offset of the certified name */
+    uint64_t serial;        /* of the latest certificate at this address; it outlasts the data */
+    uint64_t grace_ends_at; /* its data is revoked, but counts until then (P41.9); otherwise 0 */
+    uint16_t section_at;    /* offset of the signature section's contents; 0: the data is unsigned, or there is none */
+    uint16_t name_at;       /* offset of the certified name */
     bool is_revoked;
     bool is_expelled; /* its identity has been marked as down. The data stays to list it, even under a later identity */
 };
 
 struct signing {
     struct selkie_inet disputed; /* an identity of ours that has data under another certified name */
+    uint32_t asks;               /* for new data, in this review */
 };
 
 /* ---- Held data ---- */
 
 /* Finds the verified signature section in the data of the member at this address, even if it is down, or this node.
- * Returns false if we hold no data, or unsigned data. Only members that are down can have a revoked certificate. */
+ * Returns false if we hold no data, or unsigned data. A revoked member is down, or about to be (P41.9). */
 bool signed_data_find(const selkie_node *node, const struct selkie_inet *address, struct signed_data *found);
 
 /* Returns the certified name of another member, or NULL. */

@@ -109,7 +109,8 @@ static bool prepare_deliveries(selkie_node *node, struct message *message, struc
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
-        if (member.state == SELKIE_DOWN || !peers_take_messages(node, member.identity)) {
+        if (member.state == SELKIE_DOWN || !peers_take_messages(node, member.identity) ||
+            signed_data_is_overdue(node, &member)) { /* P41.5 */
             continue;
         }
         if (!candidate_is_among(node, &member, message_among(message))) {

@@ -196,7 +196,8 @@ static const char *rights_of(const selkie_node *node, const struct selkie_inet *
     if (!signed_data_find(node, address, &data)) {
         return NULL;
     }
-    return trust_recheck(node, &data.certificate) == CERTIFICATE_VALID ? data.certificate.rights : "";
+    const bool counts = data.is_in_grace || trust_recheck(node, &data.certificate) == CERTIFICATE_VALID;
+    return counts ? data.certificate.rights : "";
 }
 
 /* P41.12 */

@@ -113,28 +113,41 @@ static bool is_not_for_member_3(struct network *where, struct datagram *datagram
     return !selkie_inet_same_address(&datagram->to, &where->members[3].address);
 }
 
+static bool reaches_member_3_only_from_member_1(struct network *where, struct datagram *datagram) {
+    return is_not_for_member_3(where, datagram) ||
+           selkie_inet_same_address(&datagram->from, &where->members[1].address);
+}
+
 /* Rules: P41.9 */
 static void a_member_that_gets_the_revocation_before_the_new_data_expels_nobody(void **state) {
     (void)state;
-    unsigned overtaken = 0;
     for (unsigned lag_ms = 500; lag_ms <= 900; lag_ms += 100) {
         signers_form(5, "all", 0);
-        const struct selkie_inet identity = *node_self(node_of(1));
         network.on_datagram = is_not_for_member_3;
-        assert_int_equal(install(1, "m1", "all", SERIAL + 1), 0);
+        assert_int_equal(install(1, "m1", "all", SELKIE_SERIAL_STEP), 0);
         network_run(&network, SELKIE_MS(lag_ms));
+        assert_int_equal(credential_seen(3, 1).serial, SERIAL);
+        network.on_datagram = reaches_member_3_only_from_member_1;
+        revoke(3, "m1", SELKIE_SERIAL_STEP);
+        network_run(&network, SELKIE_MS(100));
+        assert_int_equal(credential_seen(3, 1).serial, SELKIE_SERIAL_STEP);
         network.on_datagram = NULL;
-        revoke(3, "m1", SERIAL + 1);
-        overtaken += network_status(&network, 3, 1) == SELKIE_MEMBER_LEFT;
-        signers_agree(SELKIE_S(10));
         network_run(&network, SELKIE_S(10));
-        assert_true(node_same_identity(node_self(node_of(1)), &identity));
-        assert_int_equal(network_status(&network, 3, 1), SELKIE_MEMBER_ALIVE);
-        network.members[3].changes[SELKIE_NODE_LEFT] = 0;
         expect_nobody_lost();
         network_free(&network);
     }
-    assert_true(overtaken > 0);
+}
+
+/* Rules: P41.9 */
+static void a_member_without_the_kept_certificate_has_left_after_two_seconds(void **state) {
+    (void)state;
+    signers_form(3, "all", 0);
+    revoke(0, "m1", SELKIE_SERIAL_STEP);
+    network_run(&network, SELKIE_S(1));
+    revoke(0, "m1", 2 * SELKIE_SERIAL_STEP);
+    network_run(&network, SELKIE_MS(1100));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_LEFT], 1);
+    assert_int_equal(network.members[2].changes[SELKIE_NODE_LEFT], 1);
 }
 
 /* Rules: P41.4 */
@@ -373,6 +386,43 @@ static void a_change_of_trust_is_completed_after_a_lack_of_memory(void **state) 
     assert_true(first_denied > 3);
 }
 
+/* Rules: P41.5 */
+static void a_message_to_all_skips_a_member_that_was_withdrawn(void **state) {
+    (void)state;
+    const struct selkie_node_message message = {.struct_size = sizeof message};
+    struct selkie_node_stats stats;
+    form_with_key(3, 0);
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(install(0, "m0", "all", SERIAL), 0);
+    assert_int_equal(selkie_node_remove_key(node_of(0), key), 0);
+    assert_int_equal(network_status(&network, 0, 1), -1);
+    assert_int_equal(selkie_node_send_to_all(node_of(0), &message), 0);
+    network_run(&network, SELKIE_S(60));
+    selkie_node_get_stats(node_of(0), &stats);
+    assert_int_equal(stats.messages_lost, 0);
+}
+
+/* Rules: P41.5 */
+static void a_member_that_returns_and_fails_without_data_is_not_reported(void **state) {
+    (void)state;
+    struct selkie_member member;
+    signers_form(2, "all", 0);
+    const struct selkie_inet identity = *node_self(node_of(1));
+    network_crash(&network, 1);
+    network_run(&network, SELKIE_S(30));
+    assert_true(selkie_find(node_of(0)->engine, &identity, &member));
+    history_drop_data(node_of(0), member.slot); /* as if there had been no memory to keep it */
+    for (unsigned i = 0; i < 2; i++) {
+        const struct selkie_member update = {.struct_size = sizeof update,
+                                             .identity = &identity,
+                                             .incarnation = 5,
+                                             .state = i == 0 ? SELKIE_ALIVE : SELKIE_DOWN};
+        assert_int_equal(selkie_apply_many(node_of(0)->engine, &update, 1, false), 0);
+        selkie_node_wake(node_of(0));
+    }
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(a_credential_that_the_data_exceeds_is_refused_without_an_effect),
@@ -391,6 +441,9 @@ int main(void) {
         NETWORK_TEST(data_of_an_authority_that_is_no_longer_trusted_is_dropped),
         NETWORK_TEST(a_change_of_trust_is_completed_after_a_lack_of_memory),
         NETWORK_TEST(a_member_that_gets_the_revocation_before_the_new_data_expels_nobody),
+        NETWORK_TEST(a_member_without_the_kept_certificate_has_left_after_two_seconds),
+        NETWORK_TEST(a_message_to_all_skips_a_member_that_was_withdrawn),
+        NETWORK_TEST(a_member_that_returns_and_fails_without_data_is_not_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -284,7 +284,8 @@ static void start_intruder(struct world *world, unsigned index, const struct int
 static void revoke_intruder(struct intruder *intruder, struct process *through) {
     if (intruder->node != NULL && intruder->plan->kind == INTRUDER_RESTRICTED && !intruder->is_revoked) {
         intruder->is_revoked = true;
-        revocations_issue(intruder->world, through, &intruder->signer, operator_next_serial(intruder->world));
+        const uint64_t before = operator_next_serial(intruder->world) - 1; /* it keeps no certificate */
+        revocations_issue(intruder->world, through, &intruder->signer, before);
     }
 }
 

@@ -68,7 +68,8 @@ void operator_init(struct world *world) {
 
 uint64_t operator_next_serial(struct world *world) {
     uint64_t *latest = &world->operator_state.latest_serial;
-    return *latest = larger(*latest + 1, SELKIE_MS(WALL_CLOCK_START_MS) + world->now_us);
+    const uint64_t now_us = SELKIE_MS(WALL_CLOCK_START_MS) + world->now_us;
+    return *latest = (larger(*latest, now_us) / SELKIE_SERIAL_STEP + 1) * SELKIE_SERIAL_STEP;
 }
 
 bool operator_has_key(const struct world *world) {
