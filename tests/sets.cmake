@@ -55,7 +55,7 @@ foreach(test IN LISTS simulations)
 endforeach()
 selkie_test_set(sanitizers 1800 asan/model/.*)
 
-# The same for tests that start a hundred processes or more. With sanitizers, each start takes 40 ms instead of 3.
+# The same for tests that start a hundred processes or more. With sanitizers, each start takes 30 ms instead of 3.
 foreach(test agent/test_authority agent/test_credential_install agent/test_credentials_check
         agent/test_client_sockets agent/test_credential_settings agent/test_kv_credentials agent/test_settings
         agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
