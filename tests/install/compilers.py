@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "shape"))
 import _tree
 
 COMPILERS = ["env gcc", "clang"]
+OPTIONS = ["-GNinja", "-DCMAKE_BUILD_TYPE=Debug", "-DSELKIE_BUILD_TESTS=OFF"]
 LTO = ["-DCMAKE_C_FLAGS=-flto", "-DCMAKE_INTERPROCEDURAL_OPTIMIZATION=ON"]
 STATIC = ["selkie", "selkie-sim", "selkie-node", "selkie-sim-node", "selkie-uv", "selkie-thread"]
 LIBRARIES = [*STATIC, *(f"{name}_shared" for name in STATIC)]
@@ -19,7 +20,7 @@ LIBRARIES = [*STATIC, *(f"{name}_shared" for name in STATIC)]
 def complain(folder, compiler):
     environment = {**os.environ, "CC": compiler, "SELKIE_BUILD_DIR": folder}
     for command in (
-        ["cmake", "-S", _tree.SOURCE, "-B", folder, "-DCMAKE_BUILD_TYPE=Debug", "-DSELKIE_BUILD_TESTS=OFF", *LTO],
+        ["cmake", "-S", _tree.SOURCE, "-B", folder, *OPTIONS, *LTO],
         ["cmake", "--build", folder, "-j2", "--target", *LIBRARIES, "poll40"],
         [sys.executable, _tree.SOURCE / "tests/shape/symbols.py"],
     ):

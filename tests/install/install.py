@@ -318,6 +318,7 @@ def install_and_uninstall(work, name, prefix, root, uses, *options):
         _tree.SOURCE,
         "-B",
         build,
+        "-GNinja",  # a quarter faster than make, which in_the_tree and tests/packages use
         "-DCMAKE_BUILD_TYPE=Release",
         "-DCMAKE_C_FLAGS_RELEASE=-O0",  # halves the time, and installs the same files
         "-DSELKIE_BUILD_TESTS=OFF",

@@ -62,7 +62,8 @@ def copy_libraries(prefix):
 def configure(build, prefix, *options):
     return _tree.run(
         "cmake", "-S", _tree.SOURCE, "-B", build, f"-DCMAKE_PREFIX_PATH={prefix}", "-DSELKIE_BUILD_TESTS=OFF",
-        "-DSELKIE_BUILD_EXAMPLES=OFF", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", "-DCMAKE_C_FLAGS_RELEASE=-O0", *options,
+        "-DSELKIE_BUILD_EXAMPLES=OFF", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", "-DCMAKE_C_FLAGS_RELEASE=-O0", "-GNinja",
+        *options,
     )  # fmt: skip
 
 
