@@ -17,6 +17,7 @@ TUN = "/dev/net/tun"
 TUNSETIFF = 0x400454CA
 IFF_TAP, IFF_NO_PI = 0x0002, 0x1000
 FRAME = 2000  # bytes, at most
+IDLE = 0.05  # seconds until the switch notices a new port, or its end
 
 
 class SlowNetwork(_network.Network):
@@ -52,7 +53,8 @@ class SlowNetwork(_network.Network):
 
     def work(self):
         while not self.ended:
-            for port in select.select(list(self.ports), [], [], 0.002)[0]:
+            next_frame = self.waiting[0][0] - time.monotonic() if self.waiting else IDLE
+            for port in select.select(list(self.ports), [], [], min(max(next_frame, 0), IDLE))[0]:
                 with contextlib.suppress(OSError):  # the interface is down
                     self.take(port, os.read(port, FRAME))
             while self.waiting and self.waiting[0][0] <= time.monotonic():
