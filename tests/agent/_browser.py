@@ -34,7 +34,8 @@ class Browser:
     """A single tab, optionally in a network namespace. The browser exits at the end of the `with` block."""
 
     def __init__(self, namespace=None):
-        program = shutil.which(os.environ.get("SELKIE_BROWSER", "chromium"))
+        default = shutil.which("chromium-headless-shell") or "chromium"  # the shell starts much faster
+        program = shutil.which(os.environ.get("SELKIE_BROWSER", default))
         if program is None:
             raise unittest.SkipTest("chromium is not installed, and SELKIE_BROWSER names no other program")
         self.directory = tempfile.mkdtemp(prefix="selkie-browser-")
@@ -62,7 +63,7 @@ class Browser:
         self.errors = []
 
     def __enter__(self):
-        target = next(one for one in self.call("Target.getTargets")["targetInfos"] if one["type"] == "page")
+        target = self.call("Target.createTarget", url="about:blank")
         attached = self.call("Target.attachToTarget", targetId=target["targetId"], flatten=True)
         self.session = {"sessionId": attached["sessionId"]}
         for domain in ("Page", "Runtime", "Log"):
