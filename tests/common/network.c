@@ -456,9 +456,10 @@ static bool sees_all(const struct network *network, unsigned member) {
     return true;
 }
 
-static bool agree(const struct network *network) {
-    for (unsigned i = 0; i < network->count; i++) {
-        if (network->members[i].node != NULL && !sees_all(network, i)) {
+/* Starts at the member that disagreed last, because asking all takes quadratic time. */
+static bool agree(const struct network *network, unsigned *member) {
+    for (unsigned i = 0; i < network->count; i++, *member = (*member + 1) % network->count) {
+        if (network->members[*member].node != NULL && !sees_all(network, *member)) {
             return false;
         }
     }
@@ -467,7 +468,8 @@ static bool agree(const struct network *network) {
 
 uint64_t network_until_agreed(struct network *network, uint64_t within_us) {
     uint64_t begin = network->now;
-    while (!agree(network)) {
+    unsigned member = 0;
+    while (!agree(network, &member)) {
         if (network->now - begin >= within_us) {
             return UINT64_MAX;
         }
