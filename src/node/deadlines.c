@@ -8,6 +8,7 @@
 #include "node/events/gossip.h"
 #include "node/events/repair.h"
 #include "node/join/absent.h"
+#include "node/join/source_check.h"
 #include "node/kv/kv.h"
 #include "node/leader/leader.h"
 #include "node/members/data_review.h"
@@ -58,6 +59,11 @@ static void send_delayed_acks(selkie_node *node) {
     inbox_ack_all(node, false);
 }
 
+static void review_signed_data(selkie_node *node) {
+    data_review_all(node);
+    source_check_ask_for_new_data(node);
+}
+
 static void restart_engine_timers(selkie_node *node) {
     node_check(node, selkie_restart_timers(node->engine));
 }
@@ -78,7 +84,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
     case DEADLINE_CHANGES:
         return changes_run;
     case DEADLINE_SIGNED_DATA:
-        return data_review_all;
+        return review_signed_data;
     case DEADLINE_ABSENT:
         return absent_run;
     case DEADLINE_NAME:

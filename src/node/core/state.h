@@ -46,7 +46,7 @@ enum deadline {
     DEADLINE_LEFT,          /* give up waiting for its confirmations */
     DEADLINE_FORCED,        /* notify more members of a force-leave */
     DEADLINE_CHANGES,       /* report members whose data has not arrived, and dropped changes */
-    DEADLINE_SIGNED_DATA,   /* renew a disputed identity, or repeat a review that lacked memory */
+    DEADLINE_SIGNED_DATA,   /* renew a disputed identity, await new data, or repeat a review that lacked memory */
     DEADLINE_ABSENT,        /* mark members of the previous run as failed if they are not back */
     DEADLINE_NAME,          /* check whether another member still has our name */
     DEADLINE_FORGET,        /* forget members that were replaced */

@@ -1,15 +1,11 @@
 #include "node/members/data_review.h"
 
-#include "node/core/codec.h"
 #include "node/core/state.h"
-#include "node/transport/envelope.h"
 #include "selkie/data_hooks.h"
 
 #define RETRY_US SELKIE_MS(100) /* after a lack of memory */
 #define GRACE_US SELKIE_S(2)
 #define ASK_EVERY_US SELKIE_MS(250)
-
-enum { ASKS_PER_REVIEW = 16 };
 
 static struct data_signer *signer_at(const selkie_node *node, const struct selkie_member *member) {
     return &slots_find(node, member->slot)->signer;
@@ -55,31 +51,8 @@ static void verify_again(selkie_node *node, const struct selkie_member *member) 
     changes_review(node, member);
 }
 
-void data_review_send_held(selkie_node *node, const struct selkie_member *member, uint32_t version) {
-    static const unsigned char no_updates_and_changes[] = {0, 0, 3};
-    const struct selkie_inet to = node_identity_of(member);
-    const struct selkie_header header = {.struct_size = sizeof header,
-                                         .source = node_self(node),
-                                         .destination = &to,
-                                         .source_incarnation = selkie_incarnation(node->engine),
-                                         .message = SELKIE_MEMBER_DATA};
-    const struct selkie_member owner = {.struct_size = sizeof owner, .identity = &to};
-    unsigned char payload[PAYLOAD_MAX];
-    struct selkie_writer writer = {payload, sizeof payload, false};
-    struct selkie_codec codec;
-    size_t size;
-    const void *data = history_data(node, member, &size);
-    codec_fill(&codec);
-    if (codec.encode_header(&codec, &writer, &header) &&
-        selkie_put(&writer, no_updates_and_changes, sizeof no_updates_and_changes) &&
-        codec.encode_member(&codec, &writer, &owner) && selkie_put_u32(&writer, version) &&
-        selkie_put_u16(&writer, (uint16_t)size) && selkie_put(&writer, data, size)) {
-        envelope_send(node, &to, payload, sizeof payload - writer.left);
-    }
-}
-
-/* P41.9: a revocation that keeps a certificate may have overtaken the member's new data. The member answers its former
- * data with that (P18.15). Returns false if it has no time left for this. */
+/* P41.9: a revocation that keeps a certificate may have overtaken the member's new data, for which each
+ * DEADLINE_SIGNED_DATA asks. Returns false if the member has no time left for this. */
 static bool await_new_data(selkie_node *node, const struct selkie_member *member, const struct signed_data *data) {
     struct data_signer *signer = signer_at(node, member);
     const struct authority *authority = trust_find_authority(node, data->certificate.authority);
@@ -87,12 +60,12 @@ static bool await_new_data(selkie_node *node, const struct selkie_member *member
     if (before % SELKIE_SERIAL_STEP != 0 || member->state == SELKIE_DOWN || signer->is_revoked) {
         return false;
     }
-    signer->grace_ends_at = signer->grace_ends_at != 0 ? signer->grace_ends_at : node->now + GRACE_US;
+    if (signer->grace_ends_at == 0) {
+        signer->grace_ends_at = node->now + GRACE_US;
+        node_lower_deadline(node, DEADLINE_SIGNED_DATA, node->now);
+    }
     if (node->now >= signer->grace_ends_at) {
         return false;
-    }
-    if (node->signing.asks++ < ASKS_PER_REVIEW) {
-        data_review_send_held(node, member, data->version);
     }
     node_lower_deadline(node, DEADLINE_SIGNED_DATA, min_u64(node->now + ASK_EVERY_US, signer->grace_ends_at));
     return true;
@@ -124,7 +97,6 @@ void data_review_member(selkie_node *node, const struct selkie_member *member) {
 void data_review_all(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    node->signing.asks = 0;
     if (tags_sign_again(node) != 0) {
         node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
     }

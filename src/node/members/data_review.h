@@ -10,7 +10,4 @@ void data_review_all(selkie_node *node);
 /* Checks the data of one other member, whose slot is reserved. */
 void data_review_member(selkie_node *node, const struct selkie_member *member);
 
-/* Sends a member the data that we hold of its identity, as the engine sends a change (P18.4, P18.5). */
-void data_review_send_held(selkie_node *node, const struct selkie_member *member, uint32_t version);
-
 #endif

@@ -36,7 +36,6 @@ struct data_signer {
 
 struct signing {
     struct selkie_inet disputed; /* an identity of ours that has data under another certified name */
-    uint32_t asks;               /* for new data, in this review */
 };
 
 /* ---- Held data ---- */
