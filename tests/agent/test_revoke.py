@@ -184,7 +184,7 @@ class Revoke(CertifiedCase):
         self.ledger.write_text("")
         flags = ("--allow", "all", "--authority", self.authority.path)
         text = self.succeed(self.ops.run("credential", "new", "db-1", *flags))
-        self.assertIn(f"certificate db-1 {future + 1024} ", text)
+        self.assertIn(f"certificate db-1 {future + 2 * 1024} ", text)  # serials are multiples of 1024
 
     @unittest.skipUnless(_selkie.QUICK, "libfaketime does not work with sanitizers")
     def test_a_clock_that_is_an_hour_off_needs_force(self):
