@@ -729,12 +729,13 @@ def snapshot() -> Seeds:
     yield "whole", b"\1" + head + own + section(2, v4 + v6) + clock
     yield "no-checksum", b"\0" + head + own + section(2, v4)
     yield "own-only", b"\1" + head + own
-    yield "later-version", b"\1" + head + own + section(9, b"more") + section(2, v4 * 3)
+    yield "later-version", b"\1" + head + own + section(99, b"more") + section(2, v4 * 3)
     yield "highest-generation", b"\1" + head + section(1, b"\0" + SELF[:6] + b"\xff" * 6) + section(3, b"\xff" * 8)
     yield "cut-off", b"\1" + head + own + section(2, v4)[:-3]
     yield "twice", b"\1" + head + own * 2 + section(2, v4) + section(2, v6)
     terms = b"".join(bytes([len(name)]) + name + struct.pack("<QQ", 9, 7) for name in (b"", b"db", b"*"))
     yield "terms", b"\1" + head + own + section(7, terms)
+    yield "shares", b"\1" + head + own + section(7, terms) + section(9, b"\1" * 20)
     yield "terms-too-high", b"\1" + head + own + section(7, bytes(1) + b"\xff" * 16)
     yield "empty", b"\0"
 
