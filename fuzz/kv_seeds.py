@@ -15,6 +15,7 @@ Seeds = Iterator[tuple[str, bytes]]
 
 CLOSE = 3
 OPEN, ACCEPT, UPDATE, SUMS, LIST, LISTS_END, CHECKED, SYNCED, MARK, CLUSTER, CERTIFICATE, HORIZON = range(18, 30)
+SCOPED_MARK = 30
 TOMBSTONE, LASTING, ESTIMATED, EPHEMERAL, SIGNED, RELAYED = 1, 2, 4, 8, 16, 32
 LATE = 2**55  # a time after all writes of the nodes
 LAST_HASH = 2**64 - 1
@@ -57,6 +58,7 @@ def signature(flags: int = 0, ttl_us: int = 0, author: bytes = b"a", rest: bytes
 SIGNED_UPDATES = (
     bytes([CERTIFICATE]) + UNTRUSTED,
     bytes([HORIZON]) + number(LATE) + b"\2k/",
+    bytes([SCOPED_MARK]) + mark(2, 5, 1)[1:] + number(1) + number(3) + b"\2k/",
     bytes([HORIZON]) + number(LATE) + b"\x40" + bytes(64),
     update(b"s", b"value", SIGNED) + signature(),
     update(b"t", b"", SIGNED | TOMBSTONE, 5000) + signature(0, 1, rest=bytes(96)),
@@ -70,7 +72,8 @@ UPDATES = (
 )
 INVALID = (
     b"\0",
-    bytes([HORIZON + 1]),
+    bytes([SCOPED_MARK]) + mark(2, 5, 1)[1:] + number(1) + number(513),
+    bytes([SCOPED_MARK + 1]),
     bytes([CLUSTER, 0, 0]) + hashes(),
     open_record(),
     bytes([UPDATE, 0]) + b"\x80" * 10,

@@ -153,6 +153,7 @@ int kv_endorse(selkie_node *node, const char *key) {
     }
     entry->source = source;
     node->kv->own.count++;
+    kv_scope_add_write(&node->kv->own.keys, entry->bytes, entry->key_size, entry->time);
     node->kv->own.revision = node->kv->revision;
     return 0;
 }

@@ -70,14 +70,18 @@ void kv_prefix_horizons_prune(selkie_node *node, uint64_t horizon_of_all_keys) {
     }
 }
 
-void kv_prefix_horizons_raise(selkie_node *node, const struct kv_horizon_record *raised) {
-    struct kv_prefix_horizons *horizons = &node->kv->prefix_horizons;
-    struct kv_horizon_record horizon = *raised;
-    horizon.time = min_u64(horizon.time, kv_wall_clock(node));
-    insert_horizon(horizons, horizon);
-    if (horizons->count > KV_PREFIX_HORIZONS_MAX) {
+void kv_prefix_horizons_add(struct kv_prefix_horizons *horizons, const struct kv_horizon_record *horizon,
+                            unsigned count_max) {
+    insert_horizon(horizons, *horizon);
+    if (horizons->count > count_max) {
         merge_closest_horizons(horizons);
     }
+}
+
+void kv_prefix_horizons_raise(selkie_node *node, const struct kv_horizon_record *raised) {
+    struct kv_horizon_record horizon = *raised;
+    horizon.time = min_u64(horizon.time, kv_wall_clock(node));
+    kv_prefix_horizons_add(&node->kv->prefix_horizons, &horizon, KV_PREFIX_HORIZONS_MAX);
 }
 
 bool kv_prefix_horizons_write(const selkie_node *node, struct selkie_writer *out) {

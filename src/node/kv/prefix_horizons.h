@@ -16,6 +16,10 @@ struct kv_prefix_horizons {
 
 bool kv_horizon_has_key(const struct kv_horizon_record *horizon, const char *key, size_t key_size);
 
+/* Adds to any set of prefixes. Beyond count_max, the two with the longest common prefix become one. */
+void kv_prefix_horizons_add(struct kv_prefix_horizons *horizons, const struct kv_horizon_record *horizon,
+                            unsigned count_max);
+
 /* Drops those that are not later than the horizon of all keys. */
 void kv_prefix_horizons_prune(selkie_node *node, uint64_t horizon_of_all_keys);
 

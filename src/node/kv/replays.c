@@ -147,7 +147,7 @@ bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, cons
         return false;
     }
     if (ours != NULL && kv_entry_has_version(ours, update)) {
-        return ours->is_tombstone && has_ttl && time_until(node, signed_end(update)) == 0;
+        return ours->is_tombstone && has_ttl && time_until(node, signed_end(update)) <= KV_CLOCK_SKEW_US;
     }
     const bool has_long_expired = has_ttl && !update->is_ephemeral && time_until(node, latest_end(node, update)) == 0;
     return has_long_expired || is_behind_horizon(node, update);
@@ -170,12 +170,12 @@ void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, stru
     const uint64_t longest_us = min_u64(update->signature.ttl_us, SELKIE_KV_TTL_MAX);
     const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), longest_us);
     const uint64_t latest_us = is_held ? expected_us : time_until(node, latest_end(node, update));
-    if (is_held) {
-        /* If it gained time on its return, members whose clocks are behind would return it to each other forever. */
-        update->is_estimated = true;
-    } else {
-        update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, KV_CLOCK_SKEW_US));
-    }
+
+    /* When the value has expired, a relay must not be able to return it. So it lasts until our clock refuses that. If the
+     * write is in our future, it gets its whole TTL instead, after which its expiry is no estimate. */
+    const uint64_t skew_us = is_held || update->is_estimated ? 0 : KV_CLOCK_SKEW_US;
+    update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, skew_us));
+    update->is_estimated = (update->is_estimated || is_held) && expected_us < longest_us;
     if (kv_is_synced(node) && !update->is_ephemeral && update->ttl_us > latest_us) {
         update->ttl_us = max_u64(latest_us, 1);
         update->is_estimated = true; /* if our clock is wrong, a writer can return the value (P39.6) */

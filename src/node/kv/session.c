@@ -62,9 +62,9 @@ static void receive_certificate(selkie_node *node, struct kv_link *link, const s
     }
 }
 
-/* P43.15: a starting member depends on its neighbour anyway. Any other would let it hold up the writes of others. */
+/* P43.15: a horizon holds up writes, so it needs a neighbour that could delete them anyway. */
 static void receive_horizon(selkie_node *node, const struct kv_link *link, const struct kv_horizon_record *horizon) {
-    if (!kv_is_synced(node) && kv_link_is_complete(link)) {
+    if (!kv_is_synced(node) && kv_link_is_complete(link) && kv_may_give_horizon(node, &link->peer, horizon)) {
         kv_prefix_horizons_raise(node, horizon);
         kv_file_rewrite(node); /* only a rewrite stores horizons */
     }
@@ -81,7 +81,7 @@ static void receive_update(selkie_node *node, struct kv_link *link, struct kv_up
     const int error = kv_merge(node, update, link);
     if (error == SELKIE_NODE_E_KV_FULL && is_restricted_update(node, &update)) {
         problem_report(node, PROBLEM_KV_STALL, NULL, "members without store:* have written more than their share");
-        kv_link_note_refusal(node, link);
+        kv_link_note_refusal(node, link, &update);
     } else if (error == SELKIE_NODE_E_KV_FULL) {
         kv_stall_refuse(node, link, &update);
     } else if (error == SELKIE_NODE_E_NO_MEMORY) {
@@ -94,10 +94,10 @@ static void receive_update(selkie_node *node, struct kv_link *link, struct kv_up
     }
 }
 
-/* P39.24, P43.16: after a refusal, we may lack what a mark stands for. That holds for the marks of all members, because
- * the refused update may have replaced their writes. */
+/* P39.24, P43.16: after a refusal, we may lack what a mark stands for. That holds for the marks of all members that
+ * have written its key, because the refused update may have replaced their writes. */
 static void receive_mark(selkie_node *node, struct kv_link *link, const struct kv_mark_record *mark) {
-    if (link->session.refused_at != NEVER) {
+    if (kv_scope_has_refusal(&mark->scope, &link->session.refused)) {
         link->session.has_ignored_mark = true;
     } else if (kv_link_is_complete(link)) {
         kv_marks_raise(node, mark, kv_link_bit(link));
@@ -127,6 +127,7 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
         kv_reconcile_receive_lists_end(node, link);
         return true;
     case KV_MARK:
+    case KV_SCOPED_MARK:
         receive_mark(node, link, &record->mark);
         return true;
     case KV_SYNCED:
@@ -146,7 +147,8 @@ static bool receive_link_record(selkie_node *node, struct kv_link *link, const s
         return false;
     }
     link->session.received_types |= kv_type_bit(record->type);
-    if (record->type != KV_UPDATE && record->type != KV_CERTIFICATE && record->type != KV_MARK) {
+    const bool is_mark = record->type == KV_MARK || record->type == KV_SCOPED_MARK;
+    if (record->type != KV_UPDATE && record->type != KV_CERTIFICATE && !is_mark) {
         link->session.is_urgent = true; /* the neighbour waits for our next step */
     }
     kv_synced_note_record(node, link, record->type);

@@ -34,6 +34,16 @@ bool kv_is_unrestricted(const selkie_node *node, const struct selkie_inet *neigh
     return trust_accepts_unsigned(node) || rights_allow(rights_of(node, neighbour), RIGHT_STORE, "");
 }
 
+/* No pattern names a key with a control character, so only a right for all keys with the prefix allows that key. */
+bool kv_may_give_horizon(const selkie_node *node, const struct selkie_inet *neighbour,
+                         const struct kv_horizon_record *horizon) {
+    char key[KV_HORIZON_PREFIX_MAX + 1];
+    memcpy(key, horizon->prefix, horizon->size);
+    key[horizon->size] = '\1';
+    const struct kv_update update = {.key = key, .key_size = (size_t)horizon->size + 1};
+    return trust_accepts_unsigned(node) || kv_rights_allow(rights_of(node, neighbour), NULL, &update);
+}
+
 enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_inet *member,
                                  const struct kv_signer *signer) {
     struct selkie_member active;
@@ -148,7 +158,7 @@ static void note_possible_replay(selkie_node *node, struct kv_link *link, const 
     }
     problem_report(node, PROBLEM_KV_REPLAY, &link->peer, kv_terminate_key(key, update));
     if (ours == NULL || !kv_entry_has_version(ours, update)) {
-        kv_link_note_refusal(node, link);
+        kv_link_note_refusal(node, link, update);
     }
 }
 

@@ -27,4 +27,8 @@ enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_in
 /* Returns true if this neighbour has `store:*`, or we accept unsigned records from anybody. */
 bool kv_is_unrestricted(const selkie_node *node, const struct selkie_inet *neighbour);
 
+/* P43.15: returns true if a neighbour may write all keys that a horizon covers. */
+bool kv_may_give_horizon(const selkie_node *node, const struct selkie_inet *neighbour,
+                         const struct kv_horizon_record *horizon);
+
 #endif

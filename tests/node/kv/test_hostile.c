@@ -172,6 +172,21 @@ static void the_horizon_of_a_prefix_reaches_files_and_newcomers(void **state) {
     assert_string_equal(stores_get(1, "k"), "-");
 }
 
+/* Rules: P43.15. Member 0 is the parent of the newcomer, and invents horizons. */
+static void a_neighbour_gives_horizons_only_for_its_own_keys(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("store:a,store:k*", "all"), LIMIT);
+    start_newcomer(0);
+    const uint64_t time = stores_wall_clock(0);
+    kv_prefix_horizons_raise(stores_node(0), &(struct kv_horizon_record){time, 0, ""});
+    kv_prefix_horizons_raise(stores_node(0), &(struct kv_horizon_record){time, 1, "a"});
+    kv_prefix_horizons_raise(stores_node(0), &(struct kv_horizon_record){time, 1, "k"});
+    start_newcomer(1);
+    const struct kv_prefix_horizons *horizons = &stores_node(1)->kv->prefix_horizons;
+    assert_int_equal(horizons->count, 1);
+    assert_true(kv_horizon_has_key(&horizons->all[0], "k", 1));
+}
+
 /* Rules: P43.17, P43.18. Member 0 is the parent of all, and tells the newcomer of no horizon. */
 static void a_writer_does_not_vouch_for_what_a_relay_gave_it(void **state) {
     (void)state;
@@ -299,6 +314,35 @@ static void a_wait_does_not_confirm_a_write_whose_successor_is_refused(void **st
     assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
 }
 
+/* Rules: P43.16 */
+static void a_replay_fails_no_wait_for_other_keys_or_later_writes(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
+    capture_and_delete(1);
+    stores_skip(DAYS(31));
+    stores_run(SELKIE_S(1));
+    certified_replay(0);
+    assert_int_not_equal(stores_stats(1).kv_replays_refused, 0);
+    const uint32_t session = stores_link(1, 0)->session.id;
+    stores_set(2, "k2", "1");
+    assert_int_equal(stores_wait(2, 0), 0);
+    stores_set(2, "k", "2");
+    assert_int_equal(stores_wait(2, 0), 0);
+    stores_run(SELKIE_S(3));
+    assert_int_equal(stores_link(1, 0)->session.id, session);
+}
+
+/* Rules: P43.16. The refused write is one of more keys than a mark can list. */
+static void a_mark_stands_for_all_keys_of_its_member(void **state) {
+    (void)state;
+    form_with_fast_clock_behind_relay();
+    stores_set_ttl(1, "k00020 is longer than the prefixes in a mark", "1", SELKIE_S(600));
+    stores_fill(1, 0, 100, 1);
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+    stores_set(3, "a", "1");
+    assert_int_equal(stores_wait(3, 0), 0);
+}
+
 /* ---- The time that is left ---- */
 
 /* Rules: P43.5, P43.6 */
@@ -369,25 +413,36 @@ static void a_withheld_value_does_not_get_its_whole_ttl(void **state) {
     assert_true(stores_entry(0, "grant").ttl_us <= HOURS(1));
 }
 
-/* Rules: P43.5. By the clock of member 0, the value has a day left. */
-static void a_returned_value_gains_no_time(void **state) {
+/* Rules: P43.5, P43.6. The clock of member 0 is behind, and it first learns that the value has expired. */
+static void a_relay_returns_an_expired_value_only_once(void **state) {
     (void)state;
-    certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
-    stores.hosts[2].clock_error_s = 86400;
-    stores_cut(0, 2);
-    stores_set_ttl(2, "ban", "1", SELKIE_S(10));
-    certified_capture(2, "ban");
-    stores_crash(2);
-    captured.update.is_estimated = true;
-    assert_int_equal(certified_merge(0, 1), 0);
-    stores_crash(1);
-    stores_run(SELKIE_S(11));
-    assert_string_equal(stores_get(0, "ban"), "-");
-    certified_restart(1);
-    stores_run(SELKIE_S(5));
-    captured.update.ttl_us = SELKIE_S(2);
-    assert_int_equal(certified_merge(0, 1), 0);
-    assert_in_range(stores_entry(0, "ban").ttl_us, 1, SELKIE_S(2));
+    static const int64_t errors_s[] = {20, DAY_S};
+    for (unsigned i = 0; i < 2; i++) {
+        certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
+        stores.hosts[2].clock_error_s = errors_s[i];
+        stores_cut(0, 2);
+        stores_set_ttl(2, "ban", "1", SELKIE_S(10));
+        certified_capture(2, "ban");
+        stores_crash(2);
+        const struct kv_update value = captured.update;
+        selkie_node *node = call_begin(stores_node(0));
+        captured.update.signature.signer = kv_signers_add(node, &captured.certificate);
+        kv_update_make_tombstone(node, &captured.update);
+        assert_int_equal(call_end(node, kv_merge(node, captured.update, NULL)), 0);
+        stores_run(SELKIE_S(23));
+        unsigned returns = 0;
+        for (unsigned round = 0; round < 10; round++) {
+            const bool had_value = strcmp(stores_get(0, "ban"), "1") == 0;
+            captured.update = value;
+            captured.update.ttl_us = SELKIE_S(2);
+            captured.update.is_estimated = true;
+            assert_int_equal(certified_merge(0, 1), 0);
+            returns += !had_value && strcmp(stores_get(0, "ban"), "1") == 0;
+            stores_run(SELKIE_MS(2100));
+        }
+        assert_int_equal(returns, 1);
+        assert_string_equal(stores_get(0, "ban"), "-");
+    }
 }
 
 /* Rules: P43.5 */
@@ -440,6 +495,18 @@ static void a_restricted_flood_stalls_nobody(void **state) {
     assert_false(stores_status(0).is_stalled);
     start_newcomer(2);
     stores_delete(2, stores_key(100));
+    assert_int_equal(stores_wait(2, 0), 0);
+}
+
+/* Rules: P43.16 */
+static void a_restricted_flood_fails_no_wait_for_other_keys(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store:k*", "all", "all"), 8000);
+    stores_set(2, "early", "1");
+    stores_node(0)->kv->limit = LIMIT;
+    stores_fill(0, 0, 200, 900);
+    assert_int_equal(stores_wait(0, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+    stores_set(2, "ban", "1");
     assert_int_equal(stores_wait(2, 0), 0);
 }
 
@@ -559,13 +626,16 @@ int main(void) {
         STORES_TEST(evicted_copies_of_deletes_concern_only_their_keys),
         STORES_TEST(merged_horizons_cover_their_keys_and_no_other_prefix),
         STORES_TEST(the_horizon_of_a_prefix_reaches_files_and_newcomers),
+        STORES_TEST(a_neighbour_gives_horizons_only_for_its_own_keys),
         STORES_TEST(a_writer_does_not_vouch_for_what_a_relay_gave_it),
         STORES_TEST(a_horizon_from_a_wrong_clock_holds_up_no_write),
         STORES_TEST(a_claimed_horizon_outlasts_its_source_and_restarts),
         STORES_TEST(a_wait_does_not_confirm_a_refused_write),
         STORES_TEST(waits_fail_for_as_long_as_a_record_is_refused_and_no_longer),
         STORES_TEST(a_wait_does_not_confirm_a_write_whose_successor_is_refused),
-        STORES_TEST(a_returned_value_gains_no_time),
+        STORES_TEST(a_replay_fails_no_wait_for_other_keys_or_later_writes),
+        STORES_TEST(a_mark_stands_for_all_keys_of_its_member),
+        STORES_TEST(a_relay_returns_an_expired_value_only_once),
         STORES_TEST(a_relay_cannot_end_a_value_with_its_renewal),
         STORES_TEST(a_relay_cannot_end_a_value_through_a_newcomer),
         STORES_TEST(an_expired_value_is_remembered_until_its_replay_is_refused),
@@ -573,6 +643,7 @@ int main(void) {
         STORES_TEST(a_signed_ttl_beyond_the_limit_breaks_no_link_or_file),
         STORES_TEST(a_deleted_ephemeral_entry_does_not_return),
         STORES_TEST(a_restricted_flood_stalls_nobody),
+        STORES_TEST(a_restricted_flood_fails_no_wait_for_other_keys),
         STORES_TEST(invented_certificates_take_bounded_memory),
         STORES_TEST(a_member_without_space_for_a_certificate_confirms_nothing),
         STORES_TEST(a_new_authority_has_unknown_signers_verified_in_steps),

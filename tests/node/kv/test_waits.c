@@ -31,7 +31,7 @@ static void form_with_files(unsigned count, unsigned has_file) {
 /* ---- Marks ---- */
 
 static void send_mark(struct selkie_inet member, uint64_t origin) {
-    scripted_send_record((struct kv_record){.type = KV_MARK, .mark = {member, origin, 1}}, NULL, 0);
+    scripted_send_record((struct kv_record){.type = KV_MARK, .mark = {member, origin, 1, {0}}}, NULL, 0);
 }
 
 /* Rules: P39.24 */
@@ -102,8 +102,8 @@ static void a_stalled_member_confirms_no_wait_until_it_has_caught_up(void **stat
 static void a_mark_that_members_have_from_a_lost_past_confirms_nothing(void **state) {
     (void)state;
     stores_form(2, LIMIT);
-    const struct kv_mark_record lost = {*node_self(stores_node(1)), stores_node(1)->kv->confirmations.origin,
-                                        INT64_MAX};
+    const struct kv_mark_record lost = {
+        *node_self(stores_node(1)), stores_node(1)->kv->confirmations.origin, INT64_MAX, {0}};
     kv_marks_raise(stores_node(0), &lost, 0);
     kv_link_break(stores_node(0), stores_link(0, 1), SELKIE_S(1));
     stores_set(1, "a", "1");

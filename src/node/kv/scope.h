@@ -1,0 +1,23 @@
+/* A refused record can only have replaced earlier writes to its own key. So a mark has a *scope*, which covers the
+ * writes of its member, and a session ignores only the marks whose scope it has refused a record in (P43.16). Both ends
+ * sum up their keys as prefixes, which may cover too much, but never too little. */
+#ifndef SELKIE_NODE_KV_SCOPE_H
+#define SELKIE_NODE_KV_SCOPE_H
+
+#include "node/kv/prefix_horizons.h"
+
+/* The writes and endorsements of this process. */
+struct kv_written_keys {
+    struct kv_prefix_horizons prefixes; /* without times */
+    uint64_t since;                     /* the earliest time, once there is a prefix */
+};
+
+void kv_scope_add_write(struct kv_written_keys *written, const char *key, size_t key_size, uint64_t time);
+struct kv_scope kv_scope_of(const struct kv_written_keys *written);
+
+void kv_scope_add_refusal(struct kv_prefix_horizons *refused, const struct kv_update *update);
+
+/* Returns true if a refused record may be a write in this scope, or may have replaced one. */
+bool kv_scope_has_refusal(const struct kv_scope *scope, const struct kv_prefix_horizons *refused);
+
+#endif
