@@ -183,9 +183,11 @@ static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(seen[B][GATED_RETRY].count, 1);
     const struct datagram hello = seen[A][GATED_HELLO].last;
-    inject(address_of(C), B, hello.bytes, hello.size);
+    assert_true(hello.size >= seen[B][GATED_REPLY].last.size); /* so a replay of it amplifies nothing */
+    const struct seen padded = seen[A][GATED_HELLO];
+    forge(address_of(C), B, padded.message, padded.size / 2);
     network_run(&network, SELKIE_S(240));
-    replay(&hello);
+    forge(address_of(A), B, padded.message, padded.size / 2);
     network_run(&network, SELKIE_MS(50));
     assert_int_equal(seen[B][GATED_RETRY].count, 3);
     assert_int_equal(seen[B][GATED_REPLY].count, 1);

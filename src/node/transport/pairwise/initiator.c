@@ -124,9 +124,11 @@ void pairwise_initiator_free(selkie_node *node) {
 
 /* ---- Hello ---- */
 
-/* P40.7: the padding lets the Reply be larger than the Noise message, without amplification. */
+/* P40.7: the padding lets the Reply be larger than the Noise message, without amplification. A cookie
+ * does not prevent that, because the Hello can be replayed. So after a Retry, the Hello is as large as any Reply. */
 static void send_hello(selkie_node *node, struct started_handshake *handshake) {
-    const size_t size = min_size(GATED_HEAD + handshake->first_size + PADDING, GATED_MAX);
+    const size_t padded_size = min_size(GATED_HEAD + handshake->first_size + PADDING, GATED_MAX);
+    const size_t size = handshake->retries > 0 ? GATED_MAX : padded_size;
     handshake->repeat_after = node->now + REPEAT_AFTER;
     handshake->retries_at_hello = handshake->retries;
     gate_send(node, handshake->authority, &handshake->address, handshake->hello, size);
