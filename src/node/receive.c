@@ -89,7 +89,7 @@ static void dispatch(selkie_node *node, const struct selkie_inet *from, const st
 /* The handler of Me calls the host, which may call the node and so close the session. It needs no peer. */
 static void dispatch_with_peer(selkie_node *node, const struct selkie_inet *origin, const struct opened *opened) {
     node->peer = opened->peer;
-    revocations_note_digest(node, opened->digest);
+    revocations_note_digest(node, opened->digest, opened->payload[0]);
     if (opened->payload[0] == PAYLOAD_ME) {
         node->peer = NULL;
     }

@@ -45,29 +45,45 @@ static bool pass_rate_limit(const selkie_node *node, uint64_t *after, uint64_t i
 static void compare_digest(selkie_node *node, const struct selkie_inet *from, const struct authority *authority,
                            uint32_t digest) {
     const bool has_own_limit = node->peer != NULL && authority->revocations.count < REVOCATIONS_MAX;
-    uint64_t *after = has_own_limit ? &node->peer->compare_after : &node->revocations.compare_after;
-    if (digest != authority->revocations.digest && pass_rate_limit(node, after, COMPARE_INTERVAL)) {
+    uint64_t *after = has_own_limit ? node->peer->compare_after : node->revocations.compare_after;
+    if (digest != authority->revocations.digest &&
+        pass_rate_limit(node, &after[authority - node->trust->authorities], COMPARE_INTERVAL)) {
         send_summary(node, from, authority, SUMMARY_REQUEST);
     }
 }
 
-void revocations_note_digest(selkie_node *node, uint32_t digest) {
+/* P42.4: the datagrams of a session carry the digests of its two certificates' authorities only. */
+static void send_other_digests(selkie_node *node, const struct selkie_inet *to) {
+    struct selkie_member member;
+    if (node->trust->authority_count == 1 || !node_find_active(node, to, &member) ||
+        !pass_rate_limit(node, &node->peer->digests_after, DIGEST_INTERVAL)) {
+        return;
+    }
+    for (uint32_t i = 0; i < node->trust->authority_count; i++) {
+        const struct authority *authority = &node->trust->authorities[i];
+        if (authority->id != trust_own(node)->authority && authority->id != node->peer->certificate.authority) {
+            send_summary(node, to, authority, SUMMARY_DIGEST);
+        }
+    }
+}
+
+void revocations_note_digest(selkie_node *node, uint32_t digest, uint8_t payload_kind) {
     const struct authority *authority = trust_find_authority(node, node->peer->certificate.authority);
     const struct selkie_inet from = node->peer->address;
     if (authority != NULL) {
         compare_digest(node, &from, authority, digest);
     }
+    if (payload_kind != PAYLOAD_REVOCATION_SUMS) { /* or digests would answer each other on a slow link */
+        send_other_digests(node, &from);
+    }
 }
 
-/* P42.4: our datagrams carry only the digest of our own authority, and none under a shared key. */
+/* P42.4: datagrams under a shared key carry no digest. */
 void revocations_send_digests(selkie_node *node) {
     const bool is_due = pass_rate_limit(node, &node->revocations.digests_after, DIGEST_INTERVAL);
     struct selkie_inet to;
-    for (uint32_t i = 0; i < node->trust->authority_count; i++) {
+    for (uint32_t i = 0; i < node->trust->authority_count && trust_accepts_unsigned(node); i++) {
         const struct authority *authority = &node->trust->authorities[i];
-        if (!trust_accepts_unsigned(node) && authority->id == trust_own(node)->authority) {
-            continue;
-        }
         if (is_due && !node_is_leaving(node) && node_pick_active(node, &to)) {
             send_summary(node, &to, authority, SUMMARY_DIGEST);
         }

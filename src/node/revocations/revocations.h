@@ -33,9 +33,11 @@ struct revocations {
     struct revocation_batch announcement; /* from selkie_node_revoke, while it is sent to every address */
     struct selkie_cursor announced;
 
-    uint64_t digests_after;                                       /* when to send digests in payloads again */
-    uint64_t bulk_after;                                          /* when a reply may have many datagrams again */
-    uint64_t compare_after, answer_after[SELKIE_AUTHORITIES_MAX]; /* as in a peer, for all senders without a session */
+    uint64_t digests_after; /* when to send digests in payloads again */
+    uint64_t bulk_after;    /* when a reply may have many datagrams again */
+
+    /* As in a peer, for all senders without a session. */
+    uint64_t compare_after[SELKIE_AUTHORITIES_MAX], answer_after[SELKIE_AUTHORITIES_MAX];
 };
 
 /* ---- revocations.c ---- */
@@ -74,10 +76,10 @@ void revocations_receive(selkie_node *node, const struct selkie_inet *from, cons
 
 /* ---- compare.c ---- */
 
-/* Takes the digest from a datagram of node->peer, after its payload has been handled. */
-void revocations_note_digest(selkie_node *node, uint32_t digest);
+/* Takes the digest from a datagram of node->peer, and sends the peer those that no datagram carries. */
+void revocations_note_digest(selkie_node *node, uint32_t digest, uint8_t payload_kind);
 
-/* Sends the digests that our datagrams do not carry, if they are due. */
+/* Sends our digests while we accept a shared key, if they are due. */
 void revocations_send_digests(selkie_node *node);
 
 /* A handler of payloads. */

@@ -309,6 +309,27 @@ static void the_host_of_a_revoked_node_stores_its_revocation(void **state) {
     RUN_UNTIL(disks[2].calls == 1, SELKIE_S(5));
 }
 
+/* Rules: P42.4 */
+static void a_contact_repairs_the_revocations_of_an_authority_that_issued_neither_certificate(void **state) {
+    (void)state;
+    init(MEMBERS, false);
+    signers_trust(0, 1);
+    signers_trust(1, 1);
+    signers_start();
+    for (unsigned i = 0; i < 3; i++) {
+        network_run(&network, SELKIE_S(2));
+        network.partition = 1;
+        assert_int_equal(selkie_node_revoke(node_of(0), ledger_of(1, i, 1)), 0);
+        network_run(&network, SELKIE_MS(200));
+        network.partition = 0;
+        for (unsigned pings = 0; held_by(1) == i; pings++) {
+            assert_true(pings < 12);
+            assert_int_equal(selkie_node_ping(node_of(1), &network.members[0].address), 0);
+            network_run(&network, SELKIE_MS(100));
+        }
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(every_host_stores_a_revocation_once),
@@ -321,6 +342,7 @@ int main(void) {
         NETWORK_TEST(a_revocation_survives_passes_1_and_2),
         NETWORK_TEST(a_hostile_peer_draws_limited_replies),
         NETWORK_TEST(the_host_of_a_revoked_node_stores_its_revocation),
+        NETWORK_TEST(a_contact_repairs_the_revocations_of_an_authority_that_issued_neither_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
