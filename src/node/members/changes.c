@@ -309,6 +309,11 @@ void changes_withdraw(selkie_node *node, const struct selkie_member *member) {
     reported->waits_for_data = member->state != SELKIE_DOWN;
 }
 
+bool changes_is_hidden(const selkie_node *node, const struct selkie_member *member) {
+    const struct reported_member *reported = find_reported(node, member->slot);
+    return signed_data_is_missing(node, member) && (reported == NULL || !is_active_for_host(reported));
+}
+
 /* Reports a member that is waiting for its data. Returns false if it is not waiting. */
 static bool stop_waiting(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = find_reported(node, member->slot);

@@ -50,6 +50,9 @@ void changes_add_absent(selkie_node *node, const struct selkie_member *member, b
 /* The member has no valid data (P41.5). If the host knows it, reports it as failed and forgotten. */
 void changes_withdraw(selkie_node *node, const struct selkie_member *member);
 
+/* Returns true if the member has no valid data, and the host does not know its address as active (P41.5). */
+bool changes_is_hidden(const selkie_node *node, const struct selkie_member *member);
+
 /* Whether the member needs signed data may have changed. */
 void changes_review(selkie_node *node, const struct selkie_member *member);
 

@@ -125,8 +125,14 @@ void outcome_report(selkie_node *node, struct delivery *delivery, int why) {
     delivery_queue_push(&node->messages.lost, delivery);
 }
 
-/* An answer is not reported, because its query keeps it for retransmission. Nor is a message to all, if the member
- * accepts no messages (P34.10). */
+/* A message to all was not meant for a member that accepts no messages (P34.10), or that the host did not know (P41.5).
+ * BUSY also stands for later messages. */
+static bool is_unintended(const struct delivery *delivery, int why) {
+    return delivery->message->is_for_all &&
+           (why == SELKIE_NODE_E_NO_MESSAGES || (delivery->is_to_hidden && why != SELKIE_NODE_E_BUSY));
+}
+
+/* An answer is not reported, because its query keeps it for retransmission. */
 void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived) {
     const struct message *message = delivery->message;
     node->stats.messages_lost += message->kind == FRAME_MESSAGE;
@@ -136,7 +142,7 @@ void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool ma
         delivery_queue_push(&node->messages.dropped, delivery);
     } else if (message->kind == FRAME_LINK) {
         delivery_queue_push(&node->messages.dropped_links, delivery);
-    } else if (message->kind != FRAME_MESSAGE || (message->is_for_all && why == SELKIE_NODE_E_NO_MESSAGES)) {
+    } else if (message->kind != FRAME_MESSAGE || is_unintended(delivery, why)) {
         delivery_free(node, delivery);
     } else {
         outcome_report(node, delivery, why);

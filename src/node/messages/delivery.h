@@ -32,6 +32,7 @@ struct delivery {
     struct message *message;
     struct selkie_inet to;
     bool may_have_arrived; /* in messages.dropped: some of its bytes were sent */
+    bool is_to_hidden;     /* of a message to all: the host did not know the receiver when it sent the message */
     int why;               /* why it did not reach `to`: enum selkie_node_error */
 };
 

@@ -121,6 +121,7 @@ static bool prepare_deliveries(selkie_node *node, struct message *message, struc
         if (delivery == NULL) {
             return false;
         }
+        delivery->is_to_hidden = changes_is_hidden(node, &member);
         delivery_queue_push(deliveries, delivery);
     }
     return true;

@@ -130,11 +130,27 @@ static void nothing_arrives_in_the_name_of_another_or_of_a_revoked_member(void *
     assert_int_equal(selkie_node_send(node_of(1), &network.members[2].address, &hello), SELKIE_NODE_E_REVOKED);
 }
 
+/* Rules: P41.5 */
+static void a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never_listed(void **state) {
+    (void)state;
+    const struct selkie_inet unlisted = network_address("10.0.0.99:7946");
+    const struct selkie_member update = {.struct_size = sizeof update, .identity = &unlisted, .state = SELKIE_ALIVE};
+    init(false);
+    network.confirms_messages = false;
+    signers_start();
+    network_crash(&network, 2);
+    assert_int_equal(selkie_apply_many(node_of(0)->engine, &update, 1, false), 0);
+    assert_int_equal(selkie_node_send_to_all(node_of(0), &hello), 0);
+    RUN_UNTIL(node_of(0)->stats.messages_lost == 2, SELKIE_S(60));
+    assert_int_equal(lost_count, 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(messages_and_requests_have_the_name_of_their_sender),
         NETWORK_TEST(a_channel_survives_a_migration_and_a_reissue),
         NETWORK_TEST(nothing_arrives_in_the_name_of_another_or_of_a_revoked_member),
+        NETWORK_TEST(a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never_listed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
