@@ -69,7 +69,6 @@ static void raise_watermark(selkie_node *node, const struct event *event) {
     }
     log->evicted_at = max_u64(log->evicted_at, event->received_at);
     log->own_evicted_time = max_u64(log->own_evicted_time, event->is_own ? event->time : 0);
-    event_sender_note_eviction(node, event);
     node->stats.events_dropped += event->delivered ? 0 : 1;
 }
 
@@ -86,6 +85,7 @@ static void evict_first(selkie_node *node) {
     const uint32_t index = index_of(log, first);
     SELKIE_ASSERT(log->bytes >= event_log_footprint(first->size));
     raise_watermark(node, first);
+    event_sender_note_eviction(node, first);
     event_log_mark_delivered(log, first);
     log->bytes -= event_log_footprint(first->size);
     memmove(log->events + index, log->events + index + 1, (--log->count - index) * sizeof *log->events);

@@ -15,6 +15,7 @@ static bool is_still_trusted(const selkie_node *node, const struct event *event)
 /* P42.11: an expired event stays in the log, but repair neither lists nor sends it. */
 void events_review(selkie_node *node) {
     struct event_log *log = &node->events.log;
+    event_senders_forget_floors(node);
     for (uint32_t i = 0; i < log->count; i++) {
         struct event *event = log->events[i];
         if (event->ends_at != 0 && !is_still_trusted(node, event)) {

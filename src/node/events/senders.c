@@ -10,6 +10,11 @@
 
 enum { ASKS_AT_ONCE = 16 };
 
+static uint64_t sender_hash(const selkie_node *node, const struct selkie_inet *identity, const char *certified_name) {
+    return codec_secret_hash(node->pairwise.hash_secret, identity, sizeof *identity) ^
+           codec_secret_hash(node->pairwise.hash_secret, certified_name, strlen(certified_name));
+}
+
 /* Returns NULL unless this identity is an active member with this certified name. */
 static struct event_sender *find_sender(const selkie_node *node, const struct selkie_inet *identity,
                                         const char *certified_name) {
@@ -23,9 +28,9 @@ static struct event_sender *find_sender(const selkie_node *node, const struct se
         return NULL;
     }
     struct event_sender *sender = &slots_find(node, member.slot)->event_sender;
-    const uint64_t identity_hash = codec_secret_hash(node->pairwise.hash_secret, identity, sizeof *identity);
-    if (sender->identity_hash != identity_hash) {
-        *sender = (struct event_sender){.identity_hash = identity_hash};
+    const uint64_t hash = sender_hash(node, identity, certified_name);
+    if (sender->hash != hash) {
+        *sender = (struct event_sender){.hash = hash};
     }
     return sender;
 }
@@ -115,14 +120,25 @@ void event_sender_learn_floor(selkie_node *node, uint64_t floor) {
 
 /* ---- Floors ---- */
 
+/* The sender need not be active: it may come back with its identity. A revoked event cannot come again. */
 void event_sender_note_eviction(selkie_node *node, const struct event *event) {
     struct event_header head;
-    if (event->received_at == 0 || event->authority == 0 || !event_head_read_fields(event->bytes, event->size, &head)) {
+    struct selkie_member member;
+    if (event->received_at == 0 || event->authority == 0 || event->ends_at == 0 ||
+        !event_head_read_fields(event->bytes, event->size, &head) ||
+        !selkie_find(node->engine, &head.sender, &member)) {
         return;
     }
-    struct event_sender *sender = find_sender(node, &head.sender, head.certificate.name);
-    if (sender != NULL) {
-        sender->floor = max_u64(sender->floor, event->time);
+    (void)find_sender(node, &head.sender, head.certificate.name); /* which starts a floor for an active member */
+    struct member_slot *slot = slots_find(node, member.slot);
+    if (slot != NULL && slot->event_sender.hash == sender_hash(node, &head.sender, head.certificate.name)) {
+        slot->event_sender.floor = max_u64(slot->event_sender.floor, event->time);
+    }
+}
+
+void event_senders_forget_floors(selkie_node *node) {
+    for (uint32_t i = 0; i < node->slots.capacity; i++) {
+        slots_find(node, i)->event_sender = (struct event_sender){0};
     }
 }
 

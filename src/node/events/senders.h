@@ -13,7 +13,7 @@ enum { ASK_FLOOR = 2 }; /* a flag of Ask: the generation of the member that is a
 
 /* Is part of a member's slot. */
 struct event_sender {
-    uint64_t identity_hash; /* whose floor this is */
+    uint64_t hash; /* of the identity and certified name whose floor this is */
     uint64_t floor;
     uint64_t asked_at; /* 0: we have not asked for the floor; NEVER: the sender has answered */
 };
@@ -29,6 +29,9 @@ void event_sender_learn_floor(selkie_node *node, uint64_t floor);
 
 /* Raises the floor of the sender of an event that leaves the log. */
 void event_sender_note_eviction(selkie_node *node, const struct event *event);
+
+/* Makes us ask again, because a stolen certificate may have raised the floor of a member with its name. */
+void event_senders_forget_floors(selkie_node *node);
 
 /* Returns our own floor for a member that has had none of our events from after `then`. */
 uint64_t event_sender_own_floor(const selkie_node *node, uint64_t then);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/data_hooks.h"
 
 enum { MEMBERS = 5, HOSTILE = 4, RELAY = 3 };
 
@@ -411,6 +412,60 @@ static void evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_repla
     }
 }
 
+static void evict_and_replay(const struct crafted *event) {
+    network_run(&network, EVENT_RETENTION + SELKIE_S(2));
+    assert_true(event_log_make_space(node_of(0), EVENTS_MAX, 0, EVENT_RETENTION));
+    relay(RELAY, 0, event);
+    relay(RELAY, 0, event);
+}
+
+static struct crafted send_and_copy(unsigned sender) {
+    const struct event_log *log = &node_of(sender)->events.log;
+    const unsigned events = network.members[0].events;
+    struct crafted sent;
+    assert_int_equal(send_event(sender, "deploy"), 0);
+    RUN_UNTIL(network.members[0].events > events, SELKIE_S(5));
+    const struct event *event = LIST_BACK(&log->by_arrival, struct event, by_arrival);
+    sent.size = event->size;
+    memcpy(sent.bytes, event->bytes, event->size);
+    return sent;
+}
+
+/* Rules: P42.22 */
+static void an_event_that_was_evicted_while_its_sender_was_down_is_not_delivered_again(void **state) {
+    (void)state;
+    form("none");
+    memset(node_of(0)->events.log.signer_times, 0xff, sizeof node_of(0)->events.log.signer_times);
+    const struct crafted event = send_and_copy(1); /* so member 0 has asked for the floor */
+    network_run(&network, EVENT_RETENTION + SELKIE_S(2));
+    assert_int_equal(selkie_declare_down(node_of(0)->engine, node_self(node_of(1))), 0);
+    assert_true(event_log_make_space(node_of(0), EVENTS_MAX, 0, EVENT_RETENTION));
+    RUN_UNTIL(network_status(&network, 0, 1) == SELKIE_MEMBER_ALIVE, SELKIE_S(30));
+    network_run(&network, SELKIE_S(2));
+    relay(RELAY, 0, &event);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(network.members[0].events, 1);
+}
+
+/* Rules: P42.22 */
+static void a_revoked_certificate_leaves_no_floor_to_its_successor(void **state) {
+    (void)state;
+    for (unsigned is_evicted_first = 0; is_evicted_first < 2; is_evicted_first++) {
+        form("none");
+        const struct crafted stolen = craft(1, 1, EVENT_KIND_EMPTY, "", UINT64_MAX, 0);
+        relay(RELAY, 0, &stolen);
+        if (is_evicted_first) {
+            evict_and_replay(&stolen);
+        }
+        assert_int_equal(selkie_node_set_credential(node_of(1), authority_credential(0, "m1", "all", 9)), 0);
+        network_run(&network, SELKIE_S(2));
+        signers_revoke(0, 1);
+        evict_and_replay(&stolen);
+        (void)send_and_copy(1);
+        network_free(&network);
+    }
+}
+
 /* Makes member 0 wait for its base again, as when it has just joined. */
 static void rejoin(void) {
     node_of(0)->events.knows_clock = false;
@@ -477,6 +532,8 @@ int main(void) {
         NETWORK_TEST(members_of_a_migration_get_each_others_events),
         NETWORK_TEST(clocks_that_were_driven_apart_lose_no_event_after_restarts),
         NETWORK_TEST(evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay),
+        NETWORK_TEST(an_event_that_was_evicted_while_its_sender_was_down_is_not_delivered_again),
+        NETWORK_TEST(a_revoked_certificate_leaves_no_floor_to_its_successor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
