@@ -1,6 +1,8 @@
 /* Pairwise sessions, step by step. */
 #include "pairs.h"
 
+#include "node/transport/pairwise/initiator.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -187,6 +189,23 @@ static void simultaneous_handshakes_lose_nothing(void **state) {
     assert_int_equal(ping(A, B) + ping(B, A), 2);
     assert_int_equal(network.members[A].answers + network.members[B].answers, 4);
     assert_int_equal(seen[A][GATED_RESET].count + seen[B][GATED_RESET].count, 0);
+}
+
+/* Rules: P40.14 */
+static void a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses(void **state) {
+    (void)state;
+    send_ping(A, B);
+    send_ping(B, A);
+    network_run(&network, SELKIE_S(2));
+    assert_int_not_equal(session_of(A, B)->id, session_of(B, A)->remote_id);
+    assert_int_equal(ping(A, B), 1);
+    dropped_kind = IN_SESSION; /* so B does not learn that A has the new session */
+    pairwise_initiator_connect(node_of(A), address_of(B), NULL, 0, false);
+    selkie_node_wake(node_of(A));
+    network_run(&network, SELKIE_MS(50));
+    dropped_kind = 0;
+    assert_int_equal(ping(B, A), 1);
+    assert_int_equal(seen[A][GATED_RESET].count, 0);
 }
 
 /* Rules: P40.15 */
@@ -397,6 +416,7 @@ int main(void) {
         WITH_MEMBERS(sessions_from_many_ports_displace_no_member),
         WITH_MEMBERS(sessions_are_renewed_and_their_keys_erased),
         WITH_MEMBERS(simultaneous_handshakes_lose_nothing),
+        WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses),
         WITH_MEMBERS(a_new_credential_or_address_gets_new_sessions),
         WITH_MEMBERS(silence_renews_a_session),
         WITH_MEMBERS(a_seed_can_have_another_address),

@@ -228,6 +228,7 @@ static void note_received(selkie_node *node, struct pairwise_session *session, c
         pairwise_responder_confirm(node, session);
         pairwise_initiator_adopt(node, session);
     }
+    session->received_at = node->now;
     session->unanswered_since = NEVER;
     if (!session->is_current || !session->is_direct) { /* the peer may answer in another session than we asked in */
         note_answer(pairwise_session_at(node, &session->address, false), session);

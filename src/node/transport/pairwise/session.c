@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cursor.h"
+#include "base/panic.h"
 #include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
@@ -61,21 +62,19 @@ struct pairwise_session *pairwise_session_find(const selkie_node *node, uint64_t
     return CONTAINER_OF(hash_table_find(&node->pairwise.sessions.by_id, id), struct pairwise_session, by_id);
 }
 
-static struct pairwise_session *find_at(const selkie_node *node, const struct selkie_inet *address, bool is_direct,
-                                        bool is_current) {
-    const uint64_t hash = pairwise_hash(node, address, NULL, 0);
-    HASH_TABLE_EACH_MATCH (session, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
-        if (session->is_direct == is_direct && session->is_current == is_current &&
-            selkie_inet_same_address(&session->address, address)) {
-            return session;
-        }
-    }
-    return NULL;
+static bool is_at(const struct pairwise_session *session, const struct selkie_inet *address, bool is_direct) {
+    return session->is_direct == is_direct && selkie_inet_same_address(&session->address, address);
 }
 
 struct pairwise_session *pairwise_session_at(const selkie_node *node, const struct selkie_inet *address,
                                              bool is_direct) {
-    return find_at(node, address, is_direct, true);
+    const uint64_t hash = pairwise_hash(node, address, NULL, 0);
+    HASH_TABLE_EACH_MATCH (session, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
+        if (session->is_current && is_at(session, address, is_direct)) {
+            return session;
+        }
+    }
+    return NULL;
 }
 
 bool pairwise_session_has_source(const struct pairwise_session *session, const struct selkie_inet *from) {
@@ -140,19 +139,33 @@ void pairwise_session_close(selkie_node *node, struct pairwise_session *session)
     node_release(node, session, sizeof *session + session->peer.certificate.size);
 }
 
-/* P40.14: the peer may still send in the former session, unless that is of its previous process. */
+/* P40.14: the peer may still send in the former session, unless that is of its previous process. After simultaneous
+ * handshakes the two sides prefer different sessions, so we also keep an older one that has the peer's latest datagram. */
 static void replace_sessions(selkie_node *node, struct pairwise_session *session) {
-    struct pairwise_session *oldest = find_at(node, &session->address, session->is_direct, false);
-    struct pairwise_session *former = find_at(node, &session->address, session->is_direct, true);
-    if (oldest != NULL) {
-        pairwise_session_close(node, oldest);
+    struct pairwise_session *former = pairwise_session_at(node, &session->address, session->is_direct);
+    const bool is_same_process = former != NULL && node_same_identity(&former->peer.address, &session->peer.address);
+    const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);
+    const struct pairwise_session *in_use = former;
+    struct pairwise_session *older[2];
+    size_t count = 0;
+    HASH_TABLE_EACH_MATCH (other, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
+        if (is_at(other, &session->address, session->is_direct) && !other->is_current) {
+            SELKIE_ASSERT(count < 2);
+            older[count++] = other;
+            in_use = is_same_process && other->received_at > in_use->received_at ? other : in_use;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (older[i] != in_use) {
+            pairwise_session_close(node, older[i]);
+        }
     }
     if (former == NULL) {
         return;
     }
     session->renew_after = former->renew_after;
     former->is_current = false;
-    if (!node_same_identity(&former->peer.address, &session->peer.address)) {
+    if (!is_same_process) {
         pairwise_session_close(node, former);
     }
 }

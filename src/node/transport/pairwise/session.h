@@ -5,7 +5,7 @@
  * A session belongs to the address at which its handshake took place, because the peer has proved that it receives
  * there. It is *direct* if the peer also advertises that address. Other sessions arise behind a NAT, or if somebody
  * redirects a handshake. We send only Who and Me in them, and they never replace a direct session. An address has up to
- * two sessions of each kind: we send in the current one, and receive in both. */
+ * three sessions of each kind: we send in the current one, and receive in all. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_SESSION_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_SESSION_H
 
@@ -49,6 +49,7 @@ struct pairwise_session {
     bool is_initiator;
     bool is_reset; /* a Reset has named it, so sending renews it */
     uint64_t created_at;
+    uint64_t received_at;      /* of the peer's latest datagram; 0: none */
     uint64_t renew_after;      /* limits the rate of handshakes that replace it */
     uint64_t unanswered_since; /* when we sent a Ping or Who after the peer's last datagram; NEVER: we did not */
     uint64_t member_epoch;     /* 1 + the epoch in which its peer was known to be the member at its address */
