@@ -37,6 +37,7 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
         return false;
     }
     link->session.state = KV_LINK_OPEN;
+    link->session.reopen_at = NEVER;
     link->session.peer = *opening;
     link->is_child = opening->is_child;
     if (!kv_is_unrestricted(node, &link->peer)) { /* P43.4 */
@@ -207,7 +208,11 @@ static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, con
     }
     const bool is_opening = link != NULL && link->session.state == KV_LINK_OPENING;
     if (is_opening && kv_compare_ages(head->sender, node_self(node)) < 0) {
-        return NULL; /* both ends open at once, and the session of the younger member wins */
+        /* Both ends open at once, and the session of the younger member wins. But the neighbour may have accepted ours
+         * and dropped it since, together with its Accept. */
+        link->session.reopen_at = min_u64(link->session.reopen_at, node->now + KV_RETRY_US);
+        kv_wake(node);
+        return NULL;
     }
     link = head->first_type == KV_OPEN ? kv_link_accept(node, head->sender, head->session) : NULL;
     if (link == NULL) {

@@ -248,6 +248,18 @@ static void if_both_ends_open_at_once_the_session_of_the_younger_counts(void **s
     assert_int_equal(stores_link(0, 1)->session.id, session);
 }
 
+/* Rules: P39.14. As if member 0 had accepted, and had opened anew before its Accept arrived. */
+static void the_younger_opens_again_if_the_older_has_dropped_its_session(void **state) {
+    (void)state;
+    stores_form(2, LIMIT);
+    struct kv_link *link = kv_link_open(stores_node(1), node_self(stores_node(0)));
+    link->session.sent_count = 1;
+    link->session.is_urgent = false;
+    kv_link_open(stores_node(0), node_self(stores_node(1)));
+    stores_set(0, "a", "1");
+    stores_until_equal(SELKIE_MS(200));
+}
+
 /* ---- Reconciliation ---- */
 
 /* Rules: P39.15, P39.18 */
@@ -398,6 +410,7 @@ int main(void) {
         STORES_TEST(a_link_opens_anew_after_a_lost_frame),
         STORES_TEST(a_link_opens_anew_10_s_after_an_invalid_record),
         STORES_TEST(if_both_ends_open_at_once_the_session_of_the_younger_counts),
+        STORES_TEST(the_younger_opens_again_if_the_older_has_dropped_its_session),
         STORES_TEST(each_step_of_a_session_waits_for_the_neighbour),
         STORES_TEST(equal_stores_skip_reconciliation_and_an_empty_store_gets_no_list),
         STORES_TEST(the_number_of_buckets_follows_the_smaller_store),
