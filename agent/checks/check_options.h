@@ -11,11 +11,16 @@ enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64 };
 /* 0 and "" mean that the option was not given. */
 struct check_options {
     uint64_t every_ms, timeout_ms;
-    uint64_t grace_ms; /* failures do not count for this long while the instance is starting */
-    unsigned failures; /* consecutive failed runs that make the check fail */
+    uint64_t grace_ms;        /* failures do not count for this long while the instance is starting */
+    unsigned failures;        /* consecutive failed runs that make the check fail */
+    unsigned successes;       /* consecutive successful runs that make the check pass */
+    uint64_t remove_after_ms; /* see check_host.failed_too_long. No option sets it */
     /* For HTTP: */
-    char host[CHECK_HOST_SIZE];         /* the Host header */
-    char statuses[CHECK_STATUSES_SIZE]; /* the accepted statuses: "200-299,404" */
+    char host[CHECK_HOST_SIZE];                 /* the Host header */
+    char statuses[CHECK_STATUSES_SIZE];         /* the accepted statuses: "200-299,404" */
+    char warning_statuses[CHECK_STATUSES_SIZE]; /* the option warning-status */
+    char method[sizeof "HEAD"];
+    char verify_tls[sizeof "yes"]; /* the option verify-tls: "yes" or "no" */
 };
 
 /* The names of the options. Ends with NULL. */

@@ -4,6 +4,7 @@
 
 #include "agent/base/log.h"
 #include "agent/checks/health.h"
+#include "agent/checks/named_check.h"
 #include "agent/programs/environment.h"
 #include "agent/services/instance.h"
 #include "base/list.h"
@@ -20,29 +21,83 @@ struct check_host {
     struct target_instance (*locate)(void *context);
     struct environment (*environment)(void *context);           /* for a program */
     void (*label)(void *context, char label[INSTANCE_ID_SIZE]); /* names the instance in the log */
-    uint64_t failed_runs;                                       /* for metrics */
+    /* A check has been failing for its remove_after_ms. Called from a timer, and may call checks_stop. */
+    void (*failed_too_long)(void *context);
+    size_t named_count;   /* of all instances */
+    uint64_t failed_runs; /* for metrics */
 };
 
 struct checks {
     struct check_host *host;
     void *context;
     struct list list; /* in the order of the settings */
+    uint64_t version; /* grows when the set of checks, or the state of a check, changes */
 };
+
+/* The checks that an instance should have. */
+struct check_set {
+    const char *const *targets;    /* valid for target_read; ends with NULL */
+    json_t *named;                 /* valid for named_checks_validate, or NULL. Its objects are copied */
+    struct check_options defaults; /* must have an interval */
+    const char *instance_id;       /* a check without an ID is called service:ID, or service:ID:1 and so on */
+    bool is_registered;            /* not from the settings: the output never quotes a response */
+};
+
+/* Replaces the set of checks. A check with the same target, or a named check with the same ID and type, keeps its
+ * state. New checks first run after `delay_ms`. Calls no callback. */
+void checks_replace(struct checks *checks, const struct check_set *set, uint64_t delay_ms);
+
+/* Refuses named checks that this agent cannot run: more than NAMED_CHECKS_MAX in all, or HTTPS without curl. They
+ * would replace `checks`, which is NULL for a new instance. */
+bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, struct error *error);
 
 /* Replaces the set of checks. `targets` are valid for target_read, and end with NULL. Checks that already existed keep
  * their state, and new checks first run after `delay_ms`. `defaults` must have an interval. */
 void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
                 uint64_t delay_ms);
 
-/* Forgets all results, including those of runs in progress, and runs the checks again at once. */
+/* Forgets all results, including those of runs in progress, and runs the checks again at once. TTL checks keep their
+ * state, because the agent cannot ask for a report. */
 void checks_restart(struct checks *checks);
 
-/* Returns FAILING if a check fails, or else UNKNOWN if a check has no verdict yet. Without checks, an instance passes. */
+/* Returns the worst state of a check: FAILING, UNKNOWN, WARNING or PASSING. Without checks, an instance passes. */
 enum health_state checks_state(const struct checks *checks);
 
 /* Returns why the instance does not pass. The text may contain output of programs and services, and is valid until the
  * event loop continues. */
 const char *checks_reason(const struct checks *checks);
+
+/* ---- Single checks ---- */
+
+struct check;
+
+/* Its texts are valid until the event loop continues or the checks change. None is NULL. */
+struct check_view {
+    const char *id, *name, *notes;
+    const char *type; /* "tcp", "http" (also for HTTPS), "ttl" or "script" */
+    const char *output;
+    enum health_state state;
+};
+
+/* Iterates over the checks. Pass NULL as `last` to start. Returns NULL at the end. */
+const struct check *checks_next(const struct checks *checks, const struct check *last);
+
+/* Returns the check with this ID, or NULL. */
+struct check *checks_find(const struct checks *checks, const char *id);
+
+struct check_view check_describe(const struct check *check);
+
+/* Sets the state of a TTL check, which is not UNKNOWN, and restarts its TTL. Keeps CHECK_OUTPUT_MAX bytes of `output`,
+ * which may be NULL. Calls `checked`. Fails for other types of checks. */
+bool check_report(struct check *check, enum health_state state, const char *output, struct error *error);
+
+/* Returns the states of the TTL checks by ID, such as {"service:web": "passing"}, or NULL if none has a state. */
+json_t *checks_save(const struct checks *checks);
+
+/* After a restart of the agent: gives TTL checks their saved states for one TTL. Ignores anything else in `saved`. */
+void checks_restore(struct checks *checks, const json_t *saved);
+
+/* ---- Stopping ---- */
 
 /* Removes all checks, and aborts those that are running. No callback follows. */
 void checks_stop(struct checks *checks);

@@ -12,7 +12,7 @@ enum health_result {
     RESULT_NONE  /* the run says nothing about the service, for example because the agent has no file descriptors */
 };
 
-enum health_state { HEALTH_UNKNOWN, HEALTH_PASSING, HEALTH_FAILING };
+enum health_state { HEALTH_UNKNOWN, HEALTH_PASSING, HEALTH_FAILING, HEALTH_WARNING /* still in rotation */ };
 
 /* Starts zero-initialized. */
 struct health {

@@ -1,5 +1,5 @@
-/* The target of a health check with its options, as written after `web=`: a program, `tcp:8080` or
- * `http:/health every=2s`. */
+/* The target of a health check with its options, as written after `web=`: a program, `tcp:8080`,
+ * `http:/health every=2s`, `https://:8443/health` or `ttl:30s`. */
 #ifndef SELKIE_AGENT_CHECKS_TARGET_H
 #define SELKIE_AGENT_CHECKS_TARGET_H
 
@@ -31,6 +31,7 @@ bool target_read(struct target *target, const char *text, struct error *error);
 /* Where the checked instance listens. */
 struct target_instance {
     struct selkie_inet address; /* as DNS hands it out. The port is 0 if the instance has none */
+    const char *host;           /* its host name, which replaces the IP address; NULL or "": it has none */
     bool has_own_address;
     bool is_behind_nat; /* the address belongs to a router, which may not forward connections from this side */
 };

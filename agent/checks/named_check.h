@@ -1,0 +1,28 @@
+/* The objects of the list `checks` in a registration (docs/health-checks.md). They stay JSON: whoever has validated a
+ * list stores it, and reports it back, as it is. */
+#ifndef SELKIE_AGENT_CHECKS_NAMED_CHECK_H
+#define SELKIE_AGENT_CHECKS_NAMED_CHECK_H
+
+#include "agent/checks/health.h"
+#include "agent/checks/target.h"
+#include "cli/json.h"
+
+enum { NAMED_CHECKS_MAX = 1024, CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
+
+/* Validates a list, which may be NULL or null. The result does not depend on the machine; see checks_admit. */
+bool named_checks_validate(json_t *list, struct error *error);
+
+/* Returns true if a check of a valid list names a host. Other checks, such as ":8080" and "http://:8080/health",
+ * connect to the instance. */
+bool named_checks_name_host(const json_t *list);
+
+/* Reads one object. The target points into it. */
+bool named_check_read(struct target *target, json_t *object, struct error *error);
+
+/* Parses "passing", "warning" or "critical", for which "failing" is another name. */
+bool check_status_read(enum health_state *state, const char *text, struct error *error);
+
+/* Returns "passing", "warning", or else "critical". */
+const char *check_status_name(enum health_state state);
+
+#endif
