@@ -1,0 +1,45 @@
+/* The body of a read, and its hash, from which the index of blocking reads is derived. The JSON is written as text,
+ * which is several times faster than jansson. */
+#ifndef SELKIE_AGENT_CONSUL_ANSWER_H
+#define SELKIE_AGENT_CONSUL_ANSWER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+struct consul_answer {
+    unsigned status;  /* 200, unless a step changes it, as to 404 */
+    const char *type; /* "application/json", unless a step sets another static string */
+    /* The remaining fields are private. */
+    char *bytes;
+    size_t size, capacity;
+    size_t hashed_size; /* `hash` covers the bytes before this */
+    uint64_t hash;
+    bool is_out_of_memory; /* bytes are missing */
+};
+
+/* Appends bytes as they are. */
+void answer_bytes(struct consul_answer *answer, const void *bytes, size_t size);
+
+static inline void answer_raw(struct consul_answer *answer, const char *text) {
+    answer_bytes(answer, text, strlen(text));
+}
+
+/* These append `before` as it is, and then a JSON value: answer_string(answer, "{\"Key\":", key). Bytes that are not
+ * UTF-8 are escaped as by json_text. */
+void answer_string(struct consul_answer *answer, const char *before, const char *text);
+void answer_string_part(struct consul_answer *answer, const char *before, const char *text, size_t length);
+void answer_number(struct consul_answer *answer, const char *before, uint64_t number);
+
+/* Like answer_string, for a text that differs between agents, or whose changes must not end a wait. */
+void answer_unhashed_string(struct consul_answer *answer, const char *before, const char *text);
+
+/* Call this before each element of an array or object. It appends a comma, except before the first. */
+void answer_separate(struct consul_answer *answer);
+
+/* Adds the bytes so far to the hash, which does not depend on how often this is called. `is_complete` includes the
+ * last ones. */
+void answer_update_hash(struct consul_answer *answer, bool is_complete);
+
+#endif

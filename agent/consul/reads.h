@@ -1,0 +1,32 @@
+/* Reads, and blocking reads.
+ *
+ * Requests with the same path and the same selecting parameters (`tag`, `node-meta`, `passing`, `recurse`, `keys`,
+ * `separator` and `raw`) share a query. Its answer is produced once for all of them, in time slices, and is freed when it
+ * has been sent. A waiting request keeps only a hash. */
+#ifndef SELKIE_AGENT_CONSUL_READS_H
+#define SELKIE_AGENT_CONSUL_READS_H
+
+#include "agent/consul/answer.h"
+#include "agent/consul/call.h"
+
+enum consul_source {
+    CONSUL_FROM_AGENT,   /* always answers, and never blocks */
+    CONSUL_FROM_CATALOG, /* 503 while the catalog may be incomplete */
+    CONSUL_FROM_STORE    /* 503 while the store is not synced, or stalled. Depends on the keys that begin with `name` */
+};
+
+struct consul_read {
+    enum consul_source source;
+    size_t cursor_size;
+
+    /* Appends the next part of the answer, with little work, such as one entry. Returns false when the answer is
+     * complete. Anything may change between two calls, so keep the position in `cursor`, which begins as zeros, and no
+     * pointer into the node. The answer must be the same on all agents that have the same data. */
+    bool (*step)(const struct consul_call *call, void *cursor, struct consul_answer *answer);
+};
+
+/* Responds now or later, as `index` and `wait` demand. `read` is static, and follows from the path and the selecting
+ * parameters. A route without a handler of its own names its read in the table. */
+void consul_read(const struct consul_call *call, const struct consul_read *read);
+
+#endif
