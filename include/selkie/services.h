@@ -51,7 +51,11 @@ struct selkie_node_instance {
 
     /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[2];
-    uint64_t reserved_numbers[4];
+
+    uint64_t has_record; /* 1: the agent describes it further in the store. Only for selkie's own programs */
+
+    /* Reserved for future fields. Must be zero. */
+    uint64_t reserved_numbers[3];
 };
 
 /* Iterates over the instances of a member, like selkie_node_next. They include the service that its tags define

@@ -1,0 +1,25 @@
+/* The instances of one member, merged from its member data and its records. docs/discovery.md has the rules. */
+#ifndef SELKIE_AGENT_CATALOG_INSTANCE_H
+#define SELKIE_AGENT_CATALOG_INSTANCE_H
+
+#include "agent/services/record.h"
+
+struct catalog_member;
+
+struct catalog_instance {
+    /* Without a record, it is made from member data, and has the one check `service:ID`. The status of its checks and
+     * `is_draining` already follow member data where that decides. Draining and maintenance are not among the checks. */
+    struct instance_record record;
+    const char *address;       /* record.host, or else the member's IP address: never empty */
+    enum record_status status; /* the worst of record.checks */
+    bool has_record;
+    bool is_in_member_data;
+    bool is_in_dns;  /* it is in member data, or only did not fit */
+    bool is_pending; /* its record has not arrived yet. catalog.h never lists such an instance */
+
+    /* Set by catalog.h. */
+    const struct catalog_member *member;
+    bool is_held; /* its member has failed, but probably only gossip is cut: report the member as passing for it */
+};
+
+#endif
