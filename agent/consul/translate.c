@@ -1,0 +1,424 @@
+#include "agent/consul/translate.h"
+
+#include "agent/consul/fields.h"
+#include "base/minmax.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define NO_MESH "selkie has no service mesh: register the service without this field"
+#define NO_PROGRAMS                                                                                                    \
+    "a registration cannot run a program: use an HTTP, TCP or TTL check, or a `check` line in the agent's settings"
+#define NO_SUCH_CHECK "selkie does not have this kind of check: use an HTTP, TCP or TTL check"
+#define NO_GRPC "selkie has no gRPC checks: use a TCP or TTL check"
+#define NO_NODE_CHECKS "selkie has no checks of a whole machine: give the check a \"service_id\""
+
+enum { CONSUL_TIMEOUT_S = 10, LIST_SIZE_MAX = 1024 };
+
+static const struct consul_field service_fields[] = {
+    {"id", CONSUL_TEXT, NULL},
+    {"name", CONSUL_TEXT, NULL},
+    {"address", CONSUL_TEXT, NULL},
+    {"port", CONSUL_COUNT, NULL},
+    {"tags", CONSUL_LIST, NULL},
+    {"meta", CONSUL_OBJECT, NULL},
+    {"weights", CONSUL_OBJECT, NULL},
+    {"tagged_addresses", CONSUL_OBJECT, NULL},
+    {"enable_tag_override", CONSUL_SWITCH, NULL},
+    {"check", CONSUL_OBJECTS, NULL},
+    {"checks", CONSUL_OBJECTS, NULL},
+    {"namespace", CONSUL_TEXT, NULL},
+    {"partition", CONSUL_TEXT, NULL},
+    {"token", CONSUL_IGNORED, NULL},
+    {"locality", CONSUL_IGNORED, NULL},
+    {"kind", CONSUL_REFUSED, NO_MESH},
+    {"proxy", CONSUL_REFUSED, NO_MESH},
+    {"connect", CONSUL_REFUSED, NO_MESH},
+    {"socket_path", CONSUL_REFUSED, "an instance needs an address that other machines can reach"},
+    {NULL, CONSUL_IGNORED, NULL}};
+
+static const struct consul_field check_fields[] = {
+    {"id", CONSUL_TEXT, NULL},
+    {"check_id", CONSUL_TEXT, NULL},
+    {"service_id", CONSUL_TEXT, NULL},
+    {"name", CONSUL_TEXT, NULL},
+    {"notes", CONSUL_TEXT, NULL},
+    {"status", CONSUL_TEXT, NULL},
+    {"tcp", CONSUL_TEXT, NULL},
+    {"http", CONSUL_TEXT, NULL},
+    {"ttl", CONSUL_DURATION, NULL},
+    {"interval", CONSUL_DURATION, NULL},
+    {"timeout", CONSUL_DURATION, NULL},
+    {"method", CONSUL_TEXT, NULL},
+    {"header", CONSUL_OBJECT, NULL},
+    {"tls_skip_verify", CONSUL_SWITCH, NULL},
+    {"tls_server_name", CONSUL_REFUSED, "selkie takes the server's name from the URL: put the name there"},
+    {"success_before_passing", CONSUL_COUNT, NULL},
+    {"failures_before_critical", CONSUL_COUNT, NULL},
+    {"deregister_critical_service_after", CONSUL_DURATION, NULL},
+    {"namespace", CONSUL_TEXT, NULL},
+    {"partition", CONSUL_TEXT, NULL},
+    {"failures_before_warning", CONSUL_IGNORED, NULL},
+    {"disable_redirects", CONSUL_IGNORED, NULL},
+    {"output_max_size", CONSUL_IGNORED, NULL},
+    {"token", CONSUL_IGNORED, NULL},
+    {"shell", CONSUL_IGNORED, NULL},
+    {"grpc_use_tls", CONSUL_IGNORED, NULL},
+    {"h2ping_use_tls", CONSUL_IGNORED, NULL},
+    {"args", CONSUL_REFUSED, NO_PROGRAMS},
+    {"script", CONSUL_REFUSED, NO_PROGRAMS},
+    {"script_args", CONSUL_REFUSED, NO_PROGRAMS},
+    {"docker_container_id", CONSUL_REFUSED, NO_PROGRAMS},
+    {"alias_node", CONSUL_REFUSED, NO_SUCH_CHECK},
+    {"alias_service", CONSUL_REFUSED, NO_SUCH_CHECK},
+    {"udp", CONSUL_REFUSED, NO_SUCH_CHECK},
+    {"h2ping", CONSUL_REFUSED, NO_SUCH_CHECK},
+    {"os_service", CONSUL_REFUSED, NO_SUCH_CHECK},
+    {"grpc", CONSUL_REFUSED, NO_GRPC},
+    {"tcp_use_tls", CONSUL_REFUSED, "a TCP check only connects: remove this field, or use an HTTPS check"},
+    {"body", CONSUL_REFUSED, "selkie's checks send no body: use a GET request, or a TTL check"},
+    {NULL, CONSUL_IGNORED, NULL}};
+
+/* ---- Helpers ---- */
+
+static bool has_field(const json_t *object, const char *name) {
+    return json_object_get(object, name) != NULL;
+}
+
+static const char *text_or(const json_t *object, const char *name, const char *otherwise) {
+    return has_field(object, name) ? json_text_of(object, name) : otherwise;
+}
+
+static double seconds_or(const json_t *object, const char *name, double otherwise) {
+    return has_field(object, name) ? json_number_value(json_object_get(object, name)) : otherwise;
+}
+
+static void copy_field(json_t *to, const char *name, const json_t *from, const char *name_there) {
+    if (has_field(from, name_there)) {
+        json_put(to, name, json_incref(json_object_get(from, name_there)));
+    }
+}
+
+static json_t *keep_if(bool is_good, json_t *value) {
+    if (!is_good) {
+        json_decref(value);
+    }
+    return is_good ? value : NULL;
+}
+
+size_t consul_index_of_id(const json_t *list, const char *id) {
+    size_t i = 0;
+    while (i < json_array_size(list) && strcmp(json_text_of(json_array_get(list, i), "id"), id) != 0) {
+        i++;
+    }
+    return i;
+}
+
+/* The limit bounds the cost of the search. */
+static bool append_with_new_id(json_t *list, json_t *object, const char *plural, struct error *error) {
+    const char *id = json_text_of(object, "id");
+    if (json_array_size(list) == LIST_SIZE_MAX) {
+        return error_set(error, "there are more than %d %s", LIST_SIZE_MAX, plural);
+    }
+    if (consul_index_of_id(list, id) < json_array_size(list)) {
+        return error_set(error, "two %s have the ID \"%s\": give each its own \"id\"", plural, id);
+    }
+    json_append(list, json_incref(object));
+    return true;
+}
+
+static bool require_default_namespace(const json_t *fields, struct error *error) {
+    return (strcmp(text_or(fields, "namespace", "default"), "default") == 0 &&
+            strcmp(text_or(fields, "partition", "default"), "default") == 0) ||
+           error_set(error, "selkie has no namespaces or partitions: only \"default\" is accepted");
+}
+
+json_t *consul_parse_json(const char *text, size_t size, struct error *error) {
+    json_error_t invalid;
+    json_t *value = json_loadb(size > 0 ? text : "", size, JSON_REJECT_DUPLICATES, &invalid);
+    if (value == NULL) {
+        const char *quote = strstr(invalid.text, " near '");
+        const int length = (int)(quote != NULL ? (size_t)(quote - invalid.text) : strlen(invalid.text));
+        error_set(error, "line %d, column %d: not valid JSON in UTF-8: %.*s", invalid.line, invalid.column, length,
+                  invalid.text);
+    }
+    return value;
+}
+
+/* ---- Checks ---- */
+
+static void put_http_options(json_t *check, const json_t *fields) {
+    copy_field(check, "http", fields, "http");
+    copy_field(check, "method", fields, "method");
+    copy_field(check, "headers", fields, "header");
+    json_put(check, "status", json_text("200-399"));
+    json_put(check, "warning_status", json_text("429"));
+    if (has_field(fields, "tls_skip_verify") && strncasecmp(json_text_of(fields, "http"), "https:", 6) == 0) {
+        json_put(check, "verify_tls", json_false());
+    }
+}
+
+/* Consul, too, raises a shorter interval to a second. */
+static void put_probe_options(json_t *check, const json_t *fields) {
+    const double every_s = seconds_or(fields, "interval", CONSUL_TIMEOUT_S);
+    json_put(check, "every_s", json_number(every_s < 1 ? 1 : every_s));
+    json_put(check, "timeout_s", json_number(seconds_or(fields, "timeout", CONSUL_TIMEOUT_S)));
+    json_put(check, "failures", json_count(max_u64(json_count_of(fields, "failures_before_critical"), 1)));
+    json_put(check, "successes", json_count(max_u64(json_count_of(fields, "success_before_passing"), 1)));
+}
+
+/* Options that do not apply to the kind of check are dropped, as in Consul. */
+static json_t *build_check(const json_t *fields, const char *default_id, const char *default_name,
+                           struct error *error) {
+    const char *tcp = json_text_of(fields, "tcp");
+    if (has_field(fields, "tcp") + has_field(fields, "http") + has_field(fields, "ttl") != 1) {
+        error_set(error, "a check needs exactly one of \"http\", \"tcp\" and \"ttl\"");
+        return NULL;
+    }
+    json_t *check = json_object();
+    json_put(check, "id", json_text(text_or(fields, "check_id", text_or(fields, "id", default_id))));
+    json_put(check, "name", json_text(text_or(fields, "name", default_name)));
+    json_put(check, "initial_status", json_text(text_or(fields, "status", "critical")));
+    copy_field(check, "notes", fields, "notes");
+    copy_field(check, "ttl_s", fields, "ttl");
+    if (has_field(fields, "deregister_critical_service_after")) {
+        const double after_s = seconds_or(fields, "deregister_critical_service_after", 0);
+        json_put(check, "remove_after_s", json_number(after_s < 60 ? 60 : after_s));
+    }
+    if (has_field(fields, "http")) {
+        put_http_options(check, fields);
+    } else if (has_field(fields, "tcp")) {
+        json_put(check, "tcp", json_pack("s+", tcp[0] == ':' ? "localhost" : "", tcp));
+    }
+    if (!has_field(fields, "ttl")) {
+        put_probe_options(check, fields);
+    }
+    return keep_if(require_default_namespace(fields, error), check);
+}
+
+json_t *consul_translate_check(json_t *check, struct error *error) {
+    json_t *fields = consul_fields_read(check, check_fields, error), *result = json_object();
+    const char *name = text_or(fields, "name", text_or(fields, "id", json_text_of(fields, "check_id")));
+    const bool is_valid = fields != NULL && (has_field(fields, "service_id") || error_set(error, NO_NODE_CHECKS)) &&
+                          (name[0] != '\0' || error_set(error, "the check needs a \"name\" or an \"id\""));
+    json_t *built = is_valid ? build_check(fields, name, name, error) : NULL;
+    if (built != NULL) {
+        copy_field(result, "service_id", fields, "service_id");
+        json_put(result, "check", built);
+    }
+    json_decref(fields);
+    return keep_if(built != NULL, result);
+}
+
+json_t *consul_translate_update(json_t *update, struct error *error) {
+    static const struct consul_field fields[] = {
+        {"status", CONSUL_TEXT, NULL}, {"output", CONSUL_TEXT, NULL}, {NULL, CONSUL_IGNORED, NULL}};
+    return consul_fields_read(update, fields, error);
+}
+
+/* Appends the fields of each check that is not empty. */
+static bool read_embedded_checks(json_t *all_fields, const json_t *checks, struct error *error) {
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        json_t *check = json_array_get(checks, i);
+        json_t *fields = json_is_null(check) ? json_object() : consul_fields_read(check, check_fields, error);
+        if (fields == NULL) {
+            error_prefix(error, "check %zu: ", json_array_size(all_fields) + 1);
+            return false;
+        }
+        if (json_object_size(fields) > 0) {
+            json_append(all_fields, json_incref(fields));
+        }
+        json_decref(fields);
+    }
+    return true;
+}
+
+static bool put_checks(json_t *definition, const json_t *service, struct error *error) {
+    const char *service_id = json_text_of(definition, "id");
+    json_t *all_fields = json_array(), *checks = json_array();
+    json_t *name = json_pack("s++", "Service '", json_text_of(service, "name"), "' check");
+    bool good = read_embedded_checks(all_fields, json_object_get(service, "check"), error) &&
+                read_embedded_checks(all_fields, json_object_get(service, "checks"), error);
+    for (size_t i = 0; good && i < json_array_size(all_fields); i++) {
+        char suffix[24] = "";
+        if (json_array_size(all_fields) > 1) {
+            snprintf(suffix, sizeof suffix, ":%zu", i + 1);
+        }
+        json_t *id = json_pack("s++", "service:", service_id, suffix);
+        json_t *check =
+            build_check(json_array_get(all_fields, i), json_string_value(id), json_string_value(name), error);
+        good = check != NULL && append_with_new_id(checks, check, "checks", error);
+        json_decref(check);
+        json_decref(id);
+    }
+    json_put(definition, "checks", checks);
+    json_decref(all_fields);
+    json_decref(name);
+    return good;
+}
+
+/* ---- Services ---- */
+
+/* A colon in the name would move the rest of the name into the address. */
+static bool put_identity(json_t *definition, const json_t *service, struct error *error) {
+    const char *name = json_text_of(service, "name"), *host = json_text_of(service, "address");
+    const bool needs_brackets = host[0] != '[' && strchr(host, ':') != strrchr(host, ':');
+    char port[16] = "none";
+    if (name[0] == '\0' || strchr(name, ':') != NULL) {
+        return error_set(error, "the service needs a \"name\" of letters, digits, -, _ and dots");
+    }
+    if (host[0] != '[' && !needs_brackets && strchr(host, ':') != NULL) {
+        return error_set(error, "\"address\": an IP address or a host name is expected, without a scheme or a port");
+    }
+    if (has_field(service, "port")) {
+        snprintf(port, sizeof port, "%u", (unsigned)json_count_of(service, "port"));
+    }
+    json_put(definition, "id", json_text(text_or(service, "id", name)));
+    json_put(definition, "service",
+             json_pack("s++++++", name, ":", needs_brackets ? "[" : "", host, needs_brackets ? "]" : "",
+                       host[0] != '\0' ? ":" : "", port));
+    return true;
+}
+
+static bool put_weights(json_t *definition, json_t *weights, struct error *error) {
+    static const struct consul_field known[] = {
+        {"passing", CONSUL_COUNT, NULL}, {"warning", CONSUL_COUNT, NULL}, {NULL, CONSUL_IGNORED, NULL}};
+    json_t *fields = weights != NULL ? consul_fields_read(weights, known, error) : json_object();
+    if (fields == NULL) {
+        error_prefix(error, "\"weights\": ");
+        return false;
+    }
+    copy_field(definition, "weight", fields, "passing");
+    if (json_object_size(fields) > 0) {
+        json_put(definition, "warning_weight", json_count(json_count_of(fields, "warning")));
+    }
+    json_decref(fields);
+    return true;
+}
+
+static bool put_tagged_addresses(json_t *definition, json_t *addresses, struct error *error) {
+    static const struct consul_field known[] = {
+        {"address", CONSUL_TEXT, NULL}, {"port", CONSUL_COUNT, NULL}, {NULL, CONSUL_IGNORED, NULL}};
+    const char *tag;
+    json_t *address;
+    if (addresses != NULL) {
+        json_put(definition, "tagged_addresses", json_object());
+    }
+    json_object_foreach(addresses, tag, address) {
+        json_t *fields = consul_fields_read(address, known, error);
+        if (fields == NULL) {
+            error_prefix(error, "the tagged address \"%s\": ", tag);
+            return false;
+        }
+        json_put(fields, "address", json_text(json_text_of(fields, "address")));
+        json_put(fields, "port", json_count(json_count_of(fields, "port")));
+        json_put(json_object_get(definition, "tagged_addresses"), tag, fields);
+    }
+    return true;
+}
+
+json_t *consul_translate_service(json_t *service, struct error *error) {
+    json_t *fields = consul_fields_read(service, service_fields, error), *definition = json_object();
+    const bool good = fields != NULL && require_default_namespace(fields, error) &&
+                      put_identity(definition, fields, error) &&
+                      put_weights(definition, json_object_get(fields, "weights"), error) &&
+                      put_tagged_addresses(definition, json_object_get(fields, "tagged_addresses"), error) &&
+                      put_checks(definition, fields, error);
+    copy_field(definition, "tags", fields, "tags");
+    copy_field(definition, "meta", fields, "meta");
+    copy_field(definition, "tag_override", fields, "enable_tag_override");
+    json_put(definition, "strict", json_true());
+    json_decref(fields);
+    return keep_if(good, definition);
+}
+
+/* ---- Files ---- */
+
+static bool add_file_service(json_t *definitions, json_t *service, struct error *error) {
+    json_t *definition = consul_translate_service(service, error);
+    if (definition == NULL) {
+        error_prefix(error, "service %zu: ", json_array_size(definitions) + 1);
+    }
+    const bool good = definition != NULL && append_with_new_id(definitions, definition, "services", error);
+    json_decref(definition);
+    return good;
+}
+
+static bool add_file_check(json_t *definitions, json_t *check, struct error *error) {
+    json_t *translated = consul_translate_check(check, error);
+    const char *id = json_text_of(translated, "service_id");
+    const json_t *definition = json_array_get(definitions, consul_index_of_id(definitions, id));
+    const bool good = translated != NULL &&
+                      (definition != NULL || error_set(error, "its service \"%s\" must be in the same file", id)) &&
+                      append_with_new_id(json_object_get(definition, "checks"), json_object_get(translated, "check"),
+                                         "checks", error);
+    if (!good) {
+        error_prefix(error, "a check outside a service: ");
+    }
+    json_decref(translated);
+    return good;
+}
+
+typedef bool file_item_adder(json_t *definitions, json_t *item, struct error *error);
+
+static bool add_items(json_t *definitions, json_t *items, file_item_adder *add, struct error *error) {
+    bool good = json_is_array(items) || json_is_null(items) || add(definitions, items, error);
+    for (size_t i = 0; good && i < json_array_size(items); i++) {
+        good = add(definitions, json_array_get(items, i), error);
+    }
+    return good;
+}
+
+/* The file may also have settings of Consul's agent, which are skipped. */
+static bool add_sections(json_t *definitions, json_t *file, const char *singular, const char *plural,
+                         file_item_adder *add, struct error *error) {
+    const char *name;
+    json_t *items;
+    json_object_foreach(file, name, items) {
+        const bool is_section = consul_field_name_is(name, singular) || consul_field_name_is(name, plural);
+        if (is_section && !add_items(definitions, items, add, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Such as `service {` or `services = [` at the start of a line. */
+static bool looks_like_hcl(const char *text) {
+    for (const char *line = text; line != NULL; line = strchr(line, '\n')) {
+        line += strspn(line, " \t\n\"");
+        const char *rest = line + strspn(line, "abcdefghijklmnopqrstuvwxyz_");
+        const char next = rest[strspn(rest, " \t\"")];
+        if (rest > line && (next == '{' || next == '=')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static json_t *parse_file(const char *text, struct error *error) {
+    const char first = text[strspn(text, " \t\n")];
+    json_t *file = consul_parse_json(text, strlen(text), error);
+    if (first == '\0') {
+        error_set(error, "the file is empty: Consul's definition of a service is expected, in JSON");
+    } else if (file == NULL && first != '{' && first != '[' && looks_like_hcl(text)) {
+        error_set(error, "this is HCL, and selkie reads only Consul's JSON: write the definition as "
+                         "{\"service\": {\"name\": ..., \"port\": ...}}");
+    }
+    return file;
+}
+
+json_t *consul_translate_file(const char *text, struct error *error) {
+    json_t *file = parse_file(text, error), *definitions = json_array();
+    bool good = file != NULL;
+    if (json_is_array(file) || has_field(file, "name") || has_field(file, "Name")) {
+        good = add_items(definitions, file, add_file_service, error);
+    } else {
+        good = good && add_sections(definitions, file, "service", "services", add_file_service, error) &&
+               add_sections(definitions, file, "check", "checks", add_file_check, error);
+    }
+    good = good && (json_array_size(definitions) > 0 ||
+                    error_set(error, "the file defines no service: \"service\" or \"services\" is expected"));
+    json_decref(file);
+    return keep_if(good, definitions);
+}

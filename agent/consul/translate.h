@@ -1,0 +1,28 @@
+/* Translates Consul's definitions of services and checks to the body of POST /v1/register. It needs no agent, and leaves
+ * it to definition_read to validate the result. Each function returns a new value, or NULL after an error. */
+#ifndef SELKIE_AGENT_CONSUL_TRANSLATE_H
+#define SELKIE_AGENT_CONSUL_TRANSLATE_H
+
+#include "cli/error.h"
+#include "cli/json.h"
+
+/* Parses JSON. An error never quotes the text, which may hold a token. */
+json_t *consul_parse_json(const char *text, size_t size, struct error *error);
+
+/* The result always has "id" and "checks", and each check has "id". */
+json_t *consul_translate_service(json_t *service, struct error *error);
+
+/* For a check that is defined apart from its service. Returns {"service_id": ID, "check": an element of "checks"}. */
+json_t *consul_translate_check(json_t *check, struct error *error);
+
+/* Returns {"status": STATUS, "output": TEXT} for the body of agent/check/update. */
+json_t *consul_translate_update(json_t *update, struct error *error);
+
+/* Returns the list of the services in a file of Consul's configuration directory, or in a body for its API. `text` is as
+ * from text_file_read. */
+json_t *consul_translate_file(const char *text, struct error *error);
+
+/* Returns the index of the object with this "id" in a list of definitions or checks, or else the size of the list. */
+size_t consul_index_of_id(const json_t *list, const char *id);
+
+#endif
