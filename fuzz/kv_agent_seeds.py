@@ -29,6 +29,8 @@ def kv_export() -> Seeds:
     yield "wrong-files", "\0".join((" ", "{}", '[]\n[{"key" 1', '["', json.dumps(2 * GOOD_ENTRIES))).encode()
     consul = ([{"key": "a", "value": text}] for text in ("b24=", "b25l", "AAAA", "true", "on", "a b"))
     yield "consul", "\0".join(map(json.dumps, consul)).encode()
+    with_flags = ({"key": "a", "flags": flags, "value": text} for flags, text in ((0, "b24="), (0, None), (2**63, "")))
+    yield "consul-flags", "\0".join(map(json.dumps, with_flags)).encode()
     yield "large", json.dumps({"key": "a", "value_base64": "A" * 21848}).encode()
 
 

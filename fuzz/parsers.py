@@ -56,6 +56,8 @@ WHOLE_FILES = {
     "agent/api/access.c": "the headers that identify a client",
     "agent/checks/target.c": "targets of checks",
     "agent/services/instance.c": "instances in settings and registrations",
+    "agent/consul/fields.c": "fields of Consul's definitions",
+    "agent/consul/translate.c": "Consul's definitions of services and checks",
     "agent/dns/answer.c": "DNS queries",
     "agent/dns/message.c": "DNS messages",
     "agent/dns/names.c": "names in DNS queries",

@@ -16,6 +16,7 @@ from typing import Any
 sys.dont_write_bytecode = True  # keeps the source tree clean
 
 import agent_seeds  # noqa: E402
+import consul_definition_seeds
 import credential_seeds
 import frame_seeds
 import instance_seeds  # noqa: E402
@@ -925,6 +926,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("signed_data", signed_data),
         ("payloads", payloads),
         ("seed_sources", seed_sources),
+        ("consul_definitions", consul_definition_seeds.definitions),
         ("instances", instance_seeds.instances),
         *agent_seeds.CORPORA,
     ):

@@ -39,6 +39,7 @@ static bool parse_values(json_t *entries, const char *text, bool *is_export, str
     while (good && at < end) {
         json_error_t invalid;
         size_t flags = JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
+        flags |= JSON_DECODE_INT_AS_REAL; /* the flags of Consul's semaphores exceed 63 bits */
         json_t *value = json_loadb(at, (size_t)(end - at), flags, &invalid);
         if (value == NULL) {
             set_syntax_error(text, at, &invalid, error);
@@ -53,10 +54,30 @@ static bool parse_values(json_t *entries, const char *text, bool *is_export, str
     return good;
 }
 
+/* An entry of `consul kv export` has "flags", and its "value" is base64. */
+static bool convert_consul_entry(json_t *entry, struct error *error) {
+    const json_t *flags = json_object_get(entry, "flags");
+    json_t *value = json_object_get(entry, "value");
+    if (flags == NULL) {
+        return true;
+    }
+    if (!json_is_number(flags) || json_number_value(flags) != 0) {
+        return error_set(error,
+                         "selkie does not store Consul's flags, and these are not 0: remove the entry if it is a "
+                         "lock, or else set its \"flags\" to 0");
+    }
+    if (value != NULL) {
+        json_put(entry, "value_base64", json_is_null(value) ? json_string("") : json_incref(value));
+    }
+    (void)json_object_del(entry, "value");
+    (void)json_object_del(entry, "flags");
+    return true;
+}
+
 /* `seen` has the number of the entry for each shared key so far. */
 static bool check_entry(json_t *entry, size_t number, json_t *seen, struct error *error) {
     struct kv_write write;
-    if (!kv_write_read_exported(&write, entry, error)) {
+    if (!convert_consul_entry(entry, error) || !kv_write_read_exported(&write, entry, error)) {
         return false;
     }
     if (write.is_ephemeral) {
@@ -86,7 +107,7 @@ static bool check_entries(const json_t *entries, struct error *error) {
     return good;
 }
 
-/* ---- Files of Consul ---- */
+/* ---- Files of Consul that have lost their "flags" ---- */
 
 static bool is_readable_text(const unsigned char *bytes, size_t size) {
     for (size_t at = 0, length; at < size; at += length) {

@@ -8,7 +8,8 @@
 /* Accepts {"entries": [...]}, a bare list, and one entry per line. Returns the list, in which each entry is valid and no
  * shared key occurs twice, or NULL after an error.
  *
- * Consul's files are such lists too, but their "value" is base64. *may_be_base64 says whether the file looks like that. */
+ * Consul's exports are such lists too. Their "value" is base64, and is decoded if the entry has "flags". *may_be_base64
+ * says whether a file without "flags" looks like that. */
 json_t *kv_export_parse(const char *text, bool *may_be_base64, struct error *error);
 
 #endif

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
-#define NO_MESH "selkie has no service mesh: register the service without this field"
+#define NO_MESH "selkie has no service mesh: register the service without \"kind\", \"proxy\" and \"connect\""
 #define NO_PROGRAMS                                                                                                    \
-    "a registration cannot run a program: use an HTTP, TCP or TTL check, or a `check` line in the agent's settings"
-#define NO_SUCH_CHECK "selkie does not have this kind of check: use an HTTP, TCP or TTL check"
+    "script and Docker checks cannot be registered: use an HTTP, TCP or TTL check, or a `check` line in the settings"
+#define NO_SUCH_CHECK "selkie has no alias, UDP, H2PING or OS service checks: use an HTTP, TCP or TTL check"
 #define NO_GRPC "selkie has no gRPC checks: use a TCP or TTL check"
 #define NO_NODE_CHECKS "selkie has no checks of a whole machine: give the check a \"service_id\""
 
@@ -34,7 +34,7 @@ static const struct consul_field service_fields[] = {
     {"kind", CONSUL_REFUSED, NO_MESH},
     {"proxy", CONSUL_REFUSED, NO_MESH},
     {"connect", CONSUL_REFUSED, NO_MESH},
-    {"socket_path", CONSUL_REFUSED, "an instance needs an address that other machines can reach"},
+    {"socket_path", CONSUL_REFUSED, "selkie does not list Unix sockets: give the service a port"},
     {NULL, CONSUL_IGNORED, NULL}};
 
 static const struct consul_field check_fields[] = {
@@ -52,7 +52,7 @@ static const struct consul_field check_fields[] = {
     {"method", CONSUL_TEXT, NULL},
     {"header", CONSUL_OBJECT, NULL},
     {"tls_skip_verify", CONSUL_SWITCH, NULL},
-    {"tls_server_name", CONSUL_REFUSED, "selkie takes the server's name from the URL: put the name there"},
+    {"tls_server_name", CONSUL_REFUSED, "selkie takes the TLS server name from the URL: put the name there"},
     {"success_before_passing", CONSUL_COUNT, NULL},
     {"failures_before_critical", CONSUL_COUNT, NULL},
     {"deregister_critical_service_after", CONSUL_DURATION, NULL},
@@ -75,7 +75,7 @@ static const struct consul_field check_fields[] = {
     {"h2ping", CONSUL_REFUSED, NO_SUCH_CHECK},
     {"os_service", CONSUL_REFUSED, NO_SUCH_CHECK},
     {"grpc", CONSUL_REFUSED, NO_GRPC},
-    {"tcp_use_tls", CONSUL_REFUSED, "a TCP check only connects: remove this field, or use an HTTPS check"},
+    {"tcp_use_tls", CONSUL_REFUSED, "selkie's TCP checks do not use TLS: use a plain TCP check, or HTTPS"},
     {"body", CONSUL_REFUSED, "selkie's checks send no body: use a GET request, or a TTL check"},
     {NULL, CONSUL_IGNORED, NULL}};
 
@@ -143,6 +143,18 @@ json_t *consul_parse_json(const char *text, size_t size, struct error *error) {
                   invalid.text);
     }
     return value;
+}
+
+const char *consul_find_refusal(const struct error *error) {
+    static const struct consul_field *const tables[] = {service_fields, check_fields};
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
+        for (const struct consul_field *field = tables[i]; field->name != NULL; field++) {
+            if (field->refusal != NULL && strstr(error->text, field->refusal) != NULL) {
+                return field->refusal;
+            }
+        }
+    }
+    return strstr(error->text, NO_NODE_CHECKS) != NULL ? NO_NODE_CHECKS : NULL;
 }
 
 /* ---- Checks ---- */

@@ -22,6 +22,9 @@ json_t *consul_translate_update(json_t *update, struct error *error);
  * from text_file_read. */
 json_t *consul_translate_file(const char *text, struct error *error);
 
+/* If an error is about a feature that selkie lacks, returns a static message with the reason. Otherwise NULL. */
+const char *consul_find_refusal(const struct error *error);
+
 /* Returns the index of the object with this "id" in a list of definitions or checks, or else the size of the list. */
 size_t consul_index_of_id(const json_t *list, const char *id);
 

@@ -218,6 +218,12 @@ class Warnings(Case):
         self.assertEqual(values(one, "at"), {"at": f"@{__file__}"})
         self.assertSilent("set", "at", "@daily")
 
+    def test_an_export_of_consul_is_decoded(self):
+        texts = {"export/a": "b24=", "export/b": "dHJ1ZQ==", "export/folder/": "", "export/null": None}
+        export = [{"key": key, "flags": 0, "value": text} for key, text in texts.items()]
+        self.assertSilent("import", "-", data=json.dumps(export, indent="\t").encode())
+        self.assertEqual(values(one, "export/"), dict(zip(texts, ("on", "true", "", ""))))
+
     def test_a_file_of_consul_without_flags(self):
         def listed(*texts):
             return [{"key": f"consul/{number}", "value": text} for number, text in enumerate(texts)]
@@ -402,7 +408,8 @@ class Backup(Case):
             (json.dumps([*good, {"key": "import/x", "value": "v" * 16385}]), 2, "entry 301, key import/x: the value"),
             (json.dumps([*good, good[1]]), 2, "entry 301, key import/1: entry 2 has the same key"),
             (json.dumps([*good, {"key": "a\0b", "value": ""}]), 2, "U+0000"),
-            (json.dumps([{"key": "import/x", "flags": 0, "value": "b24="}]), 2, "Consul"),
+            (json.dumps([{"key": "import/x", "flags": 0xE0F69A2BAA414DE0, "value": ""}]), 2, "Consul's flags"),
+            (json.dumps([{"key": "import/x", "flags": 0, "value": "o n!"}]), 2, "not base64"),
             (json.dumps(good, indent=0)[:-6], 2, "standard input: line 1200"),
             (json.dumps({"import/x": "on"}), 2, "this is not an export"),
             ("", 2, "the file is empty"),

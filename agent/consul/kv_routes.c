@@ -1,0 +1,221 @@
+#include "agent/consul/kv_routes.h"
+
+#include "agent/agent_state.h"
+#include "agent/api/respond.h"
+#include "agent/base/base64.h"
+#include "agent/consul/reads.h"
+#include "agent/http/slices.h"
+#include "agent/kv/lines.h"
+#include "agent/rights.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+
+static bool is_visible(const struct selkie_kv_entry *entry) {
+    return !entry->is_ephemeral && !kv_key_is_reserved(entry->key);
+}
+
+/* Responds if it returns false. */
+static bool require_name(const struct consul_call *call, bool (*check)(const char *name, struct error *error)) {
+    struct error error;
+    const bool is_valid = check(call->name, &error);
+    if (!is_valid) {
+        consul_fail(call->request, strlen(call->name) > SELKIE_KV_KEY_MAX ? 413 : 400, error.text);
+    }
+    return is_valid;
+}
+
+/* ---- Reads ---- */
+
+static void append_entry(struct consul_answer *answer, const struct selkie_kv_entry *entry) {
+    char *value = base64_encode(entry->value, entry->value_size);
+    answer_string(answer, "{\"Key\":", entry->key);
+    if (entry->value_size > 0) {
+        answer_string(answer, ",\"Value\":", value);
+    } else {
+        answer_raw(answer, ",\"Value\":null");
+    }
+    answer_number(answer, ",\"Flags\":0,\"LockIndex\":0,\"CreateIndex\":", entry->time / 1000);
+    answer_number(answer, ",\"ModifyIndex\":", entry->time / 1000);
+    answer_raw(answer, "}");
+    free(value);
+}
+
+static bool step_entry(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
+    struct selkie_kv_entry entry;
+    (void)cursor;
+    if (!selkie_node_kv_get(call->agent->member.node, call->name, &entry) || !is_visible(&entry)) {
+        answer->status = 404;
+    } else if (consul_flag(call, "raw")) {
+        answer->type = "application/octet-stream";
+        answer_bytes(answer, entry.value, entry.value_size);
+    } else {
+        answer_raw(answer, "[");
+        append_entry(answer, &entry);
+        answer_raw(answer, "]");
+    }
+    return false;
+}
+
+struct list_cursor {
+    struct kv_walk walk;
+    bool has_items;
+    char latest_name[KV_KEY_SIZE]; /* in a list of keys */
+};
+
+static void begin_item(struct list_cursor *cursor, struct consul_answer *answer) {
+    answer_raw(answer, cursor->has_items ? "," : "[");
+    cursor->has_items = true;
+}
+
+/* A key is cut after the first separator that follows the prefix. Keys that become equal are adjacent. */
+static void append_key(const struct consul_call *call, struct list_cursor *cursor, const char *key,
+                       struct consul_answer *answer) {
+    const char *separator = consul_parameter(call, "separator");
+    const char *found = separator != NULL && *separator != '\0' ? strstr(key + strlen(call->name), separator) : NULL;
+    const size_t length = found != NULL ? (size_t)(found - key) + strlen(separator) : strlen(key);
+    if (strlen(cursor->latest_name) != length || memcmp(cursor->latest_name, key, length) != 0) {
+        snprintf(cursor->latest_name, sizeof cursor->latest_name, "%.*s", (int)length, key);
+        begin_item(cursor, answer);
+        answer_string(answer, "", cursor->latest_name);
+    }
+}
+
+static bool step_list(const struct consul_call *call, void *context, struct consul_answer *answer) {
+    struct list_cursor *cursor = context;
+    struct selkie_kv_entry entry;
+    const bool lists_keys = consul_flag(call, "keys");
+    if (cursor->walk.position == KV_WALK_AT_START) {
+        snprintf(cursor->walk.prefix, sizeof cursor->walk.prefix, "%s", call->name);
+    }
+    if (kv_walk_next(&cursor->walk, call->agent->member.node, &entry)) {
+        if (is_visible(&entry) && lists_keys) {
+            append_key(call, cursor, entry.key, answer);
+        } else if (is_visible(&entry)) {
+            begin_item(cursor, answer);
+            append_entry(answer, &entry);
+        }
+        return true;
+    }
+    if (cursor->has_items) {
+        answer_raw(answer, "]");
+    } else if (lists_keys && call->name[0] == '\0') {
+        answer_raw(answer, "[]");
+    } else {
+        answer->status = 404;
+    }
+    return false;
+}
+
+void consul_get_kv(const struct consul_call *call) {
+    static const struct consul_read entry = {CONSUL_FROM_STORE, 0, step_entry};
+    static const struct consul_read list = {CONSUL_FROM_STORE, sizeof(struct list_cursor), step_list};
+    const bool is_list = consul_flag(call, "keys") || consul_flag(call, "recurse");
+    if (require_name(call, is_list ? kv_prefix_check : kv_key_check)) {
+        consul_read(call, is_list ? &list : &entry);
+    }
+}
+
+/* ---- Writes ---- */
+
+/* `failed` is the node's result. */
+static void respond_to_write(const struct agent *agent, struct http_request *request, int failed) {
+    if (failed == 0) {
+        consul_respond(request, "true");
+    } else if (failed == SELKIE_NODE_E_KV_FULL) {
+        consul_fail(request, 507, "the store is full: delete entries, or raise --kv-size on all agents");
+    } else {
+        consul_fail(request, status_of(failed), agent_strerror(agent, failed));
+    }
+}
+
+/* Responds if it returns false. */
+static bool require_writable_key(const struct consul_call *call) {
+    struct error error;
+    if (!require_name(call, kv_key_check_writable)) {
+        return false;
+    }
+    const bool is_allowed = agent_require(call->agent, "store:", call->name, &error);
+    if (!is_allowed) {
+        consul_fail(call->request, 403, error.text);
+    }
+    return is_allowed;
+}
+
+void consul_put_kv(const struct consul_call *call) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = call->name,
+                                          .value = call->request->body,
+                                          .value_size = call->request->body_size};
+    struct error error;
+    if (!kv_value_check_size(entry.value_size, &error)) {
+        consul_refuse(call, 413, "large value", error.text);
+    } else if (require_writable_key(call)) {
+        respond_to_write(call->agent, call->request, selkie_node_kv_set(call->agent->member.node, &entry));
+    }
+}
+
+/* A recursive delete walks the keys twice, so that a missing right changes nothing. */
+struct prefix_deletion {
+    struct agent *agent;
+    struct http_request *request;
+    struct kv_walk walk;
+    bool has_checked_rights;
+    bool lacks_right;
+    int failed;
+};
+
+static bool step_deletion(void *context, struct http_body *unused) {
+    struct prefix_deletion *deletion = context;
+    selkie_node *node = deletion->agent->member.node;
+    struct selkie_kv_entry entry;
+    (void)unused;
+    if (!kv_walk_next(&deletion->walk, node, &entry)) {
+        const bool was_last_walk = deletion->has_checked_rights;
+        deletion->has_checked_rights = true;
+        deletion->walk.position = KV_WALK_AT_START;
+        return !was_last_walk;
+    }
+    if (is_visible(&entry) && deletion->has_checked_rights) {
+        deletion->failed = selkie_node_kv_delete(node, deletion->walk.key, false);
+    } else if (is_visible(&entry)) {
+        deletion->lacks_right = !agent_allows(deletion->agent, "store:", entry.key);
+    }
+    return deletion->failed == 0 && !deletion->lacks_right;
+}
+
+/* The message does not name the key, which the client may not be allowed to read. */
+static void finish_deletion(void *context) {
+    struct prefix_deletion *deletion = context;
+    if (deletion->lacks_right) {
+        consul_fail(deletion->request, 403,
+                    "nothing was deleted: the agent's credential may not write all keys with this prefix");
+    } else {
+        respond_to_write(deletion->agent, deletion->request, deletion->failed);
+    }
+    free(deletion);
+}
+
+static void delete_prefix(const struct consul_call *call) {
+    if (!selkie_node_kv_is_synced(call->agent->member.node)) {
+        consul_fail(call->request, 503, "the agent's store is not synced yet, so it may lack keys: try again later");
+        return;
+    }
+    struct prefix_deletion *deletion = memory_zeroed(1, sizeof *deletion);
+    *deletion = (struct prefix_deletion){.agent = call->agent, .request = call->request};
+    snprintf(deletion->walk.prefix, sizeof deletion->walk.prefix, "%s", call->name);
+    const struct http_producer producer = {
+        .step = step_deletion, .release = free, .context = deletion, .respond = finish_deletion};
+    http_respond_in_slices(call->request, "application/json", producer);
+}
+
+void consul_delete_kv(const struct consul_call *call) {
+    if (consul_flag(call, "recurse")) {
+        if (require_name(call, kv_prefix_check)) {
+            delete_prefix(call);
+        }
+    } else if (require_writable_key(call)) {
+        respond_to_write(call->agent, call->request,
+                         selkie_node_kv_delete(call->agent->member.node, call->name, false));
+    }
+}

@@ -1,0 +1,203 @@
+#include "agent/consul/registration.h"
+
+#include "agent/agent_state.h"
+#include "agent/consul/translate.h"
+#include "agent/maintenance.h"
+#include "agent/registry/by_id.h"
+#include "agent/registry/registry.h"
+#include "cli/value.h"
+
+#include <string.h>
+
+/* Returns the translated body, or NULL after an error response. */
+static json_t *translate_body(const struct consul_call *call, json_t *(*translate)(json_t *, struct error *)) {
+    struct error error;
+    json_t *body = consul_parse_json(call->request->body, call->request->body_size, &error);
+    json_t *translated = body != NULL ? translate(body, &error) : NULL;
+    const char *refusal = translated == NULL ? consul_find_refusal(&error) : NULL;
+    json_decref(body);
+    if (refusal != NULL) {
+        consul_refuse(call, 400, refusal, refusal);
+    } else if (translated == NULL) {
+        consul_fail(call->request, 400, error.text);
+    }
+    return translated;
+}
+
+/* The change is in effect even if the disk fails, which the registry logs. */
+static void on_registrations_stored(void *request, const char *problem) {
+    (void)problem;
+    consul_respond(request, "");
+}
+
+static void respond_after_storing(const struct consul_call *call, enum service_result result,
+                                  const struct error *error) {
+    if (result == SERVICE_OK) {
+        registry_wait_until_stored(call->agent, on_registrations_stored, call->request);
+    } else {
+        consul_fail(call->request, result, error->text);
+    }
+}
+
+/* ---- Services ---- */
+
+/* "service:ID", or "service:ID:2". */
+static bool is_default_check_id(const char *check_id, const char *service_id) {
+    static const char prefix[] = "service:";
+    if (strncmp(check_id, prefix, strlen(prefix)) != 0 ||
+        strncmp(check_id + strlen(prefix), service_id, strlen(service_id)) != 0) {
+        return false;
+    }
+    const char *rest = check_id + strlen(prefix) + strlen(service_id);
+    return rest[0] == '\0' || (rest[0] == ':' && rest[1 + strspn(rest + 1, "0123456789")] == '\0');
+}
+
+/* Vault and Nomad add their checks separately, and then register the service again without them. */
+static void keep_added_checks(struct agent *agent, const json_t *definition) {
+    const char *service_id = json_text_of(definition, "id");
+    json_t *previous = by_id_get(agent, service_id), *checks = json_object_get(definition, "checks");
+    const json_t *previous_checks = json_object_get(previous, "checks");
+    for (size_t i = 0; i < json_array_size(previous_checks); i++) {
+        json_t *check = json_array_get(previous_checks, i);
+        const char *id = json_text_of(check, "id");
+        if (id[0] != '\0' && !is_default_check_id(id, service_id) &&
+            consul_index_of_id(checks, id) == json_array_size(checks)) {
+            json_append(checks, json_incref(check));
+        }
+    }
+    json_decref(previous);
+}
+
+void consul_register_service(const struct consul_call *call) {
+    struct error error;
+    json_t *definition = translate_body(call, consul_translate_service);
+    if (definition == NULL) {
+        return;
+    }
+    if (!consul_flag(call, "replace-existing-checks")) {
+        keep_added_checks(call->agent, definition);
+    }
+    respond_after_storing(call, by_id_put(call->agent, definition, &error), &error);
+    json_decref(definition);
+}
+
+void consul_deregister_service(const struct consul_call *call) {
+    struct error error;
+    respond_after_storing(call, by_id_remove(call->agent, call->name, &error), &error);
+}
+
+/* ---- Checks ---- */
+
+/* Adds or replaces the check with this ID, or removes it if `check` is NULL. */
+static enum service_result change_check(struct agent *agent, const char *service_id, const char *id, json_t *check,
+                                        struct error *error) {
+    json_t *definition = by_id_get(agent, service_id);
+    if (definition == NULL) {
+        error_set(error, "the service \"%s\" is not registered with this agent, or comes from its settings",
+                  service_id);
+        return SERVICE_UNKNOWN;
+    }
+    if (!json_is_array(json_object_get(definition, "checks"))) {
+        json_put(definition, "checks", json_array());
+    }
+    json_t *checks = json_object_get(definition, "checks");
+    const size_t index = consul_index_of_id(checks, id);
+    enum service_result result = SERVICE_OK;
+    if (check == NULL && json_array_remove(checks, index) != 0) {
+        error_set(error, "the check \"%s\" was not registered through this API: register its service without it", id);
+        result = SERVICE_INVALID;
+    } else if (check != NULL && json_array_set(checks, index, check) != 0) {
+        json_append(checks, json_incref(check));
+    }
+    result = result == SERVICE_OK ? by_id_put(agent, definition, error) : result;
+    json_decref(definition);
+    return result;
+}
+
+void consul_register_check(const struct consul_call *call) {
+    struct error error;
+    json_t *translated = translate_body(call, consul_translate_check), *check = json_object_get(translated, "check");
+    if (translated != NULL) {
+        const char *service_id = json_text_of(translated, "service_id");
+        const enum service_result result =
+            change_check(call->agent, service_id, json_text_of(check, "id"), check, &error);
+        respond_after_storing(call, result, &error);
+    }
+    json_decref(translated);
+}
+
+void consul_deregister_check(const struct consul_call *call) {
+    struct error error;
+    enum service_result result = SERVICE_UNKNOWN;
+    json_t *service_id = by_id_find_check(call->agent, call->name);
+    if (service_id != NULL) {
+        result = change_check(call->agent, json_string_value(service_id), call->name, NULL, &error);
+    } else {
+        error_set(&error, "Unknown check ID \"%s\"", call->name);
+    }
+    respond_after_storing(call, result, &error);
+    json_decref(service_id);
+}
+
+/* A renewal does not wait for the disk: its TTL may be a second. */
+static void report_status(const struct consul_call *call, const char *status, const char *output) {
+    struct error error;
+    const enum service_result result = by_id_report(call->agent, call->name, status, output, &error);
+    if (result == SERVICE_OK) {
+        consul_respond(call->request, "");
+    } else {
+        consul_fail(call->request, result, error.text);
+    }
+}
+
+void consul_pass_check(const struct consul_call *call) {
+    report_status(call, "passing", consul_parameter(call, "note"));
+}
+
+void consul_warn_check(const struct consul_call *call) {
+    report_status(call, "warning", consul_parameter(call, "note"));
+}
+
+void consul_fail_check(const struct consul_call *call) {
+    report_status(call, "critical", consul_parameter(call, "note"));
+}
+
+void consul_update_check(const struct consul_call *call) {
+    json_t *update = translate_body(call, consul_translate_update);
+    if (update != NULL) {
+        report_status(call, json_text_of(update, "status"), json_text_of(update, "output"));
+    }
+    json_decref(update);
+}
+
+/* ---- Maintenance ---- */
+
+/* Sets *reason to NULL if maintenance is to end. */
+static bool read_maintenance(const struct consul_call *call, const char **reason, struct error *error) {
+    const char *enable = consul_parameter(call, "enable"), *given = consul_parameter(call, "reason");
+    bool is_enabled;
+    if (enable == NULL || !parse_yes_or_no(enable, &is_enabled, error)) {
+        return error_set(error, "enable=true or enable=false is expected");
+    }
+    given = given != NULL ? given : "";
+    *reason = is_enabled ? given : NULL;
+    return true;
+}
+
+void consul_set_service_maintenance(const struct consul_call *call) {
+    struct error error;
+    const char *reason = NULL;
+    const bool is_valid = read_maintenance(call, &reason, &error);
+    respond_after_storing(call, is_valid ? by_id_drain(call->agent, call->name, reason, &error) : SERVICE_INVALID,
+                          &error);
+}
+
+void consul_set_node_maintenance(const struct consul_call *call) {
+    struct error error;
+    const char *reason = NULL;
+    if (read_maintenance(call, &reason, &error) && maintenance_set(call->agent, reason, &error)) {
+        consul_respond(call->request, "");
+    } else {
+        consul_fail(call->request, call->agent->is_leaving ? 503 : 400, error.text);
+    }
+}

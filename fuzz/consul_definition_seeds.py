@@ -1,0 +1,43 @@
+"""The seed corpus of fuzz_consul_definitions.c, which fuzz/seeds.py writes."""
+
+import json
+from collections.abc import Iterator
+
+TTL = {"ttl": "10s"}
+HTTPS = {"HTTP": "https://db.example/x", "Method": "HEAD", "Header": {"A": ["b"]}, "TLSSkipVerify": True}
+GOOD_FIELDS: list[dict[str, object]] = [
+    {"id": "a/1", "port": "80", "address": "::1", "tags": ["a=b"], "meta": {"k": "v"}, "enable_tag_override": True},
+    {"Weights": {"Passing": 2}, "TaggedAddresses": {"lan": {"Address": "10.0.0.1", "Port": 1}}, "token": "t"},
+    {"Check": HTTPS, "Checks": [None, {}, {"TCP": ":1", "Interval": 10**8, "Timeout": "0s"}], "Proxy": {"A": {}}},
+    {"check": {**TTL, "notes": "n", "status": "passing", "deregister_critical_service_after": "1s"}},
+]
+WRONG_FIELDS: list[dict[str, object]] = [
+    *({field: 1.5} for field in ("id", "port", "tags", "meta", "enable_tag_override", "check", "kind", "prot")),
+    *({"check": check} for check in ({"args": ["x"]}, {"ttl": 5}, {"ttl": "x"}, {"notes": "n"}, [1])),
+    {"checks": 2 * [{"id": "a", **TTL}]},
+    {"checks": 1025 * [TTL]},
+    {"connect": {"sidecar_service": {}}},
+    {"Name": "b"},
+    {"name": "a:b"},
+    {"address": "a:1"},
+    {"namespace": "n"},
+    {"weights": {"passing": "x"}},
+    {"tagged_addresses": {"lan": 1}},
+]
+OTHERS: list[object] = [
+    {"services": [{"name": "a"}], "checks": [{"name": "c", "service_id": "a", **TTL}], "datacenter": "dc1"},
+    {"service": {"name": "a"}, "check": {"name": "c", "service_id": "b", **TTL}},
+    {"service": {"name": "a"}, "check": {"name": "c", **TTL}},
+    {"ID": "c", "ServiceID": "a", **HTTPS},
+    {"ServiceID": "a", **TTL},
+    {"Status": "passing", "Output": "fine"},
+    2 * [{"name": "a"}],
+]
+
+
+def definitions() -> Iterator[tuple[str, bytes]]:
+    for number, fields in enumerate(GOOD_FIELDS + WRONG_FIELDS):
+        yield f"service-{number}", json.dumps({"name": "a", **fields}).encode()
+    for number, other in enumerate(OTHERS):
+        yield f"other-{number}", json.dumps(other).encode()
+    yield "not-json", b' \0# web\nservice {\n}\0service:\n  name: a\0{"a" 1}\0{"'

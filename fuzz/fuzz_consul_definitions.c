@@ -1,0 +1,65 @@
+/* Fuzzes Consul's definitions of services and checks, as files and as bodies of requests. What is refused gets
+ * one line that says why. Each accepted check has one kind, and an ID of its own. */
+#include <string.h>
+
+#include "agent/consul/translate.h"
+#include "fuzz/input.h"
+
+static void must_explain(const json_t *result, const struct error *error) {
+    FUZZ_MUST(result != NULL || (error->text[0] != '\0' && strpbrk(error->text, "\n\x1b") == NULL));
+    const char *refusal = result == NULL ? consul_find_refusal(error) : NULL;
+    FUZZ_MUST(refusal == NULL || refusal[0] != '\0');
+}
+
+static void must_have_one_kind(const json_t *check) {
+    const int kinds = json_is_string(json_object_get(check, "tcp")) + json_is_string(json_object_get(check, "http")) +
+                      json_is_number(json_object_get(check, "ttl_s"));
+    FUZZ_MUST(kinds == 1 && json_text_of(check, "id")[0] != '\0');
+}
+
+static void use_definition(json_t *definition) {
+    const json_t *checks = json_object_get(definition, "checks");
+    FUZZ_MUST(json_text_of(definition, "id")[0] != '\0' && json_is_array(checks));
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        must_have_one_kind(json_array_get(checks, i));
+        FUZZ_MUST(consul_index_of_id(checks, json_text_of(json_array_get(checks, i), "id")) == i);
+    }
+}
+
+static void try_file(const char *text) {
+    struct error error = {""};
+    json_t *definitions = consul_translate_file(text, &error);
+    must_explain(definitions, &error);
+    for (size_t i = 0; i < json_array_size(definitions); i++) {
+        use_definition(json_array_get(definitions, i));
+    }
+    json_decref(definitions);
+}
+
+static void try_body(const char *text) {
+    struct error error = {""};
+    json_t *body = consul_parse_json(text, strlen(text), &error);
+    json_t *check = consul_translate_check(body, &error);
+    must_explain(check, &error);
+    if (check != NULL) {
+        must_have_one_kind(json_object_get(check, "check"));
+    }
+    json_decref(consul_translate_update(body, &error));
+    json_decref(check);
+    json_decref(body);
+}
+
+/* The parser ends at the first error, so a zero byte starts another text. */
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
+    char *texts = calloc(size + 1, 1);
+    FUZZ_MUST(texts);
+    if (size > 0) {
+        memcpy(texts, bytes, size);
+    }
+    for (const char *text = texts; text <= texts + size; text += strlen(text) + 1) {
+        try_file(text);
+        try_body(text);
+    }
+    free(texts);
+    return 0;
+}
