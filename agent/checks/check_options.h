@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64 };
+enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64, CHECK_TIMEOUT_MIN_MS = 10 };
 
 /* 0 and "" mean that the option was not given. */
 struct check_options {
@@ -37,5 +37,8 @@ bool check_options_need_http(const struct check_options *options);
 
 /* Returns true if an HTTP response with this status passes. */
 bool check_options_accept(const struct check_options *options, unsigned status);
+
+/* Returns true if this status is a warning, whether it is accepted or not. */
+bool check_options_warn(const struct check_options *options, unsigned status);
 
 #endif

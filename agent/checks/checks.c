@@ -1,8 +1,10 @@
 #include "agent/checks/checks.h"
 
 #include "agent/checks/attempt.h"
+#include "agent/checks/curl.h"
 #include "agent/programs/invocation.h"
 #include "agent/programs/program.h"
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
 
@@ -12,13 +14,14 @@
 
 enum {
     LATE_MS = 500, /* a result this long after the timeout says nothing about the service */
+    NAMED_EVERY_MIN_MS = 1000,
     REASON_SIZE = 400
 };
 
 /* What a check is doing, and so what its timer waits for. */
 enum check_phase {
     CHECK_NEW,      /* the first run */
-    CHECK_WAITING,  /* the next run */
+    CHECK_WAITING,  /* the next run, or the end of the TTL */
     CHECK_RUNNING,  /* the timeout of the run */
     CHECK_ABORTING, /* the run timed out and has not ended yet: the time at which the next run would be due */
     CHECK_OUTDATED  /* the same for a run that began before checks_restart. The next run follows at once */
@@ -26,16 +29,20 @@ enum check_phase {
 
 struct check {
     struct list_link link;
-    struct checks *checks;  /* NULL: the check was removed, and is closing */
-    char *text;             /* the target */
-    struct target target;   /* points into the text. Its options include the defaults */
+    struct checks *checks; /* NULL: the check was removed, and is closing */
+    char *id;
+    char *text;             /* the target; NULL: it is a named check */
+    json_t *object;         /* of a named check */
+    char *report;           /* the output of a TTL check's last report; NULL: there is none, or it has expired */
+    struct target target;   /* points into the text or the object. Its options include the defaults */
     struct target resolved; /* the target of the last run */
     enum check_phase phase;
     struct health health;
     uv_timer_t timer;
     struct attempt *attempt; /* the current run; NULL: there is none */
-    uint64_t began_ms;       /* when the last run started */
+    uint64_t began_ms;       /* when the last run, or the TTL, started */
     uint64_t starting_ms;    /* when the grace period started */
+    uint64_t failing_ms;     /* when the check started to fail */
     bool is_hindered;        /* the agent could not carry out the last run */
     bool is_closed;          /* the timer */
     char reason[REASON_SIZE];
@@ -56,7 +63,10 @@ enum health_state checks_state(const struct checks *checks) {
     if (has_check_in(checks, HEALTH_FAILING)) {
         return HEALTH_FAILING;
     }
-    return has_check_in(checks, HEALTH_UNKNOWN) ? HEALTH_UNKNOWN : HEALTH_PASSING;
+    if (has_check_in(checks, HEALTH_UNKNOWN)) {
+        return HEALTH_UNKNOWN;
+    }
+    return has_check_in(checks, HEALTH_WARNING) ? HEALTH_WARNING : HEALTH_PASSING;
 }
 
 const char *checks_reason(const struct checks *checks) {
@@ -77,6 +87,20 @@ static void log_change(const struct check *check) {
         checks->host->label(checks->context, label);
         log_write(checks->host->log, SELKIE_LOG_WARNING, "the service %s is %sfailing: %s", label,
                   is_cause ? "" : "still ", is_cause ? check->reason : checks_reason(checks));
+    }
+}
+
+static void note_change(struct check *check) {
+    check->checks->version++;
+    check->failing_ms = uv_now(check->checks->host->loop);
+    log_change(check);
+}
+
+/* Sets a state that no run has found. */
+static void set_state(struct check *check, enum health_state state) {
+    if (check->health.state != state) {
+        check->health = (struct health){.state = state};
+        note_change(check);
     }
 }
 
@@ -111,8 +135,11 @@ static void record_result(struct check *check, enum health_result result, const 
         set_reason(check, failure);
         result = is_in_grace_period(check) ? RESULT_NONE : result;
     }
-    if (health_add(&check->health, result, check->target.options.failures)) {
-        log_change(check);
+    if (result == RESULT_WARNED) {
+        set_reason(check, failure);
+    }
+    if (health_add(&check->health, result, check->target.options.failures, check->target.options.successes)) {
+        note_change(check);
     }
     checks->host->checked(checks->context);
 }
@@ -129,7 +156,10 @@ static void enter_phase(struct check *check, enum check_phase phase, uint64_t ti
 
 static void free_if_done(struct check *check) {
     if (check->is_closed && check->attempt == NULL) {
+        free(check->id);
         free(check->text);
+        json_decref(check->object);
+        free(check->report);
         free(check);
     }
 }
@@ -139,8 +169,19 @@ static uint64_t timeout_ms(const struct check *check) {
     return options->timeout_ms != 0 ? options->timeout_ms : health_timeout_ms(options->every_ms);
 }
 
+/* Named checks keep their interval after a failure: there may be a thousand of them, each starting curl. */
 static uint64_t pause_ms(const struct check *check) {
-    return health_pause_ms(&check->health, check->target.options.every_ms);
+    uint64_t every_ms = check->target.options.every_ms;
+    if (check->target.kind == TARGET_TTL) {
+        return check->target.ttl_ms;
+    }
+    return check->object != NULL ? max_u64(every_ms, NAMED_EVERY_MIN_MS) : health_pause_ms(&check->health, every_ms);
+}
+
+/* Returns when the check will have failed for too long, or UINT64_MAX. */
+static uint64_t removal_ms(const struct check *check) {
+    uint64_t after_ms = check->target.options.remove_after_ms;
+    return check->health.state == HEALTH_FAILING && after_ms != 0 ? check->failing_ms + after_ms : UINT64_MAX;
 }
 
 /* A failure can come so late that the machine or this process must have been paused. */
@@ -150,7 +191,8 @@ static enum health_result classify_failure(const struct check *check) {
 }
 
 static void schedule_next_run(struct check *check) {
-    uint64_t now_ms = uv_now(check->checks->host->loop), next_ms = check->began_ms + pause_ms(check);
+    uint64_t now_ms = uv_now(check->checks->host->loop);
+    uint64_t next_ms = min_u64(check->began_ms + pause_ms(check), removal_ms(check));
     enter_phase(check, CHECK_WAITING, next_ms > now_ms ? next_ms - now_ms : 0);
 }
 
@@ -180,7 +222,11 @@ static void start_run(struct check *check) {
     if (check->target.kind != TARGET_PROGRAM) {
         const struct target_instance instance = host->locate(checks->context);
         target_resolve(&check->resolved, &instance);
-        mistake = check->resolved.port == 0 ? "the service has no port: add the tag `port`" : NULL;
+        check->resolved.options.timeout_ms = timeout_ms(check);
+        /* A registration of version 0.3 may check its own IP address, even a link-local one. */
+        check->resolved.is_restricted =
+            check->object != NULL || (check->target.hides_body && instance.host != NULL && instance.host[0] != '\0');
+        mistake = check->resolved.port == 0 ? "the service has no port: add the tag `port`" : mistake;
     }
     if (mistake != NULL) {
         record_result(check, RESULT_FAILED, mistake);
@@ -201,12 +247,48 @@ static void record_timeout(struct check *check, enum health_result result) {
     enter_phase(check, CHECK_ABORTING, pause_ms(check));
 }
 
+static void start_ttl(struct check *check, enum health_state state, const char *reason, char *report) {
+    free(check->report);
+    check->report = report;
+    check->began_ms = uv_now(check->checks->host->loop);
+    set_reason(check, reason);
+    set_state(check, state);
+    schedule_next_run(check);
+}
+
+/* After a pause of the machine or this process, the reports that were sent in time are still waiting to be read. */
+static void expire_ttl(struct check *check) {
+    struct checks *checks = check->checks;
+    bool is_late = uv_now(checks->host->loop) - check->began_ms > check->target.ttl_ms + LATE_MS;
+    if (is_late && !check->health.was_late) {
+        check->health.was_late = true;
+        enter_phase(check, CHECK_WAITING, TARGET_TTL_MIN_MS);
+        return;
+    }
+    start_ttl(check, HEALTH_FAILING, "TTL expired", NULL);
+    checks->host->checked(checks->context);
+}
+
+/* Returns true if the host has removed the check, as it should. */
+static bool remove_if_overdue(struct check *check) {
+    const struct checks *checks = check->checks;
+    uint64_t now_ms = uv_now(checks->host->loop);
+    if (removal_ms(check) <= now_ms) {
+        check->failing_ms = now_ms;
+        checks->host->failed_too_long(checks->context);
+    }
+    return check->checks == NULL;
+}
+
 static void on_timer(uv_timer_t *timer) {
     struct check *check = timer->data;
+    if (remove_if_overdue(check)) {
+        return;
+    }
     switch (check->phase) {
     case CHECK_NEW:
     case CHECK_WAITING:
-        start_run(check);
+        (check->target.kind == TARGET_TTL ? expire_ttl : start_run)(check);
         break;
     case CHECK_RUNNING:
         if (!attempt_conclude(check->attempt)) {
@@ -229,6 +311,10 @@ static void abort_run(const struct check *check) {
 
 void checks_restart(struct checks *checks) {
     LIST_EACH (check, &checks->list, struct check, link) {
+        if (check->target.kind == TARGET_TTL) {
+            continue;
+        }
+        checks->version++;
         check->health = (struct health){.state = HEALTH_UNKNOWN};
         check->reason[0] = '\0';
         check->starting_ms = uv_now(checks->host->loop);
@@ -238,6 +324,9 @@ void checks_restart(struct checks *checks) {
         } else {
             enter_phase(check, CHECK_NEW, 0);
         }
+    }
+    if (checks_state(checks) != HEALTH_UNKNOWN) { /* only TTL checks can have a verdict now */
+        checks->host->checked(checks->context);
     }
 }
 
@@ -257,43 +346,129 @@ static void warn_of_program(const struct check *check) {
     invocation_free(&invocation);
 }
 
-static void read_target(struct check *check, const struct check_options *defaults) {
-    struct error ignored; /* the text was validated */
-    (void)target_read(&check->target, check->text, &ignored);
-    check_options_inherit(&check->target.options, defaults);
+static void read_target(struct check *check, const struct check_set *set) {
+    struct error ignored; /* the definition was validated */
+    (void)(check->text != NULL ? target_read(&check->target, check->text, &ignored)
+                               : named_check_read(&check->target, check->object, &ignored));
+    check_options_inherit(&check->target.options, &set->defaults);
+    check->target.hides_body = set->is_registered;
 }
 
-static struct check *new_check(struct checks *checks, const char *text, const struct check_options *defaults,
-                               uint64_t delay_ms) {
-    struct check *check = memory_zeroed(1, sizeof *check);
-    check->checks = checks;
-    check->text = memory_copy(text);
-    check->starting_ms = uv_now(checks->host->loop);
-    read_target(check, defaults);
-    (void)uv_timer_init(checks->host->loop, &check->timer);
+/* A client that registers again may change a check, and expects its instance to stay in rotation. Nor must that extend
+ * a TTL. */
+static void inherit_state(struct check *check, struct check *old) {
+    check->health = old->health;
+    check->began_ms = old->began_ms;
+    check->starting_ms = old->starting_ms;
+    check->failing_ms = old->failing_ms;
+    check->report = old->report;
+    old->report = NULL;
+    memcpy(check->reason, old->reason, sizeof check->reason);
+}
+
+/* `old` had the same ID, and may be NULL. */
+static void start_check(struct check *check, struct check *old, uint64_t delay_ms) {
+    check->starting_ms = check->began_ms = check->failing_ms = uv_now(check->checks->host->loop);
+    check->health.state = check->target.initial_state;
+    check->resolved = check->target;
+    if (old != NULL && old->object != NULL && check->object != NULL && old->target.kind == check->target.kind) {
+        inherit_state(check, old);
+    }
+    (void)uv_timer_init(check->checks->host->loop, &check->timer);
     check->timer.data = check;
-    enter_phase(check, CHECK_NEW, delay_ms);
+    if (check->target.kind == TARGET_TTL) {
+        schedule_next_run(check);
+    } else {
+        enter_phase(check, CHECK_NEW, delay_ms);
+    }
     if (check->target.kind == TARGET_PROGRAM) {
         warn_of_program(check);
     }
-    return check;
 }
 
-/* The interval may have changed. */
-static void update_check(struct check *check, const struct check_options *defaults) {
-    read_target(check, defaults);
-    if (check->phase == CHECK_WAITING) {
-        schedule_next_run(check);
-    }
-}
-
-static struct check *find_check(const struct list *list, const char *text) {
+static struct check *find_by_id(const struct list *list, const char *id) {
     LIST_EACH (check, list, struct check, link) {
-        if (strcmp(check->text, text) == 0) {
+        if (strcmp(check->id, id) == 0) {
             return check;
         }
     }
     return NULL;
+}
+
+static struct check *find_by_text(const struct list *list, const char *text) {
+    LIST_EACH (check, list, struct check, link) {
+        if (check->text != NULL && strcmp(check->text, text) == 0) {
+            return check;
+        }
+    }
+    return NULL;
+}
+
+/* The state of checks_replace. */
+struct replacement {
+    struct checks *checks;
+    const struct check_set *set;
+    struct list before; /* the checks that have not been kept so far */
+    uint64_t delay_ms;
+    size_t number; /* the last in a default ID; SIZE_MAX: there is only one check, which needs none */
+};
+
+static bool is_given_id(const json_t *named, const char *id) {
+    for (size_t i = 0; i < json_array_size(named); i++) {
+        if (strcmp(json_text_of(json_array_get(named, i), "id"), id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static char *make_id(struct replacement *replacement, const char *given) {
+    char id[CHECK_ID_MAX + 1];
+    if (given[0] != '\0') {
+        return memory_copy(given);
+    }
+    do {
+        int length = snprintf(id, sizeof id, "service:%.270s", replacement->set->instance_id);
+        if (replacement->number != SIZE_MAX) {
+            snprintf(id + length, sizeof id - (size_t)length, ":%zu", ++replacement->number);
+        }
+    } while (is_given_id(replacement->set->named, id));
+    return memory_copy(id);
+}
+
+static json_t *copy_object(const json_t *object) {
+    json_t *copy = json_deep_copy(object);
+    if (copy == NULL) {
+        memory_exhausted();
+    }
+    return copy;
+}
+
+/* Adds the check with this target, or else with this object. */
+static void add_check(struct replacement *replacement, const char *text, const json_t *object) {
+    struct checks *checks = replacement->checks;
+    char *id = make_id(replacement, json_text_of(object, "id"));
+    struct check *old = text != NULL ? find_by_text(&replacement->before, text) : find_by_id(&replacement->before, id);
+    bool is_kept = old != NULL && (text != NULL || json_equal(old->object, object));
+    struct check *check = is_kept ? old : memory_zeroed(1, sizeof *check);
+    checks->version += !is_kept || strcmp(old->id, id) != 0;
+    free(check->id);
+    check->id = id;
+    if (is_kept) {
+        list_remove(&replacement->before, &check->link);
+    } else {
+        check->checks = checks;
+        check->text = text != NULL ? memory_copy(text) : NULL;
+        check->object = text == NULL ? copy_object(object) : NULL;
+        checks->host->named_count += text == NULL;
+    }
+    list_append(&checks->list, &check->link);
+    read_target(check, replacement->set);
+    if (!is_kept) {
+        start_check(check, old, replacement->delay_ms);
+    } else if (check->phase == CHECK_WAITING) { /* the interval may have changed */
+        schedule_next_run(check);
+    }
 }
 
 static void on_closed(uv_handle_t *timer) {
@@ -304,30 +479,113 @@ static void on_closed(uv_handle_t *timer) {
 
 static void close_checks(struct list *list) {
     for (struct check *check; (check = LIST_POP(list, struct check, link)) != NULL;) {
+        check->checks->version++;
+        check->checks->host->named_count -= check->object != NULL;
         check->checks = NULL;
         abort_run(check);
         uv_close((uv_handle_t *)&check->timer, on_closed);
     }
 }
 
+void checks_replace(struct checks *checks, const struct check_set *set, uint64_t delay_ms) {
+    size_t target_count = 0, named_count = json_array_size(set->named);
+    while (set->targets[target_count] != NULL) {
+        target_count++;
+    }
+    struct replacement replacement = {checks, set, checks->list, delay_ms,
+                                      target_count + named_count == 1 ? SIZE_MAX : 0};
+    SELKIE_ASSERT(set->defaults.every_ms > 0);
+    checks->list = (struct list){0};
+    for (size_t i = 0; i < target_count; i++) {
+        add_check(&replacement, set->targets[i], NULL);
+    }
+    for (size_t i = 0; i < named_count; i++) {
+        add_check(&replacement, NULL, json_array_get(set->named, i));
+    }
+    close_checks(&replacement.before);
+}
+
 void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
                 uint64_t delay_ms) {
-    struct list before = checks->list;
-    SELKIE_ASSERT(defaults->every_ms > 0);
-    checks->list = (struct list){0};
-    for (; *targets != NULL; targets++) {
-        struct check *check = find_check(&before, *targets);
-        if (check != NULL) {
-            list_remove(&before, &check->link);
-            update_check(check, defaults);
-        } else {
-            check = new_check(checks, *targets, defaults, delay_ms);
-        }
-        list_append(&checks->list, &check->link);
+    checks_replace(checks, &(struct check_set){.targets = targets, .defaults = *defaults, .instance_id = ""}, delay_ms);
+}
+
+bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named,
+                  struct error *error) {
+    size_t count = host->named_count + json_array_size(named);
+    for (const struct check *check = NULL; checks != NULL && (check = checks_next(checks, check)) != NULL;) {
+        count -= check->object != NULL;
     }
-    close_checks(&before);
+    if (count > NAMED_CHECKS_MAX) {
+        return error_set(error, "an agent runs at most %d named checks, and this would make %zu", NAMED_CHECKS_MAX,
+                         count);
+    }
+    const char *problem = named_checks_use_tls(named) ? curl_check() : NULL;
+    return problem == NULL || error_set(error, "%s", problem);
 }
 
 void checks_stop(struct checks *checks) {
     close_checks(&checks->list);
+}
+
+/* ---- Single checks ---- */
+
+const struct check *checks_next(const struct checks *checks, const struct check *last) {
+    return last != NULL ? LIST_AFTER(last, const struct check, link) : LIST_FRONT(&checks->list, struct check, link);
+}
+
+struct check *checks_find(const struct checks *checks, const char *id) {
+    return find_by_id(&checks->list, id);
+}
+
+struct check_view check_describe(const struct check *check) {
+    static const char *const types[] = {
+        [TARGET_PROGRAM] = "script", [TARGET_TCP] = "tcp", [TARGET_HTTP] = "http", [TARGET_TTL] = "ttl"};
+    const char *name = json_text_of(check->object, "name");
+    const char *reason = check->health.state != HEALTH_PASSING ? check->reason : "";
+    return (struct check_view){.id = check->id,
+                               .name = name[0] != '\0' ? name : check->id,
+                               .notes = json_text_of(check->object, "notes"),
+                               .type = types[check->target.kind],
+                               .output = check->report != NULL ? check->report : reason,
+                               .state = check->health.state};
+}
+
+/* The output stays out of the reason, which the log and other members see. */
+bool check_report(struct check *check, enum health_state state, const char *output, struct error *error) {
+    struct checks *checks = check->checks;
+    if (check->target.kind != TARGET_TTL) {
+        return error_set(error, "\"%s\" is not a TTL check: the agent runs it itself", check->id);
+    }
+    output = output != NULL ? output : "";
+    size_t length = strnlen(output, CHECK_OUTPUT_MAX);
+    while (length > 0 && (output[length] & 0xc0) == 0x80) { /* the middle of a UTF-8 character */
+        length--;
+    }
+    check->health.was_late = false;
+    start_ttl(check, state, state == HEALTH_WARNING ? "reported a warning" : "reported a failure",
+              memory_copy_part(output, length));
+    checks->host->checked(checks->context);
+    return true;
+}
+
+json_t *checks_save(const struct checks *checks) {
+    json_t *saved = NULL;
+    LIST_EACH (check, &checks->list, const struct check, link) {
+        if (check->target.kind == TARGET_TTL && check->health.state != HEALTH_UNKNOWN) {
+            saved = saved != NULL ? saved : json_object();
+            json_put(saved, check->id, json_text(check_status_name(check->health.state)));
+        }
+    }
+    return saved;
+}
+
+void checks_restore(struct checks *checks, const json_t *saved) {
+    enum health_state state;
+    struct error ignored;
+    LIST_EACH (check, &checks->list, struct check, link) {
+        if (check->target.kind == TARGET_TTL && check_status_read(&state, json_text_of(saved, check->id), &ignored)) {
+            start_ttl(check, state, "no report since the agent started", NULL);
+        }
+    }
 }

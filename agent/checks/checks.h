@@ -94,7 +94,8 @@ bool check_report(struct check *check, enum health_state state, const char *outp
 /* Returns the states of the TTL checks by ID, such as {"service:web": "passing"}, or NULL if none has a state. */
 json_t *checks_save(const struct checks *checks);
 
-/* After a restart of the agent: gives TTL checks their saved states for one TTL. Ignores anything else in `saved`. */
+/* After a restart of the agent: gives TTL checks their saved states for one TTL. Ignores anything else in `saved`.
+ * Calls no callback. */
 void checks_restore(struct checks *checks, const json_t *saved);
 
 /* ---- Stopping ---- */

@@ -2,10 +2,10 @@
 
 #include "agent/base/background.h"
 #include "agent/base/redact.h"
+#include "agent/checks/curl.h"
 #include "agent/http/parser.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
-#include "selkie/selkie.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -37,6 +37,8 @@ struct connection {
     uv_timer_t body_timer;
     uv_connect_t connect;
     uv_write_t write;
+    struct program_run *curl; /* while it runs. It uses no socket of the connection */
+    bool has_host_name;       /* and not an address or localhost */
     char *request;
     struct http_message *response;
     enum health_result result;
@@ -108,15 +110,21 @@ static char *reason_in_body(const struct target *target, const char *body) {
     return reason;
 }
 
-static void evaluate_response(struct connection *connection) {
-    size_t size;
-    unsigned status = http_message_status(connection->response);
-    char *reason = reason_in_body(connection->target, http_message_body(connection->response, &size));
-    connection->result = check_options_accept(&connection->target->options, status) ? RESULT_PASSED : RESULT_FAILED;
+static void evaluate_status(struct connection *connection, unsigned status, const char *body) {
+    const struct target *target = connection->target;
+    char *reason = reason_in_body(target, target->hides_body ? "" : body);
+    connection->result = check_options_accept(&target->options, status) ? RESULT_PASSED : RESULT_FAILED;
+    connection->result = check_options_warn(&target->options, status) ? RESULT_WARNED : connection->result;
     snprintf(connection->failure, sizeof connection->failure, "HTTP %u%s%s", status, *reason != '\0' ? ": " : "",
              reason);
     free(reason);
     finish(connection);
+}
+
+static void evaluate_response(struct connection *connection) {
+    size_t size;
+    evaluate_status(connection, http_message_status(connection->response),
+                    http_message_body(connection->response, &size));
 }
 
 /* An interim response, such as 103, decides nothing. */
@@ -163,17 +171,22 @@ static void on_written(uv_write_t *write, int status) {
     (void)status;
 }
 
+static void put_header_line(char **request, const char *name, const char *value) {
+    memory_append(request, "\r\n", name);
+    memory_append(request, "", ": ");
+    memory_append(request, "", value);
+}
+
 static void send_request(struct connection *connection) {
-    static const char format[] =
-        "GET %s%.*s HTTP/1.1\r\nHost: %s\r\nUser-Agent: selkie/%s\r\nAccept: */*\r\nConnection: close\r\n\r\n";
     const struct target *target = connection->target;
-    char authority[TARGET_AUTHORITY_SIZE];
-    const char *host = target->options.host[0] != '\0' ? target->options.host : target_authority(target, authority);
-    size_t size = sizeof format + target->path_length + strlen(host) + strlen(selkie_version());
+    size_t size = sizeof "HEAD / HTTP/1.1" + target->path_length;
     connection->request = memory_resize(NULL, size, 1);
-    int length = snprintf(connection->request, size, format, target->path[0] == '/' ? "" : "/",
-                          (int)target->path_length, target->path, host, selkie_version());
-    uv_buf_t request = uv_buf_init(connection->request, (unsigned)length);
+    snprintf(connection->request, size, "%s %s%.*s HTTP/1.1",
+             target->options.method[0] != '\0' ? target->options.method : "GET", target->path[0] == '/' ? "" : "/",
+             (int)target->path_length, target->path);
+    target_put_headers(target, &connection->request, put_header_line);
+    memory_append(&connection->request, "\r\n", "Connection: close\r\n\r\n");
+    uv_buf_t request = uv_buf_init(connection->request, (unsigned)strlen(connection->request));
     uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
     connection->response = http_message_new(HTTP_IS_RESPONSE, BODY_MAX);
     int failed = connection->response == NULL ? UV_ENOMEM : uv_read_start(stream, provide_buffer, on_response);
@@ -183,6 +196,32 @@ static void send_request(struct connection *connection) {
     if (failed != 0) {
         fail_with_error(connection, failed);
     }
+}
+
+/* ---- HTTPS ---- */
+
+static void on_curl_done(void *context, const struct curl_end *end) {
+    struct connection *connection = context;
+    connection->curl = NULL;
+    if (!end->is_unreachable) {
+        connection->next = connection->found.count;
+    }
+    if (end->error != 0) {
+        fail_with_error(connection, end->error);
+    } else if (end->status != 0) {
+        evaluate_status(connection, end->status, "");
+    } else {
+        fail(connection, end->failure);
+    }
+}
+
+/* Certificates rarely name an address, so the Host header stands in for one. */
+static void start_curl(struct connection *connection, const struct sockaddr_storage *address) {
+    const struct target *target = connection->target;
+    char authority[TARGET_AUTHORITY_SIZE];
+    bool uses_header = !connection->has_host_name && target->options.host[0] != '\0';
+    const char *name = uses_header ? target->options.host : target_authority(target, authority);
+    connection->curl = curl_start(connection->tcp.loop, target, name, address, on_curl_done, connection);
 }
 
 /* ---- Connecting ---- */
@@ -214,9 +253,16 @@ static void on_connected(uv_connect_t *connect, int status) {
 }
 
 static void try_next(struct connection *connection) {
-    const struct sockaddr *address = (const struct sockaddr *)&connection->found.addresses[connection->next++];
+    const struct sockaddr_storage *address = &connection->found.addresses[connection->next++];
+    int failed = 0;
     connection->tcp.data = connection->connect.data = connection;
-    int failed = uv_tcp_connect(&connection->connect, &connection->tcp, address, on_connected);
+    if (connection->target->is_restricted && target_refuses_address(address)) {
+        fail(connection, TARGET_REFUSAL);
+    } else if (connection->target->uses_tls) {
+        start_curl(connection, address);
+    } else {
+        failed = uv_tcp_connect(&connection->connect, &connection->tcp, (const struct sockaddr *)address, on_connected);
+    }
     if (failed != 0) {
         fail_with_error(connection, failed);
     }
@@ -295,6 +341,7 @@ struct connection *connection_start(uv_loop_t *loop, const struct target *target
         return connection;
     }
     char text[TARGET_HOST_SIZE + 10];
+    connection->has_host_name = true;
     snprintf(text, sizeof text, "%s %u", target->host, target->port);
     int failed = background_start(loop, look_up, text, on_found, connection);
     if (failed != 0) {
@@ -312,7 +359,9 @@ bool connection_conclude(struct connection *connection) {
 
 void connection_stop(struct connection *connection) {
     connection->is_stopped = true;
-    if (connection->next > 0) {
+    if (connection->curl != NULL) {
+        program_abort(connection->curl);
+    } else if (connection->next > 0) {
         finish(connection);
     }
 }

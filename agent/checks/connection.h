@@ -1,4 +1,4 @@
-/* TCP and HTTP health checks: connects to a service and, for HTTP, sends a request. */
+/* TCP, HTTP and HTTPS health checks: connects to a service and, for HTTP, sends a request. */
 #ifndef SELKIE_AGENT_CHECKS_CONNECTION_H
 #define SELKIE_AGENT_CHECKS_CONNECTION_H
 
@@ -21,7 +21,7 @@ struct connection *connection_start(uv_loop_t *loop, const struct target *target
 /* Stops waiting for the body of a response. Returns false if there is no result yet. */
 bool connection_conclude(struct connection *connection);
 
-/* Aborts the check. Only a name resolution in progress delays `ended`. */
+/* Aborts the check. Only a name resolution in progress, or curl, delays `ended`. */
 void connection_stop(struct connection *connection);
 
 #endif

@@ -12,14 +12,28 @@ static bool counts_as_failure(struct health *health, enum health_result result) 
     return !is_excused;
 }
 
-bool health_add(struct health *health, enum health_result result, unsigned failures) {
-    enum health_state before = health->state;
-    health->is_urgent = result != RESULT_PASSED;
-    if (result == RESULT_PASSED) {
-        *health = (struct health){.state = HEALTH_PASSING};
-    } else if (result != RESULT_NONE && before != HEALTH_FAILING && counts_as_failure(health, result) &&
-               ++health->failures >= (failures != 0 ? failures : FAILURES_DEFAULT)) {
+static void add_success(struct health *health, enum health_state state, unsigned successes) {
+    bool is_in_rotation = health->state == HEALTH_PASSING || health->state == HEALTH_WARNING;
+    *health = (struct health){.state = health->state, .successes = health->successes + 1};
+    if (is_in_rotation || health->successes >= successes) {
+        *health = (struct health){.state = state};
+    }
+}
+
+static void add_failure(struct health *health, unsigned failures) {
+    health->successes = 0;
+    if (health->state != HEALTH_FAILING && ++health->failures >= (failures != 0 ? failures : FAILURES_DEFAULT)) {
         health->state = HEALTH_FAILING;
+    }
+}
+
+bool health_add(struct health *health, enum health_result result, unsigned failures, unsigned successes) {
+    enum health_state before = health->state;
+    health->is_urgent = true;
+    if (result == RESULT_PASSED || result == RESULT_WARNED) {
+        add_success(health, result == RESULT_PASSED ? HEALTH_PASSING : HEALTH_WARNING, successes);
+    } else if (result != RESULT_NONE && counts_as_failure(health, result)) {
+        add_failure(health, failures);
     }
     return health->state != before;
 }

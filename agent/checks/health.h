@@ -9,7 +9,8 @@ enum health_result {
     RESULT_PASSED,
     RESULT_FAILED,
     RESULT_LATE, /* it failed, but long after its timeout: the machine or this process was paused */
-    RESULT_NONE  /* the run says nothing about the service, for example because the agent has no file descriptors */
+    RESULT_NONE, /* the run says nothing about the service, for example because the agent has no file descriptors */
+    RESULT_WARNED
 };
 
 enum health_state { HEALTH_UNKNOWN, HEALTH_PASSING, HEALTH_FAILING, HEALTH_WARNING /* still in rotation */ };
@@ -17,14 +18,14 @@ enum health_state { HEALTH_UNKNOWN, HEALTH_PASSING, HEALTH_FAILING, HEALTH_WARNI
 /* Starts zero-initialized. */
 struct health {
     enum health_state state;
-    unsigned failures; /* consecutive */
+    unsigned failures, successes; /* consecutive. A warning is a success */
     bool was_late;
     bool is_urgent; /* the last result was not a pass */
 };
 
-/* Records a result. It takes `failures` consecutive failures to fail; 0 means the default. Returns true if the state
- * changed. */
-bool health_add(struct health *health, enum health_result result, unsigned failures);
+/* Records a result. It takes `failures` consecutive failures to fail, and `successes` to get into rotation; 0 means the
+ * default. Returns true if the state changed. */
+bool health_add(struct health *health, enum health_result result, unsigned failures, unsigned successes);
 
 /* Returns the time from the start of the last check to the start of the next. It is shorter after a failure, so that
  * both the failure and the recovery of a service are detected quickly. */

@@ -16,6 +16,8 @@ bool named_checks_validate(json_t *list, struct error *error);
  * connect to the instance. */
 bool named_checks_name_host(const json_t *list);
 
+bool named_checks_use_tls(const json_t *list);
+
 /* Reads one object. The target points into it. */
 bool named_check_read(struct target *target, json_t *object, struct error *error);
 

@@ -1,11 +1,14 @@
 #include "agent/checks/target.h"
 
 #include "agent/base/redact.h"
+#include "agent/checks/curl.h"
 #include "agent/programs/invocation.h"
 #include "agent/settings/address_text.h"
 #include "agent/supervisor/executable.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
+#include "cli/value.h"
+#include "selkie/selkie.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +19,7 @@
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-enum { HTTP_PORT_OF_URLS = 80 };
+enum { HTTP_PORT_OF_URLS = 80, HTTPS_PORT_OF_URLS = 443 };
 
 /* ---- Hosts ---- */
 
@@ -154,7 +157,8 @@ static bool read_http(struct target *target, const char *authority, struct error
             return error_set(error, "the URL has a character that must be percent-encoded, such as %%20 for a space");
         }
     }
-    if (memchr(authority, '@', length) == NULL && read_host_port(target, authority, length, HTTP_PORT_OF_URLS, error)) {
+    uint16_t default_port = target->uses_tls ? HTTPS_PORT_OF_URLS : HTTP_PORT_OF_URLS;
+    if (memchr(authority, '@', length) == NULL && read_host_port(target, authority, length, default_port, error)) {
         return true;
     }
     if (strchr(authority, '@') !=
@@ -162,6 +166,14 @@ static bool read_http(struct target *target, const char *authority, struct error
         return error_set(error, "credentials in the URL are not supported: use a program, such as curl -fsS URL");
     }
     return false;
+}
+
+static bool read_ttl(struct target *target, const char *text, struct error *error) {
+    uint64_t us = 0;
+    target->kind = TARGET_TTL;
+    bool good = parse_duration(text, &us, error);
+    target->ttl_ms = us / 1000;
+    return good && (target->ttl_ms >= TARGET_TTL_MIN_MS || error_set(error, "a TTL of at least 1s is expected"));
 }
 
 static bool read_program(struct target *target, const char *text, struct error *error) {
@@ -186,9 +198,12 @@ static bool read_kind(struct target *target, const char *text, struct error *err
     if (text[strspn(text, " ")] == '\0') {
         return error_set(error, "a program, tcp:HOST:PORT or http://HOST:PORT/PATH is expected");
     }
-    if (skip_prefix(text, "https://") != NULL) {
-        return error_set(error, "HTTP checks do not support TLS: use a program, such as curl -fsS %.*s",
-                         redact_length(text), text);
+    if ((rest = skip_prefix(text, "ttl:")) != NULL) {
+        return read_ttl(target, rest, error);
+    }
+    if ((rest = skip_prefix(text, "https://")) != NULL) {
+        target->uses_tls = true;
+        return read_http(target, rest, error);
     }
     if ((rest = skip_prefix(text, "http://")) != NULL) {
         return read_http(target, rest, error);
@@ -216,7 +231,8 @@ bool target_read(struct target *target, const char *text, struct error *error) {
     }
     return read_kind(target, text, error) &&
            (target->kind == TARGET_HTTP || !check_options_need_http(&target->options) ||
-            error_set(error, "the options host and status only apply to HTTP checks"));
+            error_set(error,
+                      "the options host, status, warning-status, method and verify-tls only apply to HTTP checks"));
 }
 
 /* ---- Using ---- */
@@ -230,7 +246,9 @@ void target_resolve(struct target *target, const struct target_instance *instanc
     if (target->host[0] != '\0') {
         return;
     }
-    if (instance->has_own_address || !(instance->is_behind_nat || is_other_port)) {
+    if (instance->host != NULL && instance->host[0] != '\0') {
+        snprintf(target->host, sizeof target->host, "%s", instance->host);
+    } else if (instance->has_own_address || !(instance->is_behind_nat || is_other_port)) {
         (void)address_text_format_ip(&instance->address, target->host);
     } else {
         memcpy(target->host, "localhost", sizeof "localhost");
@@ -242,6 +260,48 @@ const char *target_authority(const struct target *target, char text[TARGET_AUTHO
     snprintf(text, TARGET_AUTHORITY_SIZE, "%s%s%s:%u", is_ipv6 ? "[" : "", target->host, is_ipv6 ? "]" : "",
              target->port);
     return text;
+}
+
+bool target_refuses_address(const struct sockaddr_storage *address) {
+    const struct in6_addr *v6 = &((const struct sockaddr_in6 *)address)->sin6_addr;
+    const uint8_t *v4 = (const uint8_t *)&((const struct sockaddr_in *)address)->sin_addr;
+    if (address->ss_family == AF_INET6) {
+        if (!IN6_IS_ADDR_V4MAPPED(v6)) {
+            return IN6_IS_ADDR_LINKLOCAL(v6) || IN6_IS_ADDR_MULTICAST(v6);
+        }
+        v4 = v6->s6_addr + 12;
+    }
+    return (v4[0] == 169 && v4[1] == 254) || (v4[0] >= 224 && v4[0] <= 239);
+}
+
+bool target_has_refused_host(const struct target *target) {
+    struct sockaddr_storage address;
+    return (uv_ip4_addr(target->host, 0, (struct sockaddr_in *)&address) == 0 ||
+            uv_ip6_addr(target->host, 0, (struct sockaddr_in6 *)&address) == 0) &&
+           target_refuses_address(&address);
+}
+
+void target_put_headers(const struct target *target, char **out,
+                        void (*put)(char **out, const char *name, const char *value)) {
+    char text[TARGET_AUTHORITY_SIZE];
+    bool has_agent = false, has_accept = false;
+    const char *name;
+    json_t *values;
+    put(out, "Host", target->options.host[0] != '\0' ? target->options.host : target_authority(target, text));
+    json_object_foreach(target->headers, name, values) {
+        has_agent = has_agent || strcasecmp(name, "User-Agent") == 0;
+        has_accept = has_accept || strcasecmp(name, "Accept") == 0;
+        for (size_t i = 0; strcasecmp(name, "Host") != 0 && i < json_array_size(values); i++) {
+            put(out, name, json_string_value(json_array_get(values, i)));
+        }
+    }
+    if (!has_agent) {
+        snprintf(text, sizeof text, "selkie/%s", selkie_version());
+        put(out, "User-Agent", text);
+    }
+    if (!has_accept) {
+        put(out, "Accept", "*/*");
+    }
 }
 
 size_t target_query_offset(const struct target *target) {
@@ -256,12 +316,16 @@ char *target_public_name(const struct target *target) {
         invocation_free(&invocation);
         return name;
     }
+    if (target->kind == TARGET_TTL) {
+        return memory_copy("TTL check");
+    }
     char authority[TARGET_AUTHORITY_SIZE];
+    const char *scheme = target->uses_tls ? "https://" : "http://";
     size_t length = target_query_offset(target);
-    size_t size = sizeof "http://" + sizeof authority + length;
+    size_t size = sizeof "https://" + sizeof authority + length;
     char *name = memory_resize(NULL, size, 1);
-    snprintf(name, size, "%s%s%.*s", target->kind == TARGET_TCP ? "tcp:" : "http://",
-             target_authority(target, authority), (int)length, target->path);
+    snprintf(name, size, "%s%s%.*s", target->kind == TARGET_TCP ? "tcp:" : scheme, target_authority(target, authority),
+             (int)length, target->path);
     return name;
 }
 
@@ -276,7 +340,7 @@ static bool looks_like_address(const char *word) {
 
 const char *target_mistake(const struct target *target) {
     if (target->kind != TARGET_PROGRAM) {
-        return NULL;
+        return target->uses_tls ? curl_check() : NULL;
     }
     struct invocation invocation = invocation_make(target->program, false);
     const char *mistake = NULL;

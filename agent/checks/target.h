@@ -4,23 +4,35 @@
 #define SELKIE_AGENT_CHECKS_TARGET_H
 
 #include "agent/checks/check_options.h"
+#include "agent/checks/health.h"
 #include "selkie/inet.h"
 
+#include <jansson.h>
 #include <stddef.h>
 
-enum target_kind { TARGET_PROGRAM, TARGET_TCP, TARGET_HTTP };
+#define TARGET_REFUSAL "a registered check may not connect to a link-local or multicast address"
+
+enum target_kind { TARGET_PROGRAM, TARGET_TCP, TARGET_HTTP, TARGET_TTL };
+
+enum { TARGET_TTL_MIN_MS = 1000 };
 
 enum { TARGET_HOST_SIZE = 254, TARGET_AUTHORITY_SIZE = TARGET_HOST_SIZE + sizeof "[]:65535" };
 
 struct target {
     enum target_kind kind;
     const char *program; /* with its arguments */
+    uint64_t ttl_ms;     /* how long a report lasts */
+    enum health_state initial_state;
     /* For TCP and HTTP: */
     char host[TARGET_HOST_SIZE]; /* a name, or an address without brackets; "": that of the instance */
     uint16_t port;               /* 0: that of the instance */
     bool is_port_only;           /* `tcp:PORT`, whose host depends on the instance; see target_resolve */
     const char *path;            /* with the query of the URL, `path_length` bytes long; "": / */
     size_t path_length;
+    bool uses_tls;
+    json_t *headers;    /* lists of values by name, or NULL. The Host header is in the options */
+    bool hides_body;    /* the result must not quote the response */
+    bool is_restricted; /* see target_refuses_address */
     struct check_options options;
 };
 
@@ -42,6 +54,17 @@ void target_resolve(struct target *target, const struct target_instance *instanc
 /* Writes HOST:PORT of a resolved target. Returns `text`. */
 const char *target_authority(const struct target *target, char text[TARGET_AUTHORITY_SIZE]);
 
+/* Returns true for link-local and multicast addresses, which a restricted target never connects to. The metadata
+ * services of clouds have link-local addresses, and trust whoever reaches them. */
+bool target_refuses_address(const struct sockaddr_storage *address);
+
+/* Returns true if the host is such an address. A name can only be judged once it is resolved. */
+bool target_has_refused_host(const struct target *target);
+
+/* Calls `put`, which appends to an allocated text, for each header of the request of a resolved target. */
+void target_put_headers(const struct target *target, char **out,
+                        void (*put)(char **out, const char *name, const char *value));
+
 /* Returns where the query begins in the path, or the length of the path. */
 size_t target_query_offset(const struct target *target);
 
@@ -49,7 +72,7 @@ size_t target_query_offset(const struct target *target);
  * frees the text. */
 char *target_public_name(const struct target *target);
 
-/* Returns why a program can never pass, as a static string, or NULL. Such a program must not run. */
+/* Returns why a program or an HTTPS check cannot pass, as a static string, or NULL. Such a check must not run. */
 const char *target_mistake(const struct target *target);
 
 #endif

@@ -414,7 +414,7 @@ static void warn_of_shell_syntax(const char *setting, const char *noun, const ch
 
 /* host= and status= are left out: they mean nothing to a program's check, and programs such as psql take them. */
 static void warn_of_late_options(const char *check, struct origins *origins) {
-    static const char *const options[] = {"every=", "timeout=", "failures=", "grace=", NULL};
+    static const char *const options[] = {"every=", "timeout=", "failures=", "successes=", "grace=", NULL};
     struct target target;
     struct error message;
     if (!target_read(&target, check_target(check), &message) || target.kind != TARGET_PROGRAM) {

@@ -13,10 +13,14 @@ struct program_list {
     bool uses_shell;
 };
 
+/* An HTTPS check runs curl. */
 static const char *program_of_check(const char *text) {
     struct target target;
     struct error ignored;
-    return target_read(&target, check_target(text), &ignored) && target.kind == TARGET_PROGRAM ? target.program : NULL;
+    if (!target_read(&target, check_target(text), &ignored)) {
+        return NULL;
+    }
+    return target.uses_tls ? check_target(text) : target.program;
 }
 
 static const char *program_of_seed(const char *text) {
@@ -33,11 +37,14 @@ static bool contains(const char *texts, const char *text) {
 static bool can_run(const struct program_list *list, const char *program, const struct origins *origins,
                     struct error *error) {
     struct invocation invocation = invocation_make(program, list->uses_shell);
-    const struct target target = {.kind = TARGET_PROGRAM, .program = program};
-    const char *mistake = list->program_of == program_of_check ? target_mistake(&target) : NULL;
-    const char *problem = mistake != NULL ? mistake : invocation_check(&invocation);
+    struct target target = {.uses_tls = false};
+    struct error ignored;
+    bool is_check = list->program_of == program_of_check && target_read(&target, program, &ignored);
+    const char *mistake = is_check ? target_mistake(&target) : NULL;
+    const char *problem = mistake != NULL || target.uses_tls ? mistake : invocation_check(&invocation);
     if (problem != NULL) {
-        error_set(error, "the %s %s cannot run: %s", list->noun, invocation.name, problem);
+        error_set(error, "the %s %s cannot run: %s", list->noun, target.uses_tls ? "over HTTPS" : invocation.name,
+                  problem);
         origins_locate_value(origins, list->setting, program, error);
     }
     invocation_free(&invocation);

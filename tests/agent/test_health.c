@@ -6,16 +6,18 @@
 
 #include "common/test.h"
 
-/* Add results: p passed, f failed, l late, n none. Returns the states after each: u unknown, P passing, F failing. */
-static const char *states_after(const char *results, unsigned failures, char states[20]) {
+/* Add results: p passed, f failed, l late, n none, w warned. Returns the states after each: u unknown, P passing,
+ * F failing, W warning. */
+static const char *states_after(const char *results, unsigned failures, unsigned successes, char states[20]) {
     struct health health = {.state = HEALTH_UNKNOWN};
     size_t i = 0;
     for (; results[i] != '\0'; i++) {
         enum health_state before = health.state;
-        const char *letters = "pfln"; /* in the order of enum health_result */
-        bool has_changed = health_add(&health, (enum health_result)(strchr(letters, results[i]) - letters), failures);
+        const char *letters = "pflnw"; /* in the order of enum health_result */
+        bool has_changed =
+            health_add(&health, (enum health_result)(strchr(letters, results[i]) - letters), failures, successes);
         assert_int_equal(has_changed, health.state != before);
-        states[i] = "uPF"[health.state];
+        states[i] = "uPFW"[health.state];
     }
     states[i] = '\0';
     return states;
@@ -36,15 +38,23 @@ static void two_failures_in_a_row_make_a_service_fail(void **state) {
     char states[20];
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_string_equal(states_after(cases[i][0], 0, states), cases[i][1]);
+        assert_string_equal(states_after(cases[i][0], 0, 0, states), cases[i][1]);
     }
 }
 
 static void a_check_has_its_own_number_of_failures(void **state) {
     char states[20];
     (void)state;
-    assert_string_equal(states_after("pfp", 1, states), "PFP");
-    assert_string_equal(states_after("pfffpffff", 4, states), "PPPPPPPPF");
+    assert_string_equal(states_after("pfp", 1, 0, states), "PFP");
+    assert_string_equal(states_after("pfffpffff", 4, 0, states), "PPPPPPPPF");
+}
+
+static void a_flapping_service_stays_out_of_rotation(void **state) {
+    char states[20];
+    (void)state;
+    assert_string_equal(states_after("ppp", 1, 3, states), "uuP");
+    assert_string_equal(states_after("fppfppnpf", 1, 3, states), "FFFFFFFPF");
+    assert_string_equal(states_after("fwpwpfpw", 2, 3, states), "uuuWPPPW"); /* in rotation, one result decides */
 }
 
 static void after_a_failure_the_next_check_comes_soon(void **state) {
@@ -58,7 +68,7 @@ static void after_a_failure_the_next_check_comes_soon(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct health health = {.state = HEALTH_UNKNOWN};
-        (void)health_add(&health, cases[i].result, 0);
+        (void)health_add(&health, cases[i].result, 0, 0);
         assert_int_equal(health_pause_ms(&health, cases[i].every_ms), cases[i].pause_ms);
     }
 }
@@ -74,6 +84,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(two_failures_in_a_row_make_a_service_fail),
         cmocka_unit_test(a_check_has_its_own_number_of_failures),
+        cmocka_unit_test(a_flapping_service_stays_out_of_rotation),
         cmocka_unit_test(after_a_failure_the_next_check_comes_soon),
         cmocka_unit_test(a_check_takes_no_longer_than_makes_sense),
     };

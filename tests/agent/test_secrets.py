@@ -116,7 +116,7 @@ class Secrets(unittest.TestCase):
             ("check", f"curl -u me:{SECRET}"),
             ("check", f"curl -u me:{SECRET} http://db-1/?a=b"),
             ("check", f"http://db-1/?key={SECRET}"),
-            ("check", f"web=https://db-1/?key={SECRET}"),
+            ("check", f"web=https://db-1:x/?key={SECRET}"),
             ("check", f"web=https://me:{SECRET}@db-1/"),
             ("check", f"web=http://me:{SECRET}@db-1/"),
             ("check", f"web=http://me:{SECRET}/more@db-1/"),

@@ -1,0 +1,307 @@
+#include "agent/checks/named_check.h"
+
+#include "cli/suggestion.h"
+#include "cli/value.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define TOKEN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$%&'*+-.^_`|~"
+
+enum { URL_MAX = 2048, HEADERS_MAX = 8192, PERIOD_MIN_MS = 1000 };
+
+/* ---- Statuses ---- */
+
+bool check_status_read(enum health_state *state, const char *text, struct error *error) {
+    if (strcmp(text, "passing") == 0) {
+        *state = HEALTH_PASSING;
+    } else if (strcmp(text, "warning") == 0) {
+        *state = HEALTH_WARNING;
+    } else if (strcmp(text, "critical") == 0 || strcmp(text, "failing") == 0) {
+        *state = HEALTH_FAILING;
+    } else {
+        return error_set(error, "the status passing, warning or critical is expected");
+    }
+    return true;
+}
+
+const char *check_status_name(enum health_state state) {
+    if (state == HEALTH_PASSING) {
+        return "passing";
+    }
+    return state == HEALTH_WARNING ? "warning" : "critical";
+}
+
+/* ---- Values. Errors do not quote them, because URLs and headers often hold secrets ---- */
+
+static bool check_line(const json_t *value, size_t max, struct error *error) {
+    const unsigned char *text = (const unsigned char *)json_string_value(value);
+    size_t length = json_string_length(value);
+    if (text == NULL || length > max) {
+        return error_set(error, "a string of at most %zu bytes is expected", max);
+    }
+    for (size_t i = 0; i < length; i++) {
+        if (text[i] < ' ' || text[i] == 0x7f) {
+            return error_set(error, "control characters are not allowed");
+        }
+    }
+    return true;
+}
+
+static bool read_ms(const json_t *value, uint64_t min_ms, uint64_t *ms, struct error *error) {
+    double number = json_number_value(value) * 1000;
+    if (!json_is_number(value) || number < (double)min_ms || number * 1000 > (double)DURATION_MAX_US) {
+        return error_set(error, "a number of seconds is expected, from %g to 366 days", (double)min_ms / 1000);
+    }
+    *ms = (uint64_t)(number + 0.5);
+    return true;
+}
+
+/* ---- Fields ---- */
+
+struct field {
+    const char *name;
+    bool (*read)(struct target *target, const struct field *field, json_t *value, struct error *error);
+    const char *option; /* the option that it stands for */
+};
+
+static bool read_label(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)target, (void)field;
+    return check_line(value, CHECK_ID_MAX, error);
+}
+
+static bool read_notes(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)target, (void)field;
+    return (json_is_string(value) && json_string_length(value) <= CHECK_OUTPUT_MAX) ||
+           error_set(error, "a string of at most %d bytes is expected", CHECK_OUTPUT_MAX);
+}
+
+static bool read_tcp_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    char text[sizeof "tcp:" + TARGET_AUTHORITY_SIZE];
+    (void)field;
+    if (!check_line(value, TARGET_AUTHORITY_SIZE, error)) {
+        return false;
+    }
+    const char *authority = json_string_value(value);
+    if (strchr(authority, ':') == NULL || strchr(authority, ' ') != NULL) {
+        return error_set(error, "HOST:PORT is expected, or :PORT for the address of the instance");
+    }
+    snprintf(text, sizeof text, "tcp:%s", authority);
+    return target_read(target, text, error);
+}
+
+static bool read_http_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)field;
+    if (!check_line(value, URL_MAX, error)) {
+        return false;
+    }
+    const char *url = json_string_value(value);
+    bool is_url =
+        strncasecmp(url, "http://", strlen("http://")) == 0 || strncasecmp(url, "https://", strlen("https://")) == 0;
+    if (!is_url || strchr(url, ' ') != NULL) {
+        return error_set(error, "an http:// or https:// URL without spaces is expected");
+    }
+    return target_read(target, url, error);
+}
+
+static bool read_ttl_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)field;
+    target->kind = TARGET_TTL;
+    return read_ms(value, TARGET_TTL_MIN_MS, &target->ttl_ms, error);
+}
+
+static bool read_every(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)field;
+    return read_ms(value, PERIOD_MIN_MS, &target->options.every_ms, error);
+}
+
+static bool read_timeout(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)field;
+    return read_ms(value, CHECK_TIMEOUT_MIN_MS, &target->options.timeout_ms, error);
+}
+
+static bool read_remove_after(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)field;
+    return read_ms(value, PERIOD_MIN_MS, &target->options.remove_after_ms, error);
+}
+
+static bool read_initial_status(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)field;
+    return check_status_read(&target->initial_state, json_is_string(value) ? json_string_value(value) : "", error);
+}
+
+static bool read_text_option(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    return check_line(value, CHECK_HOST_SIZE, error) &&
+           check_options_set(&target->options, field->option, json_string_value(value), error);
+}
+
+static bool read_count_option(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    char text[VALUE_TEXT_SIZE];
+    snprintf(text, sizeof text, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+    return json_is_integer(value) ? check_options_set(&target->options, field->option, text, error)
+                                  : error_set(error, "a whole number is expected");
+}
+
+static bool read_switch_option(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    return json_is_boolean(value)
+               ? check_options_set(&target->options, field->option, json_is_true(value) ? "yes" : "no", error)
+               : error_set(error, "true or false is expected");
+}
+
+/* Adds the size of the header's lines to *size. */
+static bool read_header(struct target *target, const char *name, const json_t *values, size_t *size,
+                        struct error *error) {
+    if (name[0] == '\0' || name[strspn(name, TOKEN_CHARACTERS)] != '\0' || !json_is_array(values)) {
+        return error_set(error, "header names with lists of values are expected, as in {\"Accept\": [\"text/plain\"]}");
+    }
+    if (strcasecmp(name, "Content-Length") == 0 || strcasecmp(name, "Transfer-Encoding") == 0) {
+        return error_set(error, "%s is not allowed, because a check sends no body", name);
+    }
+    bool good = true;
+    for (size_t i = 0; good && i < json_array_size(values); i++) {
+        const json_t *value = json_array_get(values, i);
+        *size += strlen(name) + json_string_length(value) + strlen(": \r\n");
+        good = check_line(value, HEADERS_MAX, error) &&
+               (strcasecmp(name, "Host") != 0 ||
+                check_options_set(&target->options, "host", json_string_value(value), error));
+    }
+    return good;
+}
+
+static bool read_headers(struct target *target, const struct field *field, json_t *headers, struct error *error) {
+    const char *name;
+    json_t *values;
+    size_t size = 0;
+    (void)field;
+    json_object_foreach(headers, name, values) {
+        if (!read_header(target, name, values, &size, error)) {
+            return false;
+        }
+    }
+    target->headers = headers;
+    return (json_is_object(headers) && size <= HEADERS_MAX) ||
+           error_set(error, "an object with at most %d bytes of headers is expected", HEADERS_MAX);
+}
+
+/* The kinds come first, because reading one resets the target. */
+enum { KIND_COUNT = 3 };
+static const struct field fields[] = {{"tcp", read_tcp_field, NULL},
+                                      {"http", read_http_field, NULL},
+                                      {"ttl_s", read_ttl_field, NULL},
+                                      {"id", read_label, NULL},
+                                      {"name", read_label, NULL},
+                                      {"notes", read_notes, NULL},
+                                      {"every_s", read_every, NULL},
+                                      {"timeout_s", read_timeout, NULL},
+                                      {"failures", read_count_option, "failures"},
+                                      {"successes", read_count_option, "successes"},
+                                      {"initial_status", read_initial_status, NULL},
+                                      {"method", read_text_option, "method"},
+                                      {"headers", read_headers, NULL},
+                                      {"verify_tls", read_switch_option, "verify-tls"},
+                                      {"status", read_text_option, "status"},
+                                      {"warning_status", read_text_option, "warning-status"},
+                                      {"remove_after_s", read_remove_after, NULL}};
+enum { FIELD_COUNT = sizeof fields / sizeof *fields };
+
+/* ---- Checks ---- */
+
+static json_t *given_value(const json_t *object, const struct field *field) {
+    json_t *value = json_object_get(object, field->name);
+    return json_is_null(value) ? NULL : value;
+}
+
+static bool check_field_name(const char *name, struct error *error) {
+    const char *known[FIELD_COUNT + 1] = {NULL};
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        known[i] = fields[i].name;
+        if (strcmp(name, known[i]) == 0) {
+            return true;
+        }
+    }
+    return suggestion_refuse("field", name, known, error);
+}
+
+static bool check_shape(json_t *object, struct error *error) {
+    const char *name;
+    json_t *value;
+    size_t kinds = 0;
+    json_object_foreach(object, name, value) {
+        if (!check_field_name(name, error)) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < KIND_COUNT; i++) {
+        kinds += given_value(object, &fields[i]) != NULL;
+    }
+    return kinds == 1 || error_set(error, "an object with one of \"tcp\", \"http\" and \"ttl_s\" is expected");
+}
+
+bool named_check_read(struct target *target, json_t *object, struct error *error) {
+    *target = (struct target){.path = ""};
+    if (!check_shape(object, error)) {
+        return false;
+    }
+    for (const struct field *field = fields; field < fields + FIELD_COUNT; field++) {
+        json_t *value = given_value(object, field);
+        if (value != NULL && !field->read(target, field, value, error)) {
+            error_prefix(error, "\"%s\": ", field->name);
+            return false;
+        }
+    }
+    if (target->kind != TARGET_HTTP && (target->headers != NULL || check_options_need_http(&target->options))) {
+        return error_set(error, "a method, headers, statuses and \"verify_tls\" only apply to HTTP checks");
+    }
+    return !target_has_refused_host(target) || error_set(error, "%s: " TARGET_REFUSAL, target->host);
+}
+
+static bool check_id_is_new(const json_t *list, size_t index, struct error *error) {
+    const char *id = json_text_of(json_array_get(list, index), "id");
+    for (size_t i = 0; id[0] != '\0' && i < index; i++) {
+        if (strcmp(id, json_text_of(json_array_get(list, i), "id")) == 0) {
+            return error_set(error, "the ID \"%s\" is given twice", id);
+        }
+    }
+    return true;
+}
+
+bool named_checks_validate(json_t *list, struct error *error) {
+    struct target target;
+    if (list != NULL && !json_is_null(list) && (!json_is_array(list) || json_array_size(list) > NAMED_CHECKS_MAX)) {
+        return error_set(error, "\"checks\": a list of at most %d objects is expected", NAMED_CHECKS_MAX);
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (!named_check_read(&target, json_array_get(list, i), error) || !check_id_is_new(list, i, error)) {
+            error_prefix(error, "check %zu: ", i + 1);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool has_target(const json_t *list, bool (*matches)(const struct target *target)) {
+    struct target target;
+    struct error ignored;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (named_check_read(&target, json_array_get(list, i), &ignored) && matches(&target)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_host(const struct target *target) {
+    return target->host[0] != '\0';
+}
+
+static bool uses_tls(const struct target *target) {
+    return target->uses_tls;
+}
+
+bool named_checks_name_host(const json_t *list) {
+    return has_target(list, has_host);
+}
+
+bool named_checks_use_tls(const json_t *list) {
+    return has_target(list, uses_tls);
+}
