@@ -40,4 +40,4 @@ def definitions() -> Iterator[tuple[str, bytes]]:
         yield f"service-{number}", json.dumps({"name": "a", **fields}).encode()
     for number, other in enumerate(OTHERS):
         yield f"other-{number}", json.dumps(other).encode()
-    yield "not-json", b' \0# web\nservice {\n}\0service:\n  name: a\0{"a" 1}\0{"'
+    yield "not-json", b' \0# web\nservice {\n}\0service:\n  name: a\0{"a" 1}\0[1, ]\0{"'

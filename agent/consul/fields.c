@@ -37,11 +37,12 @@ static json_t *refuse_value(const char *expected, struct error *error) {
     return NULL;
 }
 
-/* Templates often put numbers in quotes. */
+/* Templates also write "8080" and 8080.0. */
 static json_t *read_count(const json_t *value, struct error *error) {
-    uint64_t count = (uint64_t)json_integer_value(value);
+    const double number = json_number_value(value);
+    uint64_t count = number > 0 && number <= INT32_MAX ? (uint64_t)number : 0;
     const bool is_valid = json_is_string(value) ? parse_count(json_string_value(value), 0, INT32_MAX, &count, error)
-                                                : json_is_integer(value) && count <= INT32_MAX;
+                                                : count > 0 && (double)count == number;
     return is_valid ? json_count(count) : refuse_value("a whole number", error);
 }
 
@@ -95,7 +96,7 @@ static bool refuse_unknown_field(const char *name, const struct consul_field *fi
         suggestion_add(&suggestion, fields->name);
     }
     error_set(error, "unknown field \"%s\"", name);
-    return suggestion_complete(&suggestion, "", "selkie cannot honour it, so remove it", error);
+    return suggestion_complete(&suggestion, "", "selkie does not support it", error);
 }
 
 static bool add_field(json_t *result, const struct consul_field *fields, const char *name, json_t *value,

@@ -3,6 +3,7 @@
 #include "agent/consul/fields.h"
 #include "base/minmax.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
@@ -133,14 +134,32 @@ static bool require_default_namespace(const json_t *fields, struct error *error)
            error_set(error, "selkie has no namespaces or partitions: only \"default\" is accepted");
 }
 
+/* Names the usual mistakes of people who write JSON, or returns NULL. jansson has read `end` bytes. */
+static const char *explain_syntax_error(const char *text, size_t end) {
+    if (end > 0 && (text[end - 1] == '/' || text[end - 1] == '#')) {
+        return "it cannot have comments";
+    }
+    if (end == 0 || (text[end - 1] != '}' && text[end - 1] != ']')) {
+        return NULL;
+    }
+    size_t before = end - 1;
+    while (before > 0 && isspace((unsigned char)text[before - 1])) {
+        before--;
+    }
+    return before > 0 && text[before - 1] == ',' ? "remove the comma before this bracket" : NULL;
+}
+
 json_t *consul_parse_json(const char *text, size_t size, struct error *error) {
     json_error_t invalid;
     json_t *value = json_loadb(size > 0 ? text : "", size, JSON_REJECT_DUPLICATES, &invalid);
     if (value == NULL) {
-        const char *quote = strstr(invalid.text, " near '");
-        const int length = (int)(quote != NULL ? (size_t)(quote - invalid.text) : strlen(invalid.text));
-        error_set(error, "line %d, column %d: not valid JSON in UTF-8: %.*s", invalid.line, invalid.column, length,
-                  invalid.text);
+        const char *explanation = explain_syntax_error(text, min_size((size_t)invalid.position, size));
+        char *quote = strstr(invalid.text, " near '");
+        if (quote != NULL) {
+            *quote = '\0';
+        }
+        error_set(error, "line %d, column %d: not valid JSON in UTF-8: %s", invalid.line, invalid.column,
+                  explanation != NULL ? explanation : invalid.text);
     }
     return value;
 }
