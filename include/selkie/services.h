@@ -74,6 +74,10 @@ SELKIE_API bool selkie_node_instance_has_tag(const struct selkie_node_instance *
 /* Returns the reason for a member's maintenance, which may be "", or NULL if it is not in maintenance. */
 SELKIE_API const char *selkie_node_maintenance(const struct selkie_node_member *member);
 
+/* Returns the digest of the records in which an agent describes its instances in the store, or 0 if it has none. Only
+ * for selkie's own programs. */
+SELKIE_API uint32_t selkie_node_record_digest(const struct selkie_node_member *member);
+
 /* Returns how many bytes a member's instances take. To copy a member, use selkie_node_copy_member. */
 SELKIE_API size_t selkie_node_services_size(const struct selkie_node_member *member);
 
@@ -100,6 +104,10 @@ SELKIE_API int selkie_node_drain_instance(selkie_node *node, const char *service
  * reason is text of up to SELKIE_NODE_REASON_MAX bytes, which all members see. With a snapshot, maintenance survives a
  * restart. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_maintenance(selkie_node *node, const char *reason) SELKIE_CHECK;
+
+/* Sets what selkie_node_record_digest returns for this node. Only for selkie's own programs. TOO_LARGE, LEAVING,
+ * NO_MEMORY. */
+SELKIE_API int selkie_node_set_record_digest(selkie_node *node, uint32_t digest) SELKIE_CHECK;
 
 #ifdef __cplusplus
 }

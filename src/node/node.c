@@ -72,6 +72,10 @@ int selkie_node_set_maintenance(selkie_node *node, const char *reason) {
     return call_end(node, own_services_set_maintenance(call_begin(node), reason));
 }
 
+int selkie_node_set_record_digest(selkie_node *node, uint32_t digest) {
+    return call_end(node, own_services_set_record_digest(call_begin(node), digest));
+}
+
 int selkie_node_leave(selkie_node *node, uint64_t timeout_us) {
     return call_end(node, leave_start(call_begin(node), timeout_us));
 }

@@ -28,9 +28,8 @@ static bool allows_job_key(const char *rights, const char *key) {
     return rights_allow(rights, RIGHT_JOB, "");
 }
 
-/* The agent reports the lost instances of a service as selkie/lost/SERVICE, and under selkie/lost/SERVICE/. */
-static bool allows_service_key(const char *rights, const char *key) {
-    const char *rest = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "lost/");
+/* `rest` is the part of a key that begins with the name of a service, or NULL. */
+static bool allows_service_key(const char *rights, const char *rest) {
     char service[SELKIE_KV_KEY_MAX + 1];
     if (rest == NULL) {
         return false;
@@ -55,8 +54,13 @@ bool kv_rights_allow(const char *rights, const char *member, const struct kv_upd
     if (!rights_allow(rights, RIGHT_STORE_READ, NULL)) {
         return false;
     }
+    const char *record = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "services/");
+    if (record != NULL && update->is_ephemeral) { /* it publishes an instance, which `store:*` must not allow */
+        return allows_service_key(rights, record);
+    }
     if (rights_allow(rights, RIGHT_STORE, key) || allows_job_key(rights, key)) {
         return true;
     }
-    return update->is_ephemeral ? is_key_of_member(key, member) : allows_service_key(rights, key);
+    const char *lost = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "lost/");
+    return update->is_ephemeral ? is_key_of_member(key, member) : allows_service_key(rights, lost);
 }

@@ -91,6 +91,12 @@ void service_list_put(struct selkie_writer *writer, const struct service *servic
 /* Flags that say which optional fields an entry has. The lower four bits are the flags of instance_list.h. */
 enum { HAS_IPV4 = 16, HAS_IPV6 = 32, HAS_WEIGHT = 64, HAS_TAGS = 128 };
 
+/* Flags of the list. */
+enum { HAS_MAINTENANCE = 1, HAS_TRAILER = 2 };
+
+/* The trailer is a byte that cannot begin a name, a bitmap of marks, its size, and the digest. */
+enum { TRAILER_START = '!', TRAILER_END_SIZE = 1 + 4 };
+
 static const uint8_t ipv4_mapped[12] = {[10] = 0xff, [11] = 0xff};
 
 static bool is_full_form(const char *list) {
@@ -148,7 +154,7 @@ static bool get_list_string(struct selkie_reader *reader, const char **string) {
 static bool get_maintenance(struct selkie_reader *reader, const char **reason) {
     uint8_t flags;
     *reason = NULL;
-    return selkie_get_u8(reader, &flags) && ((flags & 1) == 0 || get_list_string(reader, reason));
+    return selkie_get_u8(reader, &flags) && ((flags & HAS_MAINTENANCE) == 0 || get_list_string(reader, reason));
 }
 
 const char *instance_list_maintenance(const char *list) {
@@ -161,6 +167,36 @@ const char *instance_list_maintenance(const char *list) {
         return NULL;
     }
     return strlen(reason) <= SELKIE_NODE_REASON_MAX && tags_is_text(reason) ? reason : "";
+}
+
+static bool has_trailer(const char *list) {
+    return is_full_form(list) && instance_list_size(list) > SECTION_HEADER_SIZE + TRAILER_END_SIZE &&
+           (list[SECTION_HEADER_SIZE] & HAS_TRAILER) != 0;
+}
+
+uint32_t instance_list_digest(const char *list) {
+    uint32_t digest = 0;
+    if (has_trailer(list)) {
+        struct selkie_reader reader = reader_at(list, instance_list_size(list) - sizeof digest);
+        selkie_get_u32(&reader, &digest);
+    }
+    return digest;
+}
+
+/* Returns the bit that marks the entry which ends at `end`. Entries have at least 4 bytes, so each has its own. */
+static size_t mark_of_entry(const char *list, const unsigned char *end) {
+    const char *reason = list + SECTION_HEADER_SIZE + 1;
+    const size_t reason_size = (list[SECTION_HEADER_SIZE] & HAS_MAINTENANCE) != 0 ? strlen(reason) + 1 : 0;
+    return ((size_t)((const char *)end - reason) - reason_size) / 4;
+}
+
+static bool is_entry_marked(const char *list, const unsigned char *end) {
+    if (!has_trailer(list)) {
+        return false;
+    }
+    const unsigned char *size = (const unsigned char *)list + instance_list_size(list) - TRAILER_END_SIZE;
+    const size_t bit = mark_of_entry(list, end);
+    return size - end > *size && bit / 8 < *size && ((size - *size)[bit / 8] >> bit % 8 & 1) != 0;
 }
 
 static bool get_instance_ip(struct selkie_reader *reader, unsigned flags, struct instance *instance) {
@@ -201,6 +237,7 @@ static bool next_in_full_form(const char *list, struct instance_cursor *cursor, 
         !get_instance(&reader, is_first ? NULL : list + cursor->name, instance)) {
         return false;
     }
+    instance->flags |= is_entry_marked(list, reader.next) ? SERVICE_HAS_RECORD : 0;
     cursor->name = (uint16_t)(instance->name - list);
     cursor->next = (uint16_t)((const char *)reader.next - list);
     return true;
@@ -255,7 +292,7 @@ bool instance_list_is_plain(const char *list) {
         }
         previous = instance.name;
     }
-    return instance_list_maintenance(list) == NULL;
+    return instance_list_maintenance(list) == NULL && !has_trailer(list);
 }
 
 /* ---- Writing ---- */
@@ -264,6 +301,9 @@ void instance_builder_init(struct instance_builder *builder, const char *mainten
     builder->writer = (struct selkie_writer){builder->bytes + SECTION_HEADER_SIZE,
                                              sizeof builder->bytes - SECTION_HEADER_SIZE, false};
     builder->name = "";
+    builder->digest = 0;
+    builder->marks_size = 0;
+    memset(builder->marks, 0, sizeof builder->marks);
     selkie_put_u8(&builder->writer, maintenance != NULL);
     if (maintenance != NULL) {
         selkie_put(&builder->writer, maintenance, strlen(maintenance) + 1);
@@ -292,6 +332,11 @@ bool instance_builder_add(struct instance_builder *builder, const struct instanc
     if ((flags & HAS_TAGS) != 0) {
         selkie_put(&writer, instance->tags, strlen(instance->tags) + 1);
     }
+    if (!writer.failed && (flags & SERVICE_HAS_RECORD) != 0) {
+        const size_t bit = mark_of_entry((const char *)builder->bytes, writer.next);
+        builder->marks[bit / 8] |= (uint8_t)(1u << bit % 8);
+        builder->marks_size = (uint8_t)(bit / 8 + 1);
+    }
     if (!writer.failed) {
         builder->name = *name != '\0' ? (const char *)builder->writer.next : builder->name;
         builder->writer = writer;
@@ -301,6 +346,15 @@ bool instance_builder_add(struct instance_builder *builder, const struct instanc
 
 const char *instance_builder_finish(struct instance_builder *builder) {
     struct selkie_writer header = {builder->bytes, SECTION_HEADER_SIZE, false};
+    if (builder->digest != 0 || builder->marks_size > 0) {
+        builder->bytes[SECTION_HEADER_SIZE] |= HAS_TRAILER;
+        selkie_put_u8(&builder->writer, TRAILER_START);
+        selkie_put(&builder->writer, builder->marks, builder->marks_size);
+        selkie_put_u8(&builder->writer, builder->marks_size);
+        if (!selkie_put_u32(&builder->writer, builder->digest)) {
+            return NULL;
+        }
+    }
     selkie_put_u8(&header, SECTION_INSTANCES);
     selkie_put_u16(&header, (uint16_t)(sizeof builder->bytes - SECTION_HEADER_SIZE - builder->writer.left));
     return (const char *)builder->bytes;

@@ -4,7 +4,8 @@
  * the section SECTION_INSTANCES, including its header, whose first byte cannot begin a name. Both forms know their own
  * size, so one pointer is enough to read or copy a list.
  *
- * The full form is validated while it is read: an invalid entry ends it. */
+ * The full form is validated while it is read: an invalid entry ends it. Version 0.3 takes the trailer, which says what
+ * the member has in the store (P31.90), for such an entry. */
 #ifndef SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 #define SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 
@@ -37,8 +38,9 @@ enum {
     SERVICE_UNCHECKED = 4, /* with FAILING: it has not been checked yet */
     SERVICE_STRICT = 8,
     SERVICE_FLAGS = 15,
-    SERVICE_NAME_MAX = 63, /* of a DNS label */
-    SERVICE_REST = 4       /* the zero, the flags and the port */
+    SERVICE_HAS_RECORD = 256, /* only in the full form, whose trailer holds it */
+    SERVICE_NAME_MAX = 63,    /* of a DNS label */
+    SERVICE_REST = 4          /* the zero, the flags and the port */
 };
 
 struct service {
@@ -94,6 +96,9 @@ size_t instance_list_size(const char *list);
 /* Returns the reason for the member's maintenance, or NULL if it is not in maintenance. */
 const char *instance_list_maintenance(const char *list);
 
+/* See selkie_node_record_digest. */
+uint32_t instance_list_digest(const char *list);
+
 /* Reads the next entry, whose strings point into the list. Returns false at the end. */
 bool instance_list_next(const char *list, struct instance_cursor *cursor, struct instance *instance);
 
@@ -115,6 +120,8 @@ struct instance_builder {
     unsigned char bytes[INSTANCE_LIST_MAX];
     struct selkie_writer writer;
     const char *name; /* of the previous entry */
+    uint32_t digest;
+    uint8_t marks[INSTANCE_LIST_MAX / 32 + 1], marks_size;
 };
 
 /* `maintenance` is the reason, or NULL. */
@@ -123,7 +130,7 @@ void instance_builder_init(struct instance_builder *builder, const char *mainten
 /* Returns false, and adds nothing, if the entry does not fit. */
 bool instance_builder_add(struct instance_builder *builder, const struct instance *instance);
 
-/* Returns the list, which lives in the builder. */
+/* Returns the list, which lives in the builder; or NULL if it has a trailer that does not fit. */
 const char *instance_builder_finish(struct instance_builder *builder);
 
 #endif

@@ -128,7 +128,8 @@ bool selkie_node_next_instance_(const struct selkie_node_member *member, struct 
                                          .health = health_of(found.flags),
                                          .has_own_address = found.has_ip,
                                          .is_draining = (found.flags & SERVICE_DRAINING) != 0,
-                                         .state = services_state(member, found.flags)};
+                                         .state = services_state(member, found.flags),
+                                         .has_record = (found.flags & SERVICE_HAS_RECORD) != 0};
     memcpy(given.address.ip, found.has_ip ? found.ip : member->address.ip, sizeof given.address.ip);
     selkie_inet_set_port(&given.address, found.port);
     versioned_give(instance, struct_size, &given, sizeof given);
@@ -150,6 +151,10 @@ bool selkie_node_instance_has_tag(const struct selkie_node_instance *instance, c
 
 const char *selkie_node_maintenance(const struct selkie_node_member *member) {
     return instance_list_maintenance(instance_list_of(member));
+}
+
+uint32_t selkie_node_record_digest(const struct selkie_node_member *member) {
+    return instance_list_digest(instance_list_of(member));
 }
 
 /* ---- Our own instances ---- */
@@ -353,6 +358,7 @@ static int apply_edit(selkie_node *node, const struct list_edit *edit, const str
     uint64_t stored = hash_stored_state(node);
     struct instance_builder builder;
     instance_builder_init(&builder, instance_list_maintenance(list));
+    builder.digest = instance_list_digest(list);
     int error = publish_list(node, edit_list(&builder, list, edit));
     if (error != 0) {
         return error;
@@ -406,6 +412,7 @@ int own_services_set_instance(selkie_node *node, const struct selkie_node_instan
     struct instance added = same.key;
     added.flags = health_flags[given.health] | (given.is_strict ? SERVICE_STRICT : 0);
     added.flags |= is_draining ? SERVICE_DRAINING : 0;
+    added.flags |= given.has_record != 0 ? SERVICE_HAS_RECORD : 0;
     added.weight = given.weight != 0 ? given.weight : (uint16_t)INSTANCE_WEIGHT_DEFAULT;
     added.tags = given.tags != NULL ? given.tags : "";
     return apply_edit(node, &(struct list_edit){replaced, EDIT_REMOVE, &added}, &same);
@@ -450,12 +457,21 @@ int own_services_drain(selkie_node *node, const char *name, const struct selkie_
     return apply_edit(node, &edit, is_draining ? &nothing : &edit.selection);
 }
 
+int own_services_set_record_digest(selkie_node *node, uint32_t digest) {
+    const char *list = own_record(node).services;
+    struct instance_builder builder;
+    instance_builder_init(&builder, instance_list_maintenance(list));
+    builder.digest = digest;
+    return publish_list(node, edit_list(&builder, list, &(struct list_edit){.selection = select_instances("", NULL)}));
+}
+
 int own_services_set_maintenance(selkie_node *node, const char *reason) {
     if (reason != NULL && (strlen(reason) > SELKIE_NODE_REASON_MAX || !tags_is_text(reason))) {
         return SELKIE_NODE_E_INVALID;
     }
     struct instance_builder builder;
     instance_builder_init(&builder, reason);
+    builder.digest = instance_list_digest(own_record(node).services);
     const struct list_edit none = {.selection = select_instances("", NULL)};
     int error = publish_list(node, edit_list(&builder, own_record(node).services, &none));
     if (error == 0) {
