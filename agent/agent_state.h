@@ -12,6 +12,7 @@
 #include "agent/own_files.h"
 #include "agent/revocations.h"
 #include "agent/services/lost.h"
+#include "agent/services/record.h"
 #include "agent/services/services.h"
 #include "agent/settings/credential_file.h"
 #include "agent/settings/key_file.h"
@@ -78,7 +79,7 @@ struct agent {
     struct snapshot_lock snapshot_lock;
     const char *snapshot_conflict; /* why the agent does not use its --snapshot; or NULL */
     uint64_t snapshots_dropped;    /* for that reason */
-    bool is_leaving;
+    bool is_leaving, has_left;
     bool is_store_waiting;                /* a reload has turned the store on, which takes a restart */
     bool remembers_members;               /* the snapshot had other members */
     bool has_joined;                      /* at any time since the start */
@@ -96,6 +97,9 @@ struct agent {
     struct elections elections;
     struct services services;
     struct lost_instances lost;
+    struct own_records own_records;
+    struct cluster_records *cluster_records; /* NULL: not used yet */
+    struct service_catalog *catalog;         /* NULL: not used yet */
     struct kv_readers kv;
     struct list monitors;   /* clients that stream events */
     uv_timer_t *heartbeat;  /* for server-sent event streams; NULL: there are none */

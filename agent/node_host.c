@@ -4,6 +4,8 @@
 #include "agent/api/audit.h"
 #include "agent/api/join_waits.h"
 #include "agent/base/systemd.h"
+#include "agent/catalog/catalog.h"
+#include "agent/catalog/member_records.h"
 #include "agent/dns/dns.h"
 #include "agent/events/notify.h"
 #include "agent/jobs/catalog.h"
@@ -27,6 +29,11 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     struct agent *agent = agent_of(ctx);
     if (change == SELKIE_NODE_JOINED) {
         agent->member_joined_ms = uv_now(&agent->loop);
+    }
+    member_records_follow(agent, &member->address);
+    service_catalog_follow(agent, &member->address);
+    if (change == SELKIE_NODE_MOVED) {
+        service_catalog_follow(agent, &member->former);
     }
     dns_follow(agent->dns, member);
     if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) { /* the node logs the first itself */
@@ -80,6 +87,7 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     kv_log_change(agent_of(ctx), entry);
+    member_records_follow_entry(agent_of(ctx), entry);
     lost_follow_entry(agent_of(ctx), entry);
     kv_feeds_record(agent_of(ctx), entry);
 }
@@ -109,6 +117,7 @@ static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
     log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
               heard ? "left the cluster" : "left, but no other member confirmed it: they may report a failure");
+    agent->has_left = true;
     custom_events_flush(agent);
     api_notify_left(agent, heard);
     handlers_stop(agent);
@@ -125,6 +134,9 @@ static void on_left(void *ctx, bool heard) {
     catalog_stop(agent);
     serve_stop(agent);
     lost_free(agent);
+    service_catalog_stop(agent);
+    json_decref(agent->own_records.by_key);
+    agent->own_records.by_key = NULL;
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         uv_close((uv_handle_t *)&agent->signals[i], NULL);

@@ -35,7 +35,7 @@ static bool expects_members(const struct agent *agent) {
     return agent->remembers_members;
 }
 
-static bool knows_cluster(const struct agent *agent) {
+bool join_is_complete(const struct agent *agent) {
     const uint64_t now_ms = uv_now(&agent->loop);
     if (agent->has_joined) {
         return now_ms - agent->member_joined_ms >= QUIET_MS || now_ms - agent->joined_ms >= QUIET_MAX_MS;
@@ -56,7 +56,7 @@ static void remove_wait(struct join_wait *wait) {
 static void on_tick(uv_timer_t *timer) {
     struct join_wait *wait = timer->data;
     struct error error;
-    if (knows_cluster(wait->agent)) {
+    if (join_is_complete(wait->agent)) {
         remove_wait(wait);
         wait->ready(wait->agent, wait->request);
     } else if (!wait->agent->has_joined && uv_now(timer->loop) >= wait->deadline_ms) {
@@ -70,7 +70,7 @@ static void on_tick(uv_timer_t *timer) {
 }
 
 void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready) {
-    if (knows_cluster(agent)) {
+    if (join_is_complete(agent)) {
         ready(agent, request);
         return;
     }

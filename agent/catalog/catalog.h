@@ -37,8 +37,8 @@ struct catalog_view {
 /* Returns why the catalog may be incomplete and must not be served, or NULL. The text is static. */
 const char *service_catalog_unavailable(struct agent *agent);
 
-/* Brings the catalog up to date, which is cheap if nothing has changed. Only this call changes or frees what an earlier
- * view points to. */
+/* Brings the catalog up to date, which is cheap if nothing has changed. What the view points to is valid until the
+ * next call of this function or service_catalog_unavailable, or until the loop runs: then compare `version`. */
 const struct catalog_view *service_catalog_read(struct agent *agent);
 
 /* Returns the instances of a service, whose name is compared without regard to case. */
@@ -46,6 +46,10 @@ struct catalog_instances service_catalog_find(const struct catalog_view *view, c
 
 /* Returns NULL if no member has this name. Prefers a member that has not failed. */
 const struct catalog_member *service_catalog_find_member(const struct catalog_view *view, const char *name);
+
+/* The two orders of a view. They read only the service and the ID, and the name and the address of the member. */
+int service_catalog_compare_instances(const struct catalog_instance *a, const struct catalog_instance *b);
+int service_catalog_compare_members(const struct catalog_member *a, const struct catalog_member *b);
 
 /* Sets the one callback, or removes it (NULL). It is called from the loop, soon after the catalog or its availability
  * may have changed. Call this at the start, so that the catalog has the records of members that fail later. */

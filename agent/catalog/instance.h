@@ -5,13 +5,17 @@
 #include "agent/services/record.h"
 
 struct catalog_member;
+struct known_record;
+struct member_records;
 
 struct catalog_instance {
     /* Without a record, it is made from member data, and has the one check `service:ID`. The status of its checks and
      * `is_draining` already follow member data where that decides. Draining and maintenance are not among the checks. */
     struct instance_record record;
-    const char *address;       /* record.host, or else the member's IP address: never empty */
-    enum record_status status; /* the worst of record.checks */
+    const char *address;         /* record.host, or else the member's IP address: never empty */
+    enum record_status status;   /* the worst of record.checks */
+    struct selkie_inet endpoint; /* the port, and record.host if that is an IP address */
+    struct known_record *source; /* private */
     bool has_record;
     bool is_in_member_data;
     bool is_in_dns;  /* it is in member data, or only did not fit */
@@ -21,5 +25,24 @@ struct catalog_instance {
     const struct catalog_member *member;
     bool is_held; /* its member has failed, but probably only gossip is cut: report the member as passing for it */
 };
+
+/* Sorted by service ignoring case, then by ID. It needs neither the member nor the records to stay as they are. */
+struct member_instances {
+    struct catalog_instance *items;
+    size_t count;
+
+    /* Private. */
+    size_t capacity, block_count, block_capacity;
+    void **blocks;
+};
+
+/* `records` may be NULL. */
+struct member_instances member_instances_merge(const struct selkie_node_member *member,
+                                               const struct member_records *records);
+
+void member_instances_free(struct member_instances *list);
+
+/* Writes an IP address without port and brackets, and returns `text`. */
+const char *catalog_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
+#include "agent/catalog/catalog.h"
 #include "agent/own_member.h"
 #include "agent/services/lost.h"
 #include "cli/memory.h"
@@ -61,6 +62,7 @@ void notify_change(struct agent *agent, enum selkie_node_change change, const st
 
 void notify_own_data(struct agent *agent) {
     struct selkie_node_member self = own_member(agent->member.node);
+    service_catalog_follow(agent, &self.address);
     notify_change(agent, SELKIE_NODE_UPDATED, &self);
     lost_delete_obsolete(agent);
 }

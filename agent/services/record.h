@@ -8,6 +8,7 @@
 #define SELKIE_AGENT_SERVICES_RECORD_H
 
 #include "cli/error.h"
+#include "cli/json.h"
 #include "selkie/node.h"
 
 #define RECORD_PREFIX SELKIE_KV_RESERVED_PREFIX "services/"
@@ -17,7 +18,7 @@ enum {
     RECORD_ITEMS_MAX = 255,            /* in each list of a record */
     RECORD_KEY_SIZE = 128,             /* of a key in the store */
     MEMBER_RECORDS_MAX = 4096,         /* records of one member. Readers ignore what exceeds these two limits */
-    MEMBER_RECORD_BYTES_MAX = 2 << 20, /* of their encoded values */
+    MEMBER_RECORD_BYTES_MAX = 2 << 20, /* of their record_cost */
 };
 
 /* From best to worst. A starting check has no result yet, and counts as critical. */
@@ -44,7 +45,7 @@ struct instance_record {
     const char *service;
     const char *host;                /* an IP address without brackets, or a host name; "": the member's address */
     uint16_t port;                   /* 0: none */
-    uint16_t weight, warning_weight; /* 0 is decoded as 1 */
+    uint16_t weight, warning_weight; /* a `weight` of 0 is decoded as 1 */
     bool is_strict, has_tag_override;
     bool is_draining;
     const char *drain_reason;
@@ -70,12 +71,22 @@ size_t record_encode(const struct instance_record *record, unsigned char bytes[S
 /* Returns one allocation, which the caller frees; or NULL if the bytes are invalid or do not belong under this key. */
 struct instance_record *record_decode(const char *key, const void *bytes, size_t size);
 
+/* Estimates what a record of `size` bytes costs its readers: short items are much larger in memory and as JSON. */
+size_t record_cost(const struct instance_record *record, size_t size);
+
 /* Returns what a key adds to the digest of its member's records (selkie_node_record_digest). */
 uint32_t record_key_digest(const char *key);
 
 /* ---- The records of this member ---- */
 
 struct agent;
+
+/* All zeros at the start. */
+struct own_records {
+    json_t *by_key; /* the ID and the cost of each */
+    size_t cost;
+    uint32_t digest;
+};
 
 /* Adds or replaces the record with this service and ID. An unchanged record is not written again, and a change of
  * status succeeds in a full store. The reason for draining is left out if there is no room for it.

@@ -1,0 +1,449 @@
+#include "agent/catalog/catalog.h"
+
+#include "agent/agent_state.h"
+#include "agent/api/join_waits.h"
+#include "agent/catalog/member_records.h"
+#include "agent/own_member.h"
+#include "agent/rights.h"
+#include "base/minmax.h"
+#include "cli/memory.h"
+
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum {
+    TICK_MS = 500,      /* for what changes without notice: the state of the store, holds, members marked as left */
+    ARRIVAL_MS = 10000, /* see has_everything_arrived */
+    ISOLATION_MS = 15 * 60000 /* after this, the other members are taken to be really gone */
+};
+
+struct cached_member {
+    struct catalog_member member;   /* its address comes first, for the tree */
+    struct selkie_node_member data; /* a copy, in `buffer` */
+    void *buffer;
+    struct member_instances merged;
+    const struct catalog_instance **listed;
+    char ip[SELKIE_INET_TEXT_SIZE], address_text[SELKIE_INET_TEXT_SIZE];
+    uint64_t failed_ms;
+    bool is_recent;     /* it has failed so recently that its instances can be held */
+    bool lacks_records; /* it is live, and its records do not match its digest */
+    bool is_changed;
+    struct list_link link;
+};
+
+struct service_catalog {
+    void *by_address;    /* struct cached_member */
+    struct list members; /* the same */
+    struct selkie_inet self;
+    bool is_changed;
+    struct catalog_view view;
+    void (*changed)(struct agent *agent);
+    uv_timer_t timer;
+    bool is_notifying;                        /* the timer fires in the next iteration of the loop */
+    const char *obstacle, *notified_obstacle; /* why it is unavailable */
+    uint64_t notified_version, reviewed_ms;
+
+    size_t live_count, failed_count; /* of the other members */
+    size_t incomplete_count;         /* of the members that lack records */
+    uint64_t isolated_ms;            /* when the last of the other members failed */
+    bool had_joined;
+    struct arrival {
+        bool is_over, follows_isolation;
+        size_t fewest_missing;
+        uint64_t progress_ms;
+    } arrival;
+};
+
+/* ---- Members ---- */
+
+static int compare_addresses(const void *a, const void *b) {
+    return memcmp(a, b, SELKIE_INET_ADDR_SIZE);
+}
+
+static void mark_changed(struct service_catalog *catalog, const struct selkie_inet *address) {
+    void *const *node = tfind(address, &catalog->by_address, compare_addresses);
+    struct cached_member *cached = node != NULL ? *node : memory_zeroed(1, sizeof *cached);
+    if (node == NULL) {
+        cached->member.address = *address;
+        list_append(&catalog->members, &cached->link);
+        if (tsearch(cached, &catalog->by_address, compare_addresses) == NULL) {
+            memory_exhausted();
+        }
+    }
+    cached->is_changed = catalog->is_changed = true;
+}
+
+static void remove_cached(struct service_catalog *catalog, struct cached_member *cached) {
+    (void)tdelete(cached, &catalog->by_address, compare_addresses);
+    list_remove(&catalog->members, &cached->link);
+    member_instances_free(&cached->merged);
+    free(cached->listed);
+    free(cached->buffer);
+    free(cached);
+}
+
+/* A member that has restarted has no name until its data arrives, and is most likely what it was before. */
+static void copy_data(struct cached_member *cached, const struct selkie_node_member *found) {
+    if (found->name[0] != '\0' || cached->buffer == NULL || cached->data.name[0] == '\0') {
+        const size_t size = selkie_node_copy_member(&cached->data, found, NULL, 0);
+        cached->buffer = memory_resize(cached->buffer, size, 1);
+        (void)selkie_node_copy_member(&cached->data, found, cached->buffer, size);
+    }
+    cached->data.status = found->status;
+}
+
+static void list_instances(struct agent *agent, struct cached_member *cached) {
+    member_instances_free(&cached->merged);
+    cached->merged = member_instances_merge(&cached->data, member_records_find(agent, &cached->member.address));
+    cached->listed = memory_resize(cached->listed, cached->merged.count + 1, sizeof(void *));
+    cached->member.instances = (struct catalog_instances){cached->listed, 0};
+    for (size_t i = 0; i < cached->merged.count; i++) {
+        cached->merged.items[i].member = &cached->member;
+        if (!cached->merged.items[i].is_pending) {
+            cached->listed[cached->member.instances.count++] = &cached->merged.items[i];
+        }
+    }
+}
+
+static void update_cached(struct agent *agent, struct cached_member *cached, const struct selkie_node_member *found) {
+    const bool is_failed = found->status == SELKIE_MEMBER_FAILED && !found->is_self;
+    if (is_failed && !cached->member.is_failed) {
+        const uint64_t age_us = found->since_us != 0 ? selkie_node_now(agent->member.node) - found->since_us : 0;
+        cached->failed_ms = uv_now(&agent->loop) - min_u64(age_us / 1000, uv_now(&agent->loop));
+    }
+    copy_data(cached, found);
+    selkie_inet_format(&found->address, cached->address_text);
+    cached->member =
+        (struct catalog_member){.address = found->address,
+                                .name = cached->data.name[0] != '\0' ? cached->data.name : cached->address_text,
+                                .ip = catalog_format_ip(&found->address, cached->ip),
+                                .tags = cached->data.tags,
+                                .maintenance = selkie_node_maintenance(&cached->data),
+                                .is_self = found->is_self,
+                                .is_failed = is_failed};
+    cached->lacks_records = !is_failed && !member_records_are_complete(agent, found);
+    cached->is_changed = false;
+    list_instances(agent, cached);
+}
+
+static bool find_listed(const struct agent *agent, const struct cached_member *cached,
+                        struct selkie_node_member *found) {
+    return selkie_node_find(agent->member.node, &cached->member.address, found) && found->status != SELKIE_MEMBER_LEFT;
+}
+
+static bool is_recent_failure(const struct agent *agent, const struct cached_member *cached) {
+    return cached->member.is_failed &&
+           uv_now(&agent->loop) - cached->failed_ms < agent->options.dns_settings.keep_failed_us / 1000;
+}
+
+/* ---- Holds, as in dns/hosts.h ---- */
+
+static bool is_usable(const struct catalog_instance *instance) {
+    return instance->status <= RECORD_WARNING && !instance->record.is_draining && instance->member->maintenance == NULL;
+}
+
+/* Every instance of Consul's clients is strict, so `strict` prevents a hold only without an ID of its own. */
+static bool forbids_hold(const struct catalog_instance *instance) {
+    char text[INSTANCE_ID_SIZE];
+    struct instance_id id = {.address = instance->endpoint};
+    snprintf(id.service, sizeof id.service, "%s", instance->record.service);
+    return instance->record.is_strict && strcmp(instance_id_format(&id, text), instance->record.id) == 0;
+}
+
+static void hold_service(struct catalog_instances service, bool suspects_partition) {
+    bool holds = suspects_partition;
+    for (size_t i = 0; i < service.count && holds; i++) {
+        const struct catalog_instance *instance = service.items[i];
+        holds = !(is_usable(instance) && !instance->member->is_failed) && !forbids_hold(instance);
+    }
+    for (size_t i = 0; i < service.count; i++) {
+        struct catalog_instance *instance = (struct catalog_instance *)service.items[i];
+        instance->is_held = holds && is_usable(instance) && ((const struct cached_member *)instance->member)->is_recent;
+    }
+}
+
+/* ---- The view ---- */
+
+int service_catalog_compare_members(const struct catalog_member *a, const struct catalog_member *b) {
+    const int order = strcmp(a->name, b->name);
+    return order != 0 ? order : compare_addresses(&a->address, &b->address);
+}
+
+int service_catalog_compare_instances(const struct catalog_instance *a, const struct catalog_instance *b) {
+    int order = strcasecmp(a->record.service, b->record.service);
+    order = order != 0 ? order : service_catalog_compare_members(a->member, b->member);
+    return order != 0 ? order : strcmp(a->record.id, b->record.id);
+}
+
+static int compare_member_names(const void *a, const void *b) {
+    return service_catalog_compare_members(*(const struct catalog_member *const *)a,
+                                           *(const struct catalog_member *const *)b);
+}
+
+static int compare_listed(const void *a, const void *b) {
+    return service_catalog_compare_instances(*(const struct catalog_instance *const *)a,
+                                             *(const struct catalog_instance *const *)b);
+}
+
+static void sort_view(struct service_catalog *catalog, size_t member_count, size_t instance_count) {
+    struct catalog_view *view = &catalog->view;
+    const struct catalog_member **members = memory_resize((void *)view->members, member_count + 1, sizeof(void *));
+    const struct catalog_instance **instances =
+        memory_resize((void *)view->instances.items, instance_count + 1, sizeof(void *));
+    *view = (struct catalog_view){.members = members, .instances.items = instances, .version = view->version + 1};
+    LIST_EACH (cached, &catalog->members, const struct cached_member, link) {
+        members[view->member_count++] = &cached->member;
+        memcpy(instances + view->instances.count, cached->listed, cached->member.instances.count * sizeof(void *));
+        view->instances.count += cached->member.instances.count;
+    }
+    qsort(members, member_count, sizeof(void *), compare_member_names);
+    qsort(instances, instance_count, sizeof(void *), compare_listed);
+}
+
+static void rebuild_view(struct agent *agent, struct service_catalog *catalog) {
+    size_t member_count = 0, instance_count = 0, silent_count = 0;
+    catalog->live_count = catalog->failed_count = catalog->incomplete_count = 0;
+    LIST_EACH (cached, &catalog->members, struct cached_member, link) {
+        cached->is_recent = is_recent_failure(agent, cached);
+        member_count++;
+        instance_count += cached->member.instances.count;
+        silent_count += cached->is_recent || cached->data.status == SELKIE_MEMBER_SUSPECT;
+        catalog->live_count += !cached->member.is_failed && !cached->member.is_self;
+        catalog->incomplete_count += cached->lacks_records;
+        if (cached->member.is_failed && (catalog->failed_count++ == 0 || cached->failed_ms > catalog->isolated_ms)) {
+            catalog->isolated_ms = cached->failed_ms;
+        }
+    }
+    sort_view(catalog, member_count, instance_count);
+    for (size_t i = 0; i < instance_count;) {
+        const struct catalog_instances service =
+            service_catalog_find(&catalog->view, catalog->view.instances.items[i]->record.service);
+        hold_service(service, silent_count >= 2);
+        i += service.count;
+    }
+}
+
+/* Returns the index of the first instance whose service compares as `least` or more. */
+static size_t search_service(struct catalog_instances all, const char *service, int least) {
+    size_t low = 0, high = all.count;
+    while (low < high) {
+        const size_t middle = (low + high) / 2;
+        if (strcasecmp(all.items[middle]->record.service, service) < least) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct catalog_instances service_catalog_find(const struct catalog_view *view, const char *service) {
+    const size_t first = search_service(view->instances, service, 0);
+    const size_t count = search_service(view->instances, service, 1) - first;
+    return (struct catalog_instances){count > 0 ? view->instances.items + first : NULL, count};
+}
+
+const struct catalog_member *service_catalog_find_member(const struct catalog_view *view, const char *name) {
+    const struct catalog_member *found = NULL;
+    for (size_t i = 0; i < view->member_count && (found == NULL || found->is_failed); i++) {
+        found = strcmp(view->members[i]->name, name) == 0 ? view->members[i] : found;
+    }
+    return found;
+}
+
+/* ---- Changes ---- */
+
+/* The node reports neither that this member has moved, nor that a failed member has been marked as left. */
+static void follow_unreported(struct agent *agent, struct service_catalog *catalog) {
+    struct selkie_node_member found = own_member(agent->member.node);
+    if (!selkie_inet_same_address(&found.address, &catalog->self)) {
+        mark_changed(catalog, &catalog->self);
+        mark_changed(catalog, &found.address);
+        catalog->self = found.address;
+    }
+    if (uv_now(&agent->loop) - catalog->reviewed_ms < TICK_MS) {
+        return;
+    }
+    catalog->reviewed_ms = uv_now(&agent->loop);
+    LIST_EACH (cached, &catalog->members, struct cached_member, link) {
+        if (cached->member.is_failed &&
+            (!find_listed(agent, cached, &found) || cached->is_recent != is_recent_failure(agent, cached))) {
+            cached->is_changed = catalog->is_changed = true;
+        }
+    }
+}
+
+static void refresh_catalog(struct agent *agent, struct service_catalog *catalog) {
+    struct selkie_node_member found;
+    follow_unreported(agent, catalog);
+    if (!catalog->is_changed) {
+        return;
+    }
+    LIST_EACH_SAFE (cached, &catalog->members, struct cached_member, link) {
+        if (cached->is_changed && find_listed(agent, cached, &found)) {
+            update_cached(agent, cached, &found);
+        } else if (cached->is_changed) {
+            remove_cached(catalog, cached);
+        }
+    }
+    rebuild_view(agent, catalog);
+    catalog->is_changed = false;
+}
+
+/* ---- Availability ---- */
+
+/* With credentials, the node does not list a member before its data has arrived. So this asks the engine. */
+static size_t count_members_without_data(const selkie_node *node) {
+    struct selkie_member listed;
+    struct selkie_node_member member;
+    size_t count = 0;
+    for (struct selkie_cursor cursor = {0}; selkie_next(selkie_node_engine(node), &cursor, &listed);) {
+        const struct selkie_inet *address = listed.identity;
+        const bool has_name = selkie_node_find(node, address, &member) && member.name[0] != '\0';
+        count += listed.state != SELKIE_DOWN && !has_name && !selkie_node_kv_is_off_at(node, address);
+    }
+    return count;
+}
+
+/* After a start and after isolation, members, their data and their records arrive one by one. One member must not hold
+ * up the catalog, so the wait ends when it makes no progress. */
+static bool has_everything_arrived(const struct agent *agent, struct service_catalog *catalog) {
+    struct arrival *arrival = &catalog->arrival;
+    if (arrival->is_over) {
+        return true;
+    }
+    const size_t missing = count_members_without_data(agent->member.node) + catalog->incomplete_count +
+                           (arrival->follows_isolation ? catalog->failed_count : 0);
+    if (arrival->fewest_missing == 0 || missing < arrival->fewest_missing) {
+        arrival->fewest_missing = missing;
+        arrival->progress_ms = uv_now(&agent->loop);
+    }
+    arrival->is_over = missing == 0 || uv_now(&agent->loop) - arrival->progress_ms >= ARRIVAL_MS;
+    return arrival->is_over;
+}
+
+static const char *find_store_obstacle(const struct agent *agent, const struct service_catalog *catalog) {
+    const struct selkie_kv_status store = kv_status_of(agent);
+    if (!kv_is_on(agent)) {
+        return catalog->incomplete_count > 0 ? "other members have instance records, but this agent has no store"
+                                             : NULL;
+    }
+    if (!store.is_synced || (store.is_incomplete && catalog->incomplete_count > 0)) {
+        return "the key-value store is not synced yet";
+    }
+    return store.is_stalled ? "the key-value store is stalled: see `selkie kv status`" : NULL;
+}
+
+static const char *find_obstacle(const struct agent *agent, struct service_catalog *catalog) {
+    if (catalog->had_joined != agent->has_joined) {
+        catalog->had_joined = agent->has_joined;
+        catalog->arrival = (struct arrival){0};
+    }
+    if (agent_is_revoked(agent)) {
+        return REVOKED_TEXT;
+    }
+    if (!join_is_complete(agent)) {
+        return "the agent has not joined its cluster yet";
+    }
+    if (catalog->failed_count >= 2 && catalog->live_count == 0 &&
+        uv_now(&agent->loop) - catalog->isolated_ms < ISOLATION_MS) {
+        catalog->arrival = (struct arrival){.follows_isolation = true};
+        return "all other members have failed, so this agent is probably cut off from its cluster";
+    }
+    const char *obstacle = find_store_obstacle(agent, catalog);
+    if (obstacle == NULL && !has_everything_arrived(agent, catalog)) {
+        return "the instances of some members have not arrived yet";
+    }
+    return obstacle;
+}
+
+/* ---- Life cycle ---- */
+
+/* After a change, the reader decides when the catalog is brought up to date. */
+static void on_catalog_tick(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    struct service_catalog *catalog = agent->catalog;
+    bool is_due = catalog->is_notifying;
+    catalog->is_notifying = false;
+    if (!is_due) {
+        (void)service_catalog_unavailable(agent);
+        is_due = catalog->obstacle != catalog->notified_obstacle || catalog->view.version != catalog->notified_version;
+        catalog->notified_version = catalog->view.version;
+    }
+    catalog->notified_obstacle = catalog->obstacle;
+    if (is_due && catalog->changed != NULL) {
+        catalog->changed(agent);
+    }
+}
+
+void service_catalog_follow(struct agent *agent, const struct selkie_inet *address) {
+    struct service_catalog *catalog = agent->catalog;
+    if (catalog != NULL) {
+        mark_changed(catalog, address);
+        catalog->is_notifying = true;
+        (void)uv_timer_start(&catalog->timer, on_catalog_tick, 0, TICK_MS);
+    }
+}
+
+/* Returns NULL once the agent has left. */
+static struct service_catalog *start_catalog(struct agent *agent) {
+    struct selkie_node_member member;
+    if (agent->catalog == NULL && !agent->has_left) {
+        agent->catalog = memory_zeroed(1, sizeof *agent->catalog);
+        (void)uv_timer_init(&agent->loop, &agent->catalog->timer);
+        uv_unref((uv_handle_t *)&agent->catalog->timer);
+        agent->catalog->timer.data = agent;
+        member_records_subscribe(agent, READER_CATALOG, service_catalog_follow);
+        for (struct selkie_cursor cursor = {0}; selkie_node_next(agent->member.node, &cursor, &member);) {
+            service_catalog_follow(agent, &member.address);
+        }
+    }
+    return agent->catalog;
+}
+
+const struct catalog_view *service_catalog_read(struct agent *agent) {
+    static const struct catalog_view empty;
+    struct service_catalog *catalog = start_catalog(agent);
+    if (catalog == NULL) {
+        return &empty;
+    }
+    refresh_catalog(agent, catalog);
+    return &catalog->view;
+}
+
+const char *service_catalog_unavailable(struct agent *agent) {
+    if (agent->is_leaving || agent->has_left) {
+        return "the agent is leaving";
+    }
+    (void)service_catalog_read(agent);
+    agent->catalog->obstacle = find_obstacle(agent, agent->catalog);
+    return agent->catalog->obstacle;
+}
+
+void service_catalog_watch(struct agent *agent, void (*changed)(struct agent *agent)) {
+    struct service_catalog *catalog = changed != NULL ? start_catalog(agent) : agent->catalog;
+    if (catalog != NULL) {
+        catalog->changed = changed;
+    }
+}
+
+static void free_catalog(uv_handle_t *timer) {
+    struct service_catalog *catalog = CONTAINER_OF((uv_timer_t *)timer, struct service_catalog, timer);
+    LIST_EACH_SAFE (cached, &catalog->members, struct cached_member, link) {
+        remove_cached(catalog, cached);
+    }
+    free((void *)catalog->view.members);
+    free((void *)catalog->view.instances.items);
+    free(catalog);
+}
+
+void service_catalog_stop(struct agent *agent) {
+    if (agent->catalog != NULL) {
+        uv_close((uv_handle_t *)&agent->catalog->timer, free_catalog);
+        agent->catalog = NULL;
+    }
+    member_records_stop(agent);
+}

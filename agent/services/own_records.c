@@ -1,0 +1,133 @@
+/* Publishes the records of this member (record.h), and their digest in its member data. */
+#include "agent/agent_state.h"
+#include "agent/catalog/catalog.h"
+#include "agent/catalog/member_records.h"
+#include "agent/own_member.h"
+#include "agent/rights.h"
+#include "agent/services/record.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Only the first digest needs room in member data. Without it, readers cannot tell whether they have all records. */
+static void publish_digest(struct agent *agent) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    const uint32_t digest = agent->own_records.digest;
+    if (selkie_node_record_digest(&self) != digest && selkie_node_set_record_digest(agent->member.node, digest) == 0) {
+        member_records_follow(agent, &self.address);
+        service_catalog_follow(agent, &self.address);
+    }
+}
+
+static bool is_stored(const selkie_node *node, const struct selkie_kv_entry *wanted) {
+    const struct selkie_inet self = own_member(node).address;
+    struct selkie_kv_entry entry = {.key = wanted->key, .is_ephemeral = true};
+    memcpy(&entry.member, &self, SELKIE_INET_ADDR_SIZE); /* before all generations of this member */
+    return selkie_node_kv_next(node, wanted->key, &entry, &entry) && memcmp(&entry.member, &self, sizeof self) == 0 &&
+           entry.value_size == wanted->value_size && memcmp(entry.value, wanted->value, entry.value_size) == 0;
+}
+
+/* `before` is what the agent remembers of the record with this key, or NULL. */
+static int validate_record(const struct own_records *own, const struct instance_record *record,
+                           const struct selkie_kv_entry *entry, const json_t *before, struct error *error) {
+    if (entry->value_size == 0) {
+        error_set(error, "the instance is too large: its description has at most 16 KiB, and %d items in each list",
+                  RECORD_ITEMS_MAX);
+        return SELKIE_NODE_E_KV_TOO_LARGE;
+    }
+    struct instance_record *decoded = record_decode(entry->key, entry->value, entry->value_size);
+    const bool is_valid = decoded != NULL && (before == NULL || strcmp(json_text_of(before, "id"), record->id) == 0);
+    free(decoded);
+    if (!is_valid) {
+        error_set(error, "the instance has an invalid name, host or ID, or text that is not UTF-8");
+        return SELKIE_NODE_E_INVALID;
+    }
+    const size_t cost = own->cost - json_count_of(before, "cost") + record_cost(record, entry->value_size);
+    if (cost > MEMBER_RECORD_BYTES_MAX || (before == NULL && json_object_size(own->by_key) >= MEMBER_RECORDS_MAX)) {
+        error_set(error, "this member has too many instances: at most %d can have a record, with %d MiB in all",
+                  MEMBER_RECORDS_MAX, MEMBER_RECORD_BYTES_MAX >> 20);
+        return SELKIE_NODE_E_KV_FULL;
+    }
+    return 0;
+}
+
+static int write_entry(struct agent *agent, const struct selkie_kv_entry *entry, struct error *error) {
+    char text[SELKIE_ERRMSG_SIZE];
+    selkie_node *node = agent->member.node;
+    const int failed = is_stored(node, entry) ? 0 : selkie_node_kv_set(node, entry);
+    if (failed != 0) {
+        const char *why = failed == SELKIE_NODE_E_KV_FULL ? selkie_node_kv_validate(node, entry, text) : NULL;
+        error_set(error, "cannot publish the instance: %s", why != NULL ? why : agent_strerror(agent, failed));
+    }
+    return failed;
+}
+
+static void remember_record(struct agent *agent, const char *key, const char *id, size_t cost) {
+    struct own_records *own = &agent->own_records;
+    const json_t *before = json_object_get(own->by_key, key);
+    own->cost += cost - json_count_of(before, "cost");
+    own->digest += before == NULL ? record_key_digest(key) : 0;
+    json_t *after = json_object();
+    json_put(after, "id", json_text(id));
+    json_put(after, "cost", json_count(cost));
+    own->by_key = own->by_key != NULL ? own->by_key : json_object();
+    json_put(own->by_key, key, after);
+    publish_digest(agent);
+}
+
+static int write_record(struct agent *agent, const struct instance_record *record, struct error *error) {
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    char key[RECORD_KEY_SIZE];
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = record_key(record->service, record->id, key),
+                                          .value = bytes,
+                                          .value_size = record_encode(record, bytes),
+                                          .is_ephemeral = true,
+                                          .may_be_reserved = true};
+    const struct own_records *own = &agent->own_records;
+    int failed = validate_record(own, record, &entry, json_object_get(own->by_key, key), error);
+    failed = failed != 0 ? failed : write_entry(agent, &entry, error);
+    if (failed == 0) {
+        remember_record(agent, key, record->id, record_cost(record, entry.value_size));
+    }
+    return failed;
+}
+
+int record_publish(struct agent *agent, const struct instance_record *record, struct error *error) {
+    char lower[SERVICE_NAME_SIZE];
+    if (!agent_require(agent, "service:", service_name_lower(record->service, lower), error) ||
+        !agent_require(agent, "store-read", "", error)) {
+        return agent_is_revoked(agent) ? SELKIE_NODE_E_REVOKED : SELKIE_NODE_E_NOT_ALLOWED;
+    }
+    if (!kv_is_on(agent)) {
+        error_set(error, "the instance needs a record in the key-value store, which is off: set `kv on`");
+        return SELKIE_NODE_E_NO_KV;
+    }
+    const int failed = write_record(agent, record, error);
+    const bool lacks_room = failed == SELKIE_NODE_E_KV_FULL || failed == SELKIE_NODE_E_KV_TOO_LARGE;
+    if (!lacks_room || record->drain_reason == NULL) {
+        return failed;
+    }
+    struct instance_record shorter = *record;
+    shorter.drain_reason = NULL;
+    return write_record(agent, &shorter, error);
+}
+
+/* If the delete fails, the right to it is gone, and the other members drop the entry themselves. */
+void record_withdraw(struct agent *agent, const char *service, const char *id) {
+    struct own_records *own = &agent->own_records;
+    char key[RECORD_KEY_SIZE];
+    const json_t *before = json_object_get(own->by_key, record_key(service, id, key));
+    if (before == NULL || strcmp(json_text_of(before, "id"), id) != 0) {
+        return;
+    }
+    own->cost -= json_count_of(before, "cost");
+    own->digest -= record_key_digest(key);
+    (void)json_object_del(own->by_key, key);
+    const int failed = selkie_node_kv_delete_reserved(agent->member.node, key, true);
+    if (failed != 0 && failed != SELKIE_NODE_E_LEAVING) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot withdraw the record of %s: %s", id,
+                  agent_strerror(agent, failed));
+    }
+    publish_digest(agent);
+}
