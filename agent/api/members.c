@@ -1,5 +1,6 @@
 /* Routes about members: the member list, and the history of one member. */
 #include "agent/api/requests.h"
+#include "agent/catalog/member_records.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
 #include "agent/member_filter.h"
@@ -24,6 +25,10 @@ static const struct accusers *find_accusers(const struct agent *agent, const str
 
 static json_t *describe_now(const struct agent *agent, const struct selkie_node_member *member) {
     json_t *object = describe_member(member);
+    const struct member_records *records = member_records_find(agent, &member->address);
+    if (records != NULL) {
+        json_put(object, "services", describe_all_services(member, records));
+    }
     accusers_describe(find_accusers(agent, member), object);
     json_put(object, "since", describe_time(agent->member.node, member->since_us));
     struct selkie_credential_info credential;

@@ -2,6 +2,7 @@
 #include "agent/agent_state.h"
 #include "agent/api/election_cursor.h"
 #include "agent/api/requests.h"
+#include "agent/catalog/member_records.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
 #include "agent/http/slices.h"
@@ -79,19 +80,30 @@ static uint32_t hash_address(const struct selkie_inet *address) {
     return (uint32_t)(hash * hash >> 16);
 }
 
-static void cluster_metrics_add(struct cluster_metrics *metrics, const struct selkie_node_member *member) {
+static void cluster_metrics_add(struct cluster_metrics *metrics, const struct agent *agent,
+                                const struct selkie_node_member *member) {
     char service[SERVICE_NAME_SIZE];
     struct selkie_node_instance instance;
     if (member->status != SELKIE_MEMBER_ALIVE && member->status != SELKIE_MEMBER_SUSPECT) {
         return;
     }
     metrics->members_hash += hash_address(&member->address);
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, &instance);) {
+    const struct member_records *records = member_records_find(agent, &member->address);
+    for (struct selkie_cursor cursor = {0}; records == NULL && selkie_node_next_instance(member, &cursor, &instance);) {
         add_passing(metrics, service_name_lower(instance.service, service), instance.state == SELKIE_SERVICE_PASSING);
+    }
+    if (records != NULL) {
+        struct member_instances merged = member_instances_merge(member, records);
+        for (size_t i = 0; i < merged.count; i++) {
+            instance = catalog_instance_for_node(&merged.items[i], member);
+            add_passing(metrics, service_name_lower(instance.service, service),
+                        instance.state == SELKIE_SERVICE_PASSING);
+        }
+        member_instances_free(&merged);
     }
 }
 
-/* Names of services are DNS labels, and need no escaping. */
+/* Names of services need no escaping. */
 static void print_counts(FILE *out, const char *name, const char *help, json_t *services, const json_t *counts) {
     const char *service;
     json_t *unused;
@@ -265,15 +277,15 @@ static bool jobs_metrics_print_next(FILE *out, struct jobs_metrics *progress) {
 /* ---- Members, services and the agent ---- */
 
 /* One line for each of the next members, whose value is 1. Returns false after the last. */
-static bool print_members(FILE *out, const selkie_node *node, struct selkie_cursor *cursor, bool omits_alive,
+static bool print_members(FILE *out, const struct agent *agent, struct selkie_cursor *cursor, bool omits_alive,
                           struct cluster_metrics *cluster) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct selkie_node_member member;
     for (unsigned i = 0; i < MEMBERS_PER_STEP; i++) {
-        if (!selkie_node_next(node, cursor, &member)) {
+        if (!selkie_node_next(agent->member.node, cursor, &member)) {
             return false;
         }
-        cluster_metrics_add(cluster, &member);
+        cluster_metrics_add(cluster, agent, &member);
         if (omits_alive && member.status == SELKIE_MEMBER_ALIVE) {
             continue;
         }
@@ -298,49 +310,39 @@ static void print_seeds(FILE *out, const struct agent *agent) {
     }
 }
 
-/* Returns the state of a service on this member: the most useful one among its instances. */
-static const char *service_state(const struct selkie_node_member *self, const char *service) {
-    static const char *const states[] = {"passing", "failing", "starting"};
-    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
-        struct selkie_node_instance instance;
-        for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(self, &cursor, &instance);) {
-            if (strcasecmp(instance.service, service) == 0 && strcmp(instance_shown_state(&instance), states[i]) == 0) {
-                return states[i];
-            }
+/* Prints the most useful state among the instances of the service at `first`. Returns the index of the next service. */
+static size_t print_service_state(FILE *out, const struct member_instances *own, size_t first, bool is_in_maintenance) {
+    static const char *const states[] = {"passing", "failing", "starting", "draining"};
+    const char *service = own->items[first].record.service;
+    size_t end = first, best = sizeof states / sizeof *states - 1;
+    for (; end < own->count && strcasecmp(own->items[end].record.service, service) == 0; end++) {
+        for (size_t i = 0; i < best; i++) {
+            best = strcmp(catalog_instance_state(&own->items[end], is_in_maintenance), states[i]) == 0 ? i : best;
         }
     }
-    return "draining";
-}
-
-static bool is_first_of_service(const struct selkie_node_member *self, const struct selkie_node_instance *instance) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_instance first;
-    while (selkie_node_next_instance(self, &cursor, &first) && strcasecmp(first.service, instance->service) != 0) {
-    }
-    return instance_is_same(&first, instance);
+    print_label(out, "selkie_service_state{service", service);
+    print_label(out, ",state", states[best]);
+    fputs("} 1\n", out);
+    return end;
 }
 
 /* Each agent reports only its own services. */
-static void print_services(FILE *out, const selkie_node *node) {
-    struct selkie_node_member self = own_member(node);
-    struct selkie_node_instance instance;
-    char text[INSTANCE_ID_SIZE];
+static void print_services(FILE *out, const struct agent *agent) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    const bool is_in_maintenance = selkie_node_maintenance(&self) != NULL;
+    struct member_instances own = member_instances_merge(&self, member_records_find(agent, &self.address));
     print_header(out, "service_state", "gauge", "1 for each service of this member, labelled with its best state");
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
-        if (is_first_of_service(&self, &instance)) {
-            print_label(out, "selkie_service_state{service", instance.service);
-            print_label(out, ",state", service_state(&self, instance.service));
-            fputs("} 1\n", out);
-        }
+    for (size_t i = 0; i < own.count;) {
+        i = print_service_state(out, &own, i, is_in_maintenance);
     }
     print_header(out, "instance_state", "gauge", "1 for each service instance of this member, labelled with its state");
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
-        const struct instance_id id = instance_id_of(&instance);
-        print_label(out, "selkie_instance_state{service", instance.service);
-        print_label(out, ",id", instance_id_format(&id, text));
-        print_label(out, ",state", instance_shown_state(&instance));
+    for (size_t i = 0; i < own.count; i++) {
+        print_label(out, "selkie_instance_state{service", own.items[i].record.service);
+        print_label(out, ",id", own.items[i].record.id);
+        print_label(out, ",state", catalog_instance_state(&own.items[i], is_in_maintenance));
         fputs("} 1\n", out);
     }
+    member_instances_free(&own);
 }
 
 static void print_dns(FILE *out, const struct dns *dns) {
@@ -431,13 +433,13 @@ static bool print_stage(FILE *out, struct scrape *scrape) {
         print_header(out, "member_status", "gauge", "1 for each member, labelled with its status");
         return false;
     case SCRAPE_MEMBERS:
-        return print_members(out, node, &scrape->members, scrape->omits_alive, &scrape->cluster);
+        return print_members(out, agent, &scrape->members, scrape->omits_alive, &scrape->cluster);
     case SCRAPE_CLUSTER:
         cluster_metrics_print(out, agent, &scrape->cluster);
         return false;
     case SCRAPE_LEADER:
         print_seeds(out, agent);
-        print_services(out, node);
+        print_services(out, agent);
         print_leader(out, agent);
         return false;
     case SCRAPE_ELECTIONS:

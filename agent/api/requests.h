@@ -10,6 +10,7 @@ void get_agent(struct agent *agent, struct http_request *request);
 void get_members(struct agent *agent, struct http_request *request);
 void get_why(struct agent *agent, struct http_request *request);
 void get_services(struct agent *agent, struct http_request *request);
+void get_targets(struct agent *agent, struct http_request *request);
 void get_owners(struct agent *agent, struct http_request *request);
 void get_leader(struct agent *agent, struct http_request *request);
 void get_elections(struct agent *agent, struct http_request *request);

@@ -46,7 +46,8 @@ unsigned status_of(int node_error) {
 
 struct list_response {
     struct list_source source;
-    char *start;   /* the text before the first item; NULL: it has been written */
+    char *start; /* the text before the first item; NULL: it has been written */
+    const char *end;
     json_t *items; /* of the current step */
     bool has_items;
 };
@@ -82,7 +83,8 @@ static bool write_items(void *context, struct http_body *body) {
     }
     (void)json_array_clear(list->items);
     if (!has_more) {
-        append_text(body, list->has_items ? "\n ]\n}\n" : "]\n}\n");
+        append_text(body, list->has_items ? "\n " : "");
+        append_text(body, list->end);
     }
     return has_more;
 }
@@ -97,8 +99,13 @@ static void free_list_response(void *context) {
 
 void respond_list(struct http_request *request, json_t *object, const char *field, struct list_source source) {
     struct list_response *list = memory_zeroed(1, sizeof *list);
-    json_put(object, field, json_array());
-    *list = (struct list_response){.source = source, .start = serialize(object), .items = json_array()};
+    const char *end = object != NULL ? "]\n}\n" : "]\n";
+    if (object != NULL) {
+        json_put(object, field, json_array());
+    } else {
+        object = json_array();
+    }
+    *list = (struct list_response){.source = source, .start = serialize(object), .end = end, .items = json_array()};
     json_decref(object);
     *strrchr(list->start, ']') = '\0';
     http_respond_in_slices(request, "application/json",

@@ -19,7 +19,8 @@ struct list_source {
     void *context;
 };
 
-/* Like respond with status 200, after adding the list to the object as its last field. */
+/* Like respond with status 200, after adding the list to the object as its last field. Without an object, the
+ * response is the list alone. */
 void respond_list(struct http_request *request, json_t *object, const char *field, struct list_source source);
 
 /* Returns the HTTP status for an error of the node: 403 for lack of a right, 503 if a retry may succeed, or 400. */

@@ -2,6 +2,7 @@
 #include "agent/api/clients.h"
 #include "agent/api/join_waits.h"
 #include "agent/api/requests.h"
+#include "agent/catalog/member_records.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
 #include "agent/registry/registry.h"
@@ -39,52 +40,88 @@ static bool read_filter(struct service_filter *filter, bool *may_be_stale, char 
     return good;
 }
 
-static json_t *describe(const struct agent *agent, const struct selkie_node_member *member,
-                        const struct selkie_node_instance *instance) {
-    json_t *object = describe_instance(instance);
-    const char *reason = member->is_self ? services_reason(agent, instance) : NULL;
-    json_put(object, "reason", json_text_or_null(reason));
-    json_put(object, "member", json_text(member->name));
-    json_put(object, "member_address", describe_address(&member->address));
-    json_put(object, "self", json_boolean(member->is_self));
-    json_put(object, "maintenance", describe_maintenance(member));
-    json_put(object, "origin", member->is_self ? json_string(services_origin(agent, instance)) : json_null());
-    return object;
-}
-
-static void add_services(json_t *list, const struct agent *agent, const struct selkie_node_member *member,
-                         const struct service_filter *filter) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_instance instance;
-    while (selkie_node_next_instance(member, &cursor, &instance)) {
-        json_t *object = describe(agent, member, &instance);
-        if (service_filter_matches(filter, object)) {
-            json_append(list, object);
-        } else {
-            json_decref(object);
-        }
-    }
-}
-
 struct service_listing {
     const struct agent *agent;
     struct selkie_cursor cursor;
     struct service_filter filter;
     bool may_be_stale;
+
+    /* A member with records may have thousands of instances, so each step describes one. */
+    struct selkie_inet member;
+    struct member_instances merged;
+    size_t next;
     char query[];
 };
+
+/* Takes ownership of the object. `reason` and `origin` may be NULL. */
+static void add_service(json_t *list, const struct service_listing *listing, const struct selkie_node_member *member,
+                        json_t *object, const char *reason, const char *origin) {
+    json_put(object, "reason", json_text_or_null(reason));
+    json_put(object, "member", json_text(member->name));
+    json_put(object, "member_address", describe_address(&member->address));
+    json_put(object, "self", json_boolean(member->is_self));
+    json_put(object, "maintenance", describe_maintenance(member));
+    json_put(object, "origin", json_text_or_null(origin));
+    if (service_filter_matches(&listing->filter, object)) {
+        json_append(list, object);
+    } else {
+        json_decref(object);
+    }
+}
+
+static void add_services(json_t *list, const struct service_listing *listing, const struct selkie_node_member *member) {
+    struct selkie_node_instance instance;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, &instance);) {
+        add_service(list, listing, member, describe_instance(&instance),
+                    member->is_self ? services_reason(listing->agent, &instance) : NULL,
+                    member->is_self ? services_origin(listing->agent, &instance) : NULL);
+    }
+}
+
+static void add_merged(json_t *list, const struct service_listing *listing, const struct catalog_instance *instance) {
+    struct selkie_node_member member;
+    if (!selkie_node_find(listing->agent->member.node, &listing->member, &member)) {
+        return;
+    }
+    json_t *object = describe_merged(instance, &member);
+    if (instance->has_record) {
+        describe_record(object, &instance->record);
+    }
+    const struct selkie_node_instance converted = catalog_instance_for_node(instance, &member);
+    add_service(list, listing, &member, object, member.is_self ? services_reason(listing->agent, &converted) : NULL,
+                member.is_self ? services_origin(listing->agent, &converted) : NULL);
+}
 
 static bool list_next_services(void *context, json_t *list) {
     struct service_listing *listing = context;
     struct selkie_node_member member;
-    if (service_filter_wants_only_lost(&listing->filter) ||
+    if (listing->next < listing->merged.count) {
+        add_merged(list, listing, &listing->merged.items[listing->next++]);
+        return true;
+    }
+    const bool has_listed_self = listing->cursor.next_slot != 0; /* this member comes first */
+    if (service_filter_wants_only_lost(&listing->filter) || (listing->filter.is_only_self && has_listed_self) ||
         !selkie_node_next(listing->agent->member.node, &listing->cursor, &member)) {
         return false;
     }
-    if (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT) {
-        add_services(list, listing->agent, &member, &listing->filter);
+    if (member.status != SELKIE_MEMBER_ALIVE && member.status != SELKIE_MEMBER_SUSPECT) {
+        return true;
     }
-    return !listing->filter.is_only_self; /* this member comes first */
+    const struct member_records *records = member_records_find(listing->agent, &member.address);
+    if (records == NULL) {
+        add_services(list, listing, &member);
+        return true;
+    }
+    member_instances_free(&listing->merged);
+    listing->merged = member_instances_merge(&member, records);
+    listing->member = member.address;
+    listing->next = 0;
+    return true;
+}
+
+static void free_service_listing(void *context) {
+    member_instances_free(&((struct service_listing *)context)->merged);
+    free(context);
 }
 
 /* Returns NULL after an error response. */
@@ -107,7 +144,8 @@ static void list_services(struct agent *agent, struct http_request *request) {
     if (listing != NULL) {
         json_t *object = json_object();
         json_put(object, "lost", listing->filter.is_only_self ? json_array() : lost_list(agent, &listing->filter));
-        respond_list(request, object, "services", (struct list_source){list_next_services, free, listing});
+        respond_list(request, object, "services",
+                     (struct list_source){list_next_services, free_service_listing, listing});
     }
 }
 

@@ -44,14 +44,6 @@ void member_instances_free(struct member_instances *list) {
 
 /* ---- Health ---- */
 
-static enum record_status worst_status(const struct instance_record *record) {
-    enum record_status worst = RECORD_PASSING;
-    for (size_t i = 0; i < record->check_count; i++) {
-        worst = record->checks[i].status > worst ? record->checks[i].status : worst;
-    }
-    return worst;
-}
-
 static enum record_status status_in_member_data(const struct selkie_node_instance *listed) {
     if (listed->health == SELKIE_HEALTH_PASSING) {
         return RECORD_PASSING;
@@ -72,7 +64,7 @@ static void set_default_check(struct member_instances *list, struct instance_rec
 
 /* Member data does not say which check has changed, so all get its verdict until the record agrees. */
 static void impose_status(struct member_instances *list, struct instance_record *record, enum record_status status) {
-    if ((worst_status(record) <= RECORD_WARNING) == (status == RECORD_PASSING)) {
+    if ((record_worst_status(record) <= RECORD_WARNING) == (status == RECORD_PASSING)) {
         return;
     }
     if (record->check_count == 0) {
@@ -85,6 +77,40 @@ static void impose_status(struct member_instances *list, struct instance_record 
         checks[i].status = status;
     }
     record->checks = checks;
+}
+
+const char *catalog_instance_state(const struct catalog_instance *instance, bool is_in_maintenance) {
+    if (instance->record.is_draining || is_in_maintenance) {
+        return "draining";
+    }
+    if (instance->status <= RECORD_WARNING) {
+        return "passing";
+    }
+    return instance->status == RECORD_STARTING ? "starting" : "failing";
+}
+
+struct selkie_node_instance catalog_instance_for_node(const struct catalog_instance *instance,
+                                                      const struct selkie_node_member *member) {
+    static const enum selkie_health healths[] = {
+        [RECORD_STARTING] = SELKIE_HEALTH_UNCHECKED, [RECORD_CRITICAL] = SELKIE_HEALTH_FAILING};
+    struct selkie_node_instance converted = {.struct_size = sizeof converted,
+                                             .service = instance->record.service,
+                                             .address = instance->endpoint,
+                                             .tags = "",
+                                             .weight = instance->record.weight,
+                                             .is_strict = instance->record.is_strict,
+                                             .health = healths[instance->status],
+                                             .has_own_address = instance->record.host[0] != '\0',
+                                             .is_draining = instance->record.is_draining};
+    if (!converted.has_own_address) {
+        memcpy(converted.address.ip, member->address.ip, sizeof converted.address.ip);
+    }
+    if (converted.is_draining || selkie_node_maintenance(member) != NULL) {
+        converted.state = SELKIE_SERVICE_DRAINING;
+    } else {
+        converted.state = converted.health == SELKIE_HEALTH_PASSING ? SELKIE_SERVICE_PASSING : SELKIE_SERVICE_FAILING;
+    }
+    return converted;
 }
 
 /* ---- Merging ---- */
@@ -195,7 +221,7 @@ struct member_instances member_instances_merge(const struct selkie_node_member *
     const char *ip = own_text(&list, catalog_format_ip(&member->address, text));
     for (size_t i = 0; i < list.count; i++) {
         struct catalog_instance *instance = &list.items[i];
-        instance->status = worst_status(&instance->record);
+        instance->status = record_worst_status(&instance->record);
         instance->address = instance->record.host[0] != '\0' ? instance->record.host : ip;
     }
     qsort(list.items, list.count, sizeof *list.items, compare_in_member);

@@ -42,6 +42,13 @@ struct member_instances member_instances_merge(const struct selkie_node_member *
 
 void member_instances_free(struct member_instances *list);
 
+/* Returns the state as people see it: "passing", "starting", "failing" or "draining". */
+const char *catalog_instance_state(const struct catalog_instance *instance, bool is_in_maintenance);
+
+/* Describes an instance as the node would, but without tags. A host name becomes the unspecified address. */
+struct selkie_node_instance catalog_instance_for_node(const struct catalog_instance *instance,
+                                                      const struct selkie_node_member *member);
+
 /* Writes an IP address without port and brackets, and returns `text`. */
 const char *catalog_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]);
 

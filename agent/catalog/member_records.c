@@ -10,6 +10,7 @@
 
 enum {
     REVIEW_MS = 500,
+    STALE_COST_MAX = 32 << 20, /* of all members together: the store no longer limits their records */
     VANISHED_MS = 2000 /* a record that is gone for this long from a live member was withdrawn, whatever the digest */
 };
 
@@ -207,8 +208,14 @@ static void finish_change(struct agent *agent, struct member_records *records) {
 /* The node does not report that a failed member has been marked as left. */
 static void on_review_due(uv_timer_t *timer) {
     struct agent *agent = timer->data;
+    size_t cost = 0;
     LIST_EACH_SAFE (records, &agent->cluster_records->stale, struct member_records, stale_link) {
-        if (review_stale(agent, records, true)) {
+        cost += records->cost;
+        if (cost > STALE_COST_MAX) {
+            cost -= records->cost;
+            remove_stale(records);
+            finish_change(agent, records);
+        } else if (review_stale(agent, records, true)) {
             finish_change(agent, records);
         }
     }
@@ -224,9 +231,20 @@ void member_records_follow(struct agent *agent, const struct selkie_inet *addres
     }
 }
 
+/* Returns NULL once the agent has left. */
+static struct cluster_records *start_records(struct agent *agent) {
+    if (agent->cluster_records == NULL && !agent->has_left) {
+        agent->cluster_records = memory_zeroed(1, sizeof *agent->cluster_records);
+        (void)uv_timer_init(&agent->loop, &agent->cluster_records->timer);
+        uv_unref((uv_handle_t *)&agent->cluster_records->timer);
+        agent->cluster_records->timer.data = agent;
+    }
+    return agent->cluster_records;
+}
+
 void member_records_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
-    struct cluster_records *cluster = agent->cluster_records;
-    if (cluster == NULL || !entry->is_ephemeral || strncmp(entry->key, RECORD_PREFIX, strlen(RECORD_PREFIX)) != 0) {
+    struct cluster_records *cluster = record_is_entry(entry) ? start_records(agent) : NULL;
+    if (cluster == NULL) {
         return;
     }
     struct member_records *records = find_owner(cluster, &entry->member);
@@ -247,28 +265,13 @@ void member_records_follow_entry(struct agent *agent, const struct selkie_kv_ent
     finish_change(agent, records);
 }
 
-/* ---- Life cycle ---- */
+/* ---- Readers ---- */
 
-static struct cluster_records *start_records(struct agent *agent) {
-    if (agent->cluster_records == NULL && !agent->has_left) {
-        struct selkie_kv_entry entry;
-        agent->cluster_records = memory_zeroed(1, sizeof *agent->cluster_records);
-        (void)uv_timer_init(&agent->loop, &agent->cluster_records->timer);
-        uv_unref((uv_handle_t *)&agent->cluster_records->timer);
-        agent->cluster_records->timer.data = agent;
-        for (const struct selkie_kv_entry *at = NULL;
-             selkie_node_kv_next(agent->member.node, RECORD_PREFIX, at, &entry); at = &entry) {
-            member_records_follow_entry(agent, &entry);
-        }
-    }
-    return agent->cluster_records;
+const struct member_records *member_records_find(const struct agent *agent, const struct selkie_inet *address) {
+    return find_owner(agent->cluster_records, address);
 }
 
-const struct member_records *member_records_find(struct agent *agent, const struct selkie_inet *address) {
-    return find_owner(start_records(agent), address);
-}
-
-bool member_records_are_complete(struct agent *agent, const struct selkie_node_member *member) {
+bool member_records_are_complete(const struct agent *agent, const struct selkie_node_member *member) {
     return matches_digest(member_records_find(agent, &member->address), member);
 }
 

@@ -1,8 +1,7 @@
 /* The decoded records of each member, including this one.
  *
  * The store hides the records of a member that fails or restarts. They are kept here until the member leaves or is
- * forgotten, or until the records in the store match the digest in its member data again. Nothing is kept before the
- * first call of member_records_find or member_records_subscribe. */
+ * forgotten, or until the records in the store match the digest in its member data again. */
 #ifndef SELKIE_AGENT_CATALOG_MEMBER_RECORDS_H
 #define SELKIE_AGENT_CATALOG_MEMBER_RECORDS_H
 
@@ -35,13 +34,13 @@ struct member_records {
 };
 
 /* Returns NULL if the member has no records. Valid until the node or the loop runs. */
-const struct member_records *member_records_find(struct agent *agent, const struct selkie_inet *address);
+const struct member_records *member_records_find(const struct agent *agent, const struct selkie_inet *address);
 
 /* Gives up a reference that the caller has added. */
 void known_record_release(struct known_record *known);
 
 /* Returns true if the store has all the records that the data of this member announces. */
-bool member_records_are_complete(struct agent *agent, const struct selkie_node_member *member);
+bool member_records_are_complete(const struct agent *agent, const struct selkie_node_member *member);
 
 /* Calls `changed` whenever the records of a member change. The callback must not call this file. */
 enum records_reader { READER_CATALOG, READER_DNS, READER_COUNT };

@@ -94,7 +94,11 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
     json_t *answers = member_query_send(options, &query, &code, &ignored);
     json_array_foreach(services, i, service) {
         const char *answer = json_text_of(answers, json_text_of(service, "member_address"));
-        json_t *reason = find_reason(answer, json_text_of(service, "id"));
+        const json_t *endpoint = json_object_get(service, "endpoint");
+        if (json_is_false(json_object_get(service, "in_dns"))) { /* the answer is only about member data */
+            continue;
+        }
+        json_t *reason = find_reason(answer, json_text_of(service, endpoint != NULL ? "endpoint" : "id"));
         reason = reason != NULL ? reason : find_reason(answer, json_text_of(service, "name"));
         if (reason != NULL && lacks_reason(service)) {
             json_put(service, "reason", reason);
@@ -162,17 +166,28 @@ static int compare(const void *a, const void *b) {
     if (name != 0) {
         return name;
     }
-    return member != 0 ? member : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
+    int order = member != 0 ? member : strcmp(json_text_of(first, "address"), json_text_of(second, "address"));
+    return order != 0 ? order : strcmp(json_text_of(first, "id"), json_text_of(second, "id"));
 }
 
-/* "canary, v2, weight=5, strict". The caller frees the text. */
+/* "id=web-1, canary, v2, meta=team=shop, weight=5, strict". The caller frees the text. */
 static char *format_options(const json_t *service) {
     char *text = memory_copy(""), weight[sizeof "weight=" + VALUE_TEXT_SIZE];
     json_int_t number = json_integer_value(json_object_get(service, "weight"));
-    const json_t *tag;
+    const char *endpoint = json_text_of(service, "endpoint"), *key;
+    json_t *tag, *value;
     size_t i;
+    if (*endpoint != '\0' && strcmp(endpoint, json_text_of(service, "id")) != 0) {
+        memory_append(&text, "", "id=");
+        memory_append(&text, "", json_text_of(service, "id"));
+    }
     json_array_foreach(json_object_get(service, "tags"), i, tag) {
         memory_append(&text, ", ", json_is_string(tag) ? json_string_value(tag) : "");
+    }
+    json_object_foreach(json_object_get(service, "meta"), key, value) {
+        memory_append(&text, ", ", "meta");
+        memory_append(&text, "=", key);
+        memory_append(&text, "=", json_is_string(value) ? json_string_value(value) : "");
     }
     snprintf(weight, sizeof weight, "weight=%" JSON_INTEGER_FORMAT, number);
     memory_append(&text, ", ", number > 1 ? weight : "");
@@ -197,11 +212,28 @@ static void append_loss(char **text, const json_t *service) {
     memory_append(text, " at ", member_since(service, since));
 }
 
+/* A record has the status of each check, but not its output. */
+static void append_checks(char **text, const json_t *service) {
+    const json_t *check;
+    size_t i;
+    json_array_foreach(json_object_get(service, "checks"), i, check) {
+        if (strcmp(json_text_of(check, "status"), "passing") != 0) {
+            memory_append(text, "; ", json_text_of(check, *json_text_of(check, "name") != '\0' ? "name" : "id"));
+            memory_append(text, ": ", json_text_of(check, "status"));
+        }
+    }
+}
+
 /* "maintenance: kernel update; tcp:10.0.0.5:80: connection refused". The caller frees the text. */
 static char *format_reason(const json_t *service) {
     char *text = memory_copy(json_is_string(json_object_get(service, "maintenance")) ? "maintenance" : "");
     memory_append(&text, ": ", json_text_of(service, "maintenance"));
+    memory_append(&text, "; ", json_text_of(service, "drain_reason"));
     memory_append(&text, "; ", json_text_of(service, "reason"));
+    if (*json_text_of(service, "reason") == '\0') {
+        append_checks(&text, service);
+    }
+    memory_append(&text, "; ", json_is_false(json_object_get(service, "in_dns")) ? "not in DNS" : "");
     if (json_object_get(service, "cause") != NULL) {
         append_loss(&text, service);
     }
@@ -223,7 +255,8 @@ static bool have_options(const json_t *services) {
 static void add_row(struct table *table, const json_t *service, bool with_options) {
     char *options = format_options(service), *reason = format_reason(service);
     table_add(table, json_text_of(service, "name"));
-    table_add(table, service_shown_state(service));
+    const char *state = service_shown_state(service);
+    table_add(table, strcmp(state, "passing") == 0 && json_flag_of(service, "warning") ? "warning" : state);
     table_add(table, json_text_of(service, "member"));
     table_add(table, json_text_of(service, "address"));
     if (with_options) {

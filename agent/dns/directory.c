@@ -129,20 +129,39 @@ static enum listing_state state_of(const struct selkie_node_instance *instance) 
     return instance->health == SELKIE_HEALTH_UNCHECKED ? LISTING_UNCHECKED : LISTING_FAILING;
 }
 
-/* Compares the member's last listing with those before it. */
-static void mark_shared_address(struct directory_member *member) {
-    struct listing *last = &member->listings[member->count - 1];
-    for (struct listing *other = member->listings; other < last; other++) {
-        if (other->entry == last->entry && memcmp(other->address.ip, last->address.ip, sizeof last->address.ip) == 0) {
-            bool is_last_higher = selkie_inet_port(&last->address) > selkie_inet_port(&other->address);
-            (is_last_higher ? last : other)->shares_address = true;
-        }
-    }
+static int compare_by_address(const void *a, const void *b) {
+    const struct listing *one = *(struct listing *const *)a, *other = *(struct listing *const *)b;
+    int order = strcmp(one->entry->key, other->entry->key);
+    order = order != 0 ? order : memcmp(one->address.ip, other->address.ip, sizeof one->address.ip);
+    return order != 0 ? order : selkie_inet_port(&one->address) - selkie_inet_port(&other->address);
 }
 
+static void mark_shared_addresses(struct directory_member *member) {
+    struct listing **sorted = memory_resize(NULL, member->count, sizeof(struct listing *));
+    size_t count = 0;
+    for (size_t i = 0; i < member->count; i++) {
+        if (member->listings[i].is_instance) {
+            sorted[count++] = &member->listings[i];
+        }
+    }
+    qsort(sorted, count, sizeof(struct listing *), compare_by_address);
+    for (size_t i = 1; i < count; i++) {
+        const struct listing *lower = sorted[i - 1];
+        sorted[i]->shares_address = lower->entry == sorted[i]->entry &&
+                                    memcmp(lower->address.ip, sorted[i]->address.ip, sizeof lower->address.ip) == 0;
+    }
+    free(sorted);
+}
+
+struct listing_target {
+    struct directory *directory;
+    struct directory_member *member;
+};
+
 /* The name of an instance's own address resolves in every state, because a client may hold an older SRV record. */
-static void list_instance(struct directory *directory, struct directory_member *member,
-                          const struct selkie_node_instance *instance) {
+static void list_instance(void *context, const struct selkie_node_instance *instance) {
+    struct directory *directory = ((struct listing_target *)context)->directory;
+    struct directory_member *member = ((struct listing_target *)context)->member;
     char key[DNS_NAME_SIZE];
     struct listing like = {
         .member = member, .address = instance->address, .has_own_address = instance->has_own_address};
@@ -157,7 +176,6 @@ static void list_instance(struct directory *directory, struct directory_member *
     like.tags = instance->tags[0] != '\0' ? memory_copy(instance->tags) : NULL;
     names_by_service(instance->service, key);
     (void)add_listing(directory, key, &like);
-    mark_shared_address(member);
 }
 
 static void free_listings(struct directory *directory, struct listing *listings, size_t count) {
@@ -173,6 +191,7 @@ static void replace_listings(struct directory *directory, struct directory_membe
                              const struct selkie_node_member *source) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_instance instance;
+    struct listing_target target = {directory, member};
     struct listing *old_listings = member->listings;
     size_t old_count = member->count;
     member->listings = NULL;
@@ -180,8 +199,12 @@ static void replace_listings(struct directory *directory, struct directory_membe
     member->host = NULL;
     list_names(directory, member, source->name);
     while (selkie_node_next_instance(source, &cursor, &instance)) {
-        list_instance(directory, member, &instance);
+        list_instance(&target, &instance);
     }
+    if (directory->list_overflow != NULL) {
+        directory->list_overflow(directory->overflow_context, source, list_instance, &target);
+    }
+    mark_shared_addresses(member);
     member->listings = memory_resize(member->listings, member->count, sizeof *member->listings);
     member->capacity = member->count;
     for (size_t i = 0; i < member->count; i++) {
@@ -273,6 +296,9 @@ static struct directory_member *add_member(struct directory *directory, const st
 }
 
 static void remove_member(struct directory *directory, struct directory_member *member) {
+    if (list_contains(&directory->outdated, &member->outdated_link)) {
+        list_remove(&directory->outdated, &member->outdated_link);
+    }
     set_status(directory, member, SELKIE_MEMBER_ALIVE);
     directory->routable_count -= !selkie_inet_is_loopback(&member->address);
     free_listings(directory, member->listings, member->count);
@@ -315,6 +341,23 @@ bool directory_follow(struct directory *directory, const struct selkie_inet *add
 void directory_follow_failed(struct directory *directory) {
     LIST_EACH_SAFE (member, &directory->failed, struct directory_member, failed_link) {
         const struct selkie_inet address = member->address;
+        (void)directory_follow(directory, &address);
+    }
+}
+
+void directory_mark_outdated(struct directory *directory, const struct selkie_inet *address) {
+    struct directory_member *member = tree_find(&directory->members, address, compare_members);
+    if (member != NULL && !list_contains(&directory->outdated, &member->outdated_link)) {
+        list_append(&directory->outdated, &member->outdated_link);
+    }
+}
+
+/* A failed member is listed anew when it returns. */
+void directory_follow_outdated(struct directory *directory) {
+    for (struct directory_member *member;
+         (member = LIST_POP(&directory->outdated, struct directory_member, outdated_link)) != NULL;) {
+        const struct selkie_inet address = member->address;
+        member->source_size = 0;
         (void)directory_follow(directory, &address);
     }
 }

@@ -11,9 +11,17 @@
 /* Finds the member at an address, as selkie_node_find does. */
 typedef bool member_finder(const void *context, const struct selkie_inet *address, struct selkie_node_member *member);
 
+/* Visits the instances of a member that are not in its data. */
+typedef void overflow_visitor(void *visitor, const struct selkie_node_instance *instance);
+typedef void overflow_lister(void *context, const struct selkie_node_member *member, overflow_visitor *visit,
+                             void *visitor);
+
 struct directory {
     member_finder *find;
     const void *context;
+    overflow_lister *list_overflow; /* may be NULL */
+    void *overflow_context;
+    struct list outdated;  /* members whose overflow has changed */
     uint64_t seed;         /* differs between agents, so that their ranks differ */
     void *entries;         /* struct directory_entry, by key */
     void *members;         /* struct directory_member, by address */
@@ -47,7 +55,7 @@ struct directory_member {
     struct selkie_inet address;
     enum selkie_member_status status; /* never LEFT */
     uint64_t failed_at_ms;
-    struct list_link failed_link;
+    struct list_link failed_link, outdated_link;
     bool is_self;
     struct directory_entry *host; /* the entry of its own name; NULL: that is not a valid host name */
     struct listing *listings;     /* the first is that of the member under the key of its address */
@@ -77,6 +85,10 @@ bool directory_get_member(const struct directory *directory, const struct selkie
 /* Updates the index for the member at this address, which may have changed. Returns true if it is new, or
  * has returned after a failure. */
 bool directory_follow(struct directory *directory, const struct selkie_inet *address);
+
+/* Notes that the overflow of a member has changed. directory_follow_outdated then updates all such members. */
+void directory_mark_outdated(struct directory *directory, const struct selkie_inet *address);
+void directory_follow_outdated(struct directory *directory);
 
 /* Sets the directory's clock, and removes the members that failed at least `keep_ms` ago. */
 void directory_expire(struct directory *directory, uint64_t now_ms, uint64_t keep_ms);

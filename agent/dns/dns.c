@@ -1,7 +1,9 @@
 #include "agent/dns/dns.h"
 
 #include "agent/agent_state.h"
+#include "agent/catalog/member_records.h"
 #include "agent/dns/local_address.h"
+#include "agent/dns/overflow.h"
 #include "agent/dns/tcp.h"
 #include "agent/dns/udp.h"
 #include "agent/http/acceptor.h"
@@ -22,6 +24,8 @@ enum {
     WARNING_INTERVAL_MS = 60000, /* the interval between two warnings of one kind */
     INTERFACES_MS = 10000,       /* how long the addresses of this machine are cached */
     FAILED_MS = 1000,            /* the interval at which failed members are read again */
+    OUTDATED_MS = 50,            /* the shortest interval at which changed records are read again */
+    RECORDS_MS = 3000,           /* how long joining waits for records after the last member has appeared */
     JOINING_MS = 15000,          /* how long the seeds may be silent before the agent answers as a cluster of one */
     SETTLING_MS = 150            /* joining is over when no further member has appeared for this long */
 };
@@ -31,7 +35,7 @@ struct dns {
     struct dns_responder responder;
     struct dns_reply reply;
     struct selkie_inet self; /* the address of this member when the cache was filled */
-    uint64_t interfaces_read_at_ms, failed_read_at_ms;
+    uint64_t interfaces_read_at_ms, failed_read_at_ms, outdated_read_at_ms;
     uint64_t member_added_at_ms;  /* 0: no other member has appeared yet */
     uint64_t warned_of_cap_at_ms; /* see is_warning_due */
     struct list listeners;
@@ -67,6 +71,19 @@ static void follow_failed(struct dns *dns) {
     }
 }
 
+static void on_records_changed(struct agent *agent, const struct selkie_inet *address) {
+    directory_mark_outdated(&agent->dns->responder.directory, address);
+}
+
+static void follow_records(struct dns *dns) {
+    uint64_t now = uv_now(&dns->agent->loop);
+    if (!list_is_empty(&dns->responder.directory.outdated) &&
+        (dns->responder.is_joining || now - dns->outdated_read_at_ms >= OUTDATED_MS)) {
+        directory_follow_outdated(&dns->responder.directory);
+        dns->outdated_read_at_ms = now;
+    }
+}
+
 /* The node does not report changes of the local member. */
 static void follow_self(struct dns *dns) {
     struct dns_responder *responder = &dns->responder;
@@ -96,6 +113,16 @@ static bool is_own_seed(const selkie_node *node) {
     return own > 0 && others == 0;
 }
 
+static bool lacks_records(const struct agent *agent) {
+    struct selkie_node_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(agent->member.node, &cursor, &member);) {
+        if (member.status == SELKIE_MEMBER_ALIVE && !member_records_are_complete(agent, &member)) {
+            return kv_is_on(agent);
+        }
+    }
+    return false;
+}
+
 /* One NXDOMAIN makes a load balancer drop all servers, so we are more careful than the node: that calls itself alone
  * after a few seconds, and joined when it may have only the first part of a long member list. An agent that is cut off
  * later has seen the others fail, so it never returns to this state. */
@@ -106,7 +133,8 @@ static bool is_still_joining(const struct dns *dns) {
         return false;
     }
     if (dns->member_added_at_ms != 0 && selkie_node_get_state(node) != SELKIE_NODE_STATE_JOINING) {
-        return now - dns->member_added_at_ms < SETTLING_MS;
+        const uint64_t quiet_ms = now - dns->member_added_at_ms;
+        return quiet_ms < SETTLING_MS || (quiet_ms < RECORDS_MS && lacks_records(dns->agent));
     }
     return selkie_node_get_state(node) != SELKIE_NODE_STATE_ALONE || !is_own_seed(node);
 }
@@ -171,6 +199,7 @@ static const struct dns_reply *on_question(void *context, const struct dns_clien
     struct dns *dns = context;
     follow_failed(dns);
     follow_self(dns);
+    follow_records(dns);
     dns->responder.is_joining = is_still_joining(dns);
     dns->responder.is_revoked = agent_is_revoked(dns->agent);
     dns->responder.hosts.now_ms = uv_now(&dns->agent->loop);
@@ -396,8 +425,12 @@ static void start_server(struct agent *agent) {
     dns->responder.settings = &agent->options.dns_settings;
     dns->responder.find_leader = find_leader;
     dns->responder.is_joining = selkie_node_get_state(agent->member.node) == SELKIE_NODE_STATE_JOINING;
-    dns->responder.directory =
-        (struct directory){.find = find_member, .context = agent->member.node, .seed = uv_hrtime()};
+    dns->responder.directory = (struct directory){.find = find_member,
+                                                  .context = agent->member.node,
+                                                  .list_overflow = overflow_list,
+                                                  .overflow_context = agent,
+                                                  .seed = uv_hrtime()};
+    member_records_subscribe(agent, READER_DNS, on_records_changed);
     dns->responder.hosts.random = uv_hrtime();
     dns->tcp =
         (struct dns_tcp){.asked = on_question, .on_error = on_accept_error, .context = dns, .loop = &agent->loop};

@@ -3,8 +3,11 @@
 #include "agent/services/instance.h"
 #include "cli/memory.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { HOST_AND_PORT_SIZE = RECORD_HOST_MAX + sizeof "[]:65535" };
 
 json_t *describe_address(const struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE];
@@ -68,6 +71,74 @@ json_t *describe_services(const struct selkie_node_member *member) {
     }
     return services;
 }
+
+/* ---- Instances with records ---- */
+
+/* "web.example.com:80", "[2001:db8::5]:80", or only the port without a host. */
+static const char *format_host_and_port(const char *host, uint16_t port, char text[HOST_AND_PORT_SIZE]) {
+    const bool is_ipv6 = strchr(host, ':') != NULL;
+    const int length = snprintf(text, HOST_AND_PORT_SIZE, is_ipv6 ? "[%s]:" : host[0] != '\0' ? "%s:" : "%s", host);
+    snprintf(text + length, HOST_AND_PORT_SIZE - (size_t)length, port != 0 ? "%u" : "none", (unsigned)port);
+    return text;
+}
+
+json_t *describe_host_and_port(const struct catalog_instance *instance) {
+    char text[HOST_AND_PORT_SIZE];
+    const uint16_t port = instance->record.port;
+    return port != 0 ? json_string(format_host_and_port(instance->address, port, text)) : json_null();
+}
+
+json_t *describe_merged(const struct catalog_instance *instance, const struct selkie_node_member *member) {
+    const struct instance_record *record = &instance->record;
+    const struct selkie_node_instance converted = catalog_instance_for_node(instance, member);
+    char text[HOST_AND_PORT_SIZE];
+    json_t *object = describe_instance(&converted);
+    for (size_t i = 0; i < record->tag_count; i++) {
+        json_append(json_object_get(object, "tags"), json_text(record->tags[i]));
+    }
+    if (instance->has_record) {
+        json_put(object, "id", json_text(record->id));
+        json_put(object, "address", describe_host_and_port(instance));
+        json_put(object, "endpoint",
+                 json_pack("s++", record->service, ":", format_host_and_port(record->host, record->port, text)));
+        json_put(object, "warning", json_boolean(instance->status == RECORD_WARNING));
+        json_put(object, "in_dns", json_boolean(instance->is_in_dns));
+    }
+    return object;
+}
+
+void describe_record(json_t *object, const struct instance_record *record) {
+    json_t *meta = json_object(), *checks = json_array();
+    for (size_t i = 0; i < record->meta_count; i++) {
+        json_put(meta, record->meta[i].key, json_text(record->meta[i].value));
+    }
+    for (size_t i = 0; i < record->check_count; i++) {
+        json_t *check = json_object();
+        json_put(check, "id", json_text(record->checks[i].id));
+        json_put(check, "name", json_text(record->checks[i].name));
+        json_put(check, "type", json_text(record->checks[i].type));
+        json_put(check, "status", json_string(record_status_name(record->checks[i].status)));
+        json_append(checks, check);
+    }
+    json_put(object, "meta", meta);
+    json_put(object, "checks", checks);
+    json_put(object, "drain_reason", record->is_draining ? json_text(record->drain_reason) : json_null());
+}
+
+json_t *describe_all_services(const struct selkie_node_member *member, const struct member_records *records) {
+    if (records == NULL) {
+        return describe_services(member);
+    }
+    struct member_instances merged = member_instances_merge(member, records);
+    json_t *services = json_array();
+    for (size_t i = 0; i < merged.count; i++) {
+        json_append(services, describe_merged(&merged.items[i], member));
+    }
+    member_instances_free(&merged);
+    return services;
+}
+
+/* ---- Members ---- */
 
 json_t *describe_maintenance(const struct selkie_node_member *member) {
     const char *reason = selkie_node_maintenance(member);

@@ -13,7 +13,7 @@
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
-enum { RECORD_VERSION = 1, HOST_MAX = 255 };
+enum { RECORD_VERSION = 1 };
 enum { IS_STRICT = 1, HAS_TAG_OVERRIDE = 2, IS_DRAINING = 4 };
 
 const char *record_status_name(enum record_status status) {
@@ -26,6 +26,18 @@ const char *record_key(const char *service, const char *id, char key[RECORD_KEY_
     snprintf(key, RECORD_KEY_SIZE, RECORD_PREFIX "%s/%016" PRIx64, service_name_lower(service, lower),
              fnv64_add(FNV64_INIT, id, strlen(id)));
     return key;
+}
+
+bool record_is_entry(const struct selkie_kv_entry *entry) {
+    return entry->is_ephemeral && strncmp(entry->key, RECORD_PREFIX, strlen(RECORD_PREFIX)) == 0;
+}
+
+enum record_status record_worst_status(const struct instance_record *record) {
+    enum record_status worst = RECORD_PASSING;
+    for (size_t i = 0; i < record->check_count; i++) {
+        worst = record->checks[i].status > worst ? record->checks[i].status : worst;
+    }
+    return worst;
 }
 
 uint32_t record_key_digest(const char *key) {
@@ -170,12 +182,15 @@ static bool consists_of(const char *text, const char *characters, size_t max_siz
     return strlen(text) <= max_size && text[strspn(text, characters)] == '\0';
 }
 
+bool record_is_service_name(const char *name) {
+    return name[0] != '\0' && consists_of(name, NAME_CHARACTERS, SERVICE_NAME_SIZE - 1);
+}
+
 /* The right to write a key is that to the service in the key, so the record must have the same service. */
 static bool is_valid_record(const struct instance_record *record, const char *key) {
     char expected[RECORD_KEY_SIZE];
     return record->id[0] != '\0' && strlen(record->id) <= RECORD_ID_MAX && utf8_is_text(record->id) &&
-           record->service[0] != '\0' && consists_of(record->service, NAME_CHARACTERS, SERVICE_NAME_SIZE - 1) &&
-           consists_of(record->host, NAME_CHARACTERS ":", HOST_MAX) &&
+           record_is_service_name(record->service) && consists_of(record->host, NAME_CHARACTERS ":", RECORD_HOST_MAX) &&
            strcmp(record_key(record->service, record->id, expected), key) == 0;
 }
 

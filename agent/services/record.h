@@ -14,7 +14,8 @@
 #define RECORD_PREFIX SELKIE_KV_RESERVED_PREFIX "services/"
 
 enum {
-    RECORD_ID_MAX = 255,               /* bytes of the ID of an instance */
+    RECORD_ID_MAX = 255, /* bytes of the ID of an instance */
+    RECORD_HOST_MAX = 255,
     RECORD_ITEMS_MAX = 255,            /* in each list of a record */
     RECORD_KEY_SIZE = 128,             /* of a key in the store */
     MEMBER_RECORDS_MAX = 4096,         /* records of one member. Readers ignore what exceeds these two limits */
@@ -64,6 +65,11 @@ const char *record_status_name(enum record_status status);
 /* Writes the key of a record, and returns `key`. */
 const char *record_key(const char *service, const char *id, char key[RECORD_KEY_SIZE]);
 
+bool record_is_entry(const struct selkie_kv_entry *entry);
+
+/* Returns true for a name that a record can have: a DNS label may also have `_` and `.` there. */
+bool record_is_service_name(const char *name);
+
 /* Returns the size of the encoding, or 0 if the record is too large. The size depends neither on the status of a check
  * nor on `is_draining`. */
 size_t record_encode(const struct instance_record *record, unsigned char bytes[SELKIE_KV_VALUE_MAX]);
@@ -73,6 +79,9 @@ struct instance_record *record_decode(const char *key, const void *bytes, size_t
 
 /* Estimates what a record of `size` bytes costs its readers: short items are much larger in memory and as JSON. */
 size_t record_cost(const struct instance_record *record, size_t size);
+
+/* Returns the worst status of the checks. */
+enum record_status record_worst_status(const struct instance_record *record);
 
 /* Returns what a key adds to the digest of its member's records (selkie_node_record_digest). */
 uint32_t record_key_digest(const char *key);

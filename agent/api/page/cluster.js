@@ -75,13 +75,19 @@ function recordEvent(event) {
 
 function applyMemberEvent({kind, member, time}) {
   if (kind === 'member-forgotten') members.delete(member.address);
-  else updateMember(hasStatus(member) ? member : {...member, since: time});
+  else updateMember(keepRecords(hasStatus(member) ? member : {...member, since: time}));
   refreshSoon();
   scheduleViewPoll(viewPollInterval() / 5);
 }
 
+/* Events have only what is in member data, so the instances of a member with records wait for the next refresh. */
+function keepRecords(update) {
+  const {services = []} = members.get(update.address) || {};
+  return services.some(({endpoint}) => endpoint) ? {...update, services} : update;
+}
+
 function updateServices({address, services, maintenance}) {
-  updateMember({address, services, maintenance});
+  updateMember(keepRecords({address, services, maintenance}));
   refreshSoon();
 }
 

@@ -3,6 +3,7 @@
 const MAX_PROBLEMS = 4;    /* instances that are listed per service, until the user asks for all */
 const MAX_NAMED = 9;       /* instances in use that are shown with a name, and as a plain dot */
 const MAX_DOTS = 200;
+const MAX_TAGS = 8;
 
 /* By severity. `state` is the class of the mark. */
 const conditions = {
@@ -24,14 +25,15 @@ const isInUse = ({condition}) => condition === 'passing';
 const instanceState = ({state, health}) => state === 'failing' && health === 'starting' ? 'starting' : state;
 
 /* A member with one instance of a service gives the reason under the name of the service. */
-function reasonOf({member, id, name}) {
-  const known = reasons.get(member.address) || {}, key = [id, name].find((text) => Object.hasOwn(known, text));
+function reasonOf({member, id, endpoint, name}) {
+  const known = reasons.get(member.address) || {};
+  const key = [endpoint || id, name].find((text) => Object.hasOwn(known, text));
   return key && known[key];
 }
 
 /* A member that is still listed as failed shows its instances itself. */
 function listLostInstances(shown) {
-  const keys = new Set(shown.map(instanceKey));
+  const keys = new Set(shown.map((instance) => instanceKey({...instance, id: instance.endpoint || instance.id})));
   const memberOf = ({member: name, member_address: address}) => members.get(address) || {name, address, services: []};
   return lostInstances.map((instance) => ({...instance, member: memberOf(instance), condition: 'lost'}))
     .filter((instance) => !keys.has(instanceKey(instance)));
@@ -62,7 +64,8 @@ function listServices(present) {
 
 /* Without a passing instance, DNS falls back on the starting or failing ones, unless a live instance is strict. */
 function hasFallback({problems}) {
-  const live = problems.filter(({condition}) => condition !== 'unreachable' && condition !== 'lost');
+  const live = problems.filter(({condition}) => condition !== 'unreachable' && condition !== 'lost')
+    .filter((instance) => instance.in_dns !== false);
   return !live.some(({strict}) => strict) && live.some(({condition}) => condition !== 'draining');
 }
 
@@ -126,11 +129,14 @@ function drawService(item, service) {
   });
 }
 
-/* The address and the tags, where the member's name does not identify the instance. */
-function instanceDetails({member, name, id, port, tags}) {
+/* The ID or the address, and the tags, where the member's name does not identify the instance. */
+function instanceDetails({member, name, id, endpoint, port, tags, warning, in_dns: isInDns}) {
   const hasSiblings = member.services.filter((other) => other.name === name).length > 1;
   const place = (id || `${name}:${port}`).slice(name.length + 1);
-  return [...hasSiblings ? [place.includes(':') ? place : `:${place}`] : [], ...(tags || []).map((tag) => `(${tag})`)];
+  const label = endpoint && endpoint !== id ? id : place.includes(':') ? place : `:${place}`;
+  const notes = [...(tags || []).slice(0, MAX_TAGS), ...tags && tags.length > MAX_TAGS ? ['...'] : [],
+    ...warning ? ['warning'] : [], ...isInDns === false ? ['not in DNS'] : []];
+  return [...hasSiblings ? [label] : [], ...notes.map((note) => `(${note})`)];
 }
 
 function explainProblem(instance) {
