@@ -8,7 +8,7 @@
 extern const struct command agent_command, demo_command, drain_command, event_command, force_leave_command,
     info_command, join_command, keygen_command, keys_command, leader_command, leave_command, members_command,
     monitor_command, owner_command, query_command, reachability_command, reload_command, rtt_command, run_command,
-    services_command, stats_command, tags_command, undrain_command, wait_command, why_command;
+    services_command, stats_command, tags_command, undrain_command, report_command, wait_command, why_command;
 extern const struct command deregister_command, jobs_command, register_command, validate_command;
 extern const struct command kv_command;
 extern const struct command authority_command, credential_command, credentials_command, revoke_command;

@@ -6,11 +6,14 @@
 #include "agent/registry/registry.h"
 #include "agent/services/filter.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum {
-    SHARED_BYTES = 500,  /* of the member's 1,000 bytes, for all client sockets together */
-    INSTANCE_BYTES = 10, /* more than an instance takes in the member data besides its name and tags */
+    SHARED_BYTES = 500,          /* of the member's 1,000 bytes, for all client sockets together */
+    INSTANCE_BYTES = 10,         /* more than an instance takes in the member data besides its name and tags */
+    SHARED_RECORD_BYTES = 65536, /* of definitions that need a record, in JSON, for all client sockets together */
+    CHECKS_PER_INSTANCE = 4,
 
     /* Each change is gossiped to all members, runs their handlers, and adds a line to the log. */
     CHANGE_INTERVAL_MS = 100,
@@ -59,12 +62,34 @@ static bool check_id(const struct client_socket *socket, const struct instance_i
     if (!client_socket_allows_service(socket->setting, id->service)) {
         return error_set(error, "this client socket lacks the right service:%s", id->service);
     }
+    if (id->has_no_port) {
+        return error_set(error, "a client socket only has instances with a port: %s:PORT is expected", id->service);
+    }
     if (selkie_inet_port(&id->address) == 0) {
         return error_set(error, "a client socket cannot change a whole service: %s:PORT is expected", id->service);
     }
-    return selkie_inet_is_unspecified(&id->address) ||
+    return (selkie_inet_is_unspecified(&id->address) && id->host[0] == '\0') ||
            error_set(error, "a client socket only has instances at the member's address: %s:%u is expected",
                      id->service, selkie_inet_port(&id->address));
+}
+
+/* Without a colon, an ID cannot be that of another service's instance; and its checks are named after it. */
+static bool check_details(const struct instance_spec *spec, struct error *error) {
+    const json_t *checks = json_object_get(spec->details, "checks");
+    if (strchr(spec->id.given, ':') != NULL) {
+        return error_set(error, "an ID on a client socket cannot have a colon");
+    }
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        if (json_is_string(json_object_get(json_array_get(checks, i), "id"))) {
+            return error_set(error, "a client socket cannot choose the ID of a check");
+        }
+    }
+    if (json_array_size(checks) > CHECKS_PER_INSTANCE) {
+        return error_set(error, "an instance of a client socket has at most %d named checks", CHECKS_PER_INSTANCE);
+    }
+    return (!named_checks_name_host(checks) && json_object_get(spec->details, "tagged_addresses") == NULL) ||
+           error_set(error,
+                     "a client socket only has checks and addresses at the member's address: leave the host out");
 }
 
 static bool check_owner(const struct client_socket *socket, const struct instance_id *id,
@@ -92,6 +117,26 @@ static bool check_share(const struct client_socket *socket, const struct definit
                      total, share, INSTANCE_BYTES);
 }
 
+static size_t record_size_of(const struct definition *definition) {
+    char *text = instance_spec_needs_record(&definition->spec) ? json_line(definition_describe(definition)) : NULL;
+    const size_t size = text != NULL ? strlen(text) : 0;
+    free(text);
+    return size;
+}
+
+static bool check_record_share(const struct client_socket *socket, const struct definition *definition,
+                               const struct definition *old, struct error *error) {
+    const size_t share = SHARED_RECORD_BYTES / socket->agent->options.client_sockets.count;
+    const size_t size = record_size_of(definition), old_size = old != NULL ? record_size_of(old) : 0;
+    if (size <= old_size) {
+        return true;
+    }
+    const size_t total = registry_sum(socket->agent, socket->setting->path, record_size_of) - old_size + size;
+    return total <= share ||
+           error_set(error, "the records of this client socket would take %zu bytes, and its limit is %zu", total,
+                     share);
+}
+
 /* services_register refuses conflicts with other instances. */
 bool clients_admit_registration(struct http_request *request, struct definition *definition) {
     const struct client_socket *socket = client_socket_of(request);
@@ -103,7 +148,8 @@ bool clients_admit_registration(struct http_request *request, struct definition 
     }
     const struct definition *old = registry_find(socket->agent, id, &is_offered);
     if (!check_id(socket, id, &error) || (old != NULL && !check_owner(socket, id, old, &error)) ||
-        !check_share(socket, definition, old, &error)) {
+        !check_details(&definition->spec, &error) || !check_share(socket, definition, old, &error) ||
+        !check_record_share(socket, definition, old, &error)) {
         return refuse(request, 403, &error);
     }
     memcpy(definition->client_socket, socket->setting->path, sizeof definition->client_socket);
@@ -148,14 +194,16 @@ static bool admit_instance(struct http_request *request, const char *instance, b
     if (socket == NULL) {
         return true;
     }
-    if (!instance_id_read(&id, instance, &error)) {
+    if (!services_read_selector(socket->agent, instance, &id, &error)) {
         return refuse(request, 400, &error);
     }
     const struct definition *registered = registry_find(socket->agent, &id, &is_offered);
     if (must_be_offered && !is_offered) { /* it is only stored, and the settings may now have this instance */
         registered = NULL;
     }
-    if (!check_id(socket, &id, &error) || (registered != NULL && !check_owner(socket, &id, registered, &error))) {
+    const struct instance_id *checked = registered != NULL && id.given[0] != '\0' ? &registered->spec.id : &id;
+    if ((checked->service[0] != '\0' && !check_id(socket, checked, &error)) ||
+        (registered != NULL && !check_owner(socket, &id, registered, &error))) {
         return refuse(request, 403, &error);
     }
     return registered != NULL ? admit_change(socket, request) : refuse_unregistered(socket->agent, request, &id);

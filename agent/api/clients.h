@@ -10,7 +10,7 @@
 /* Also makes the socket the owner of the definition. */
 bool clients_admit_registration(struct http_request *request, struct definition *definition);
 
-/* `instance` is the text that the client sent. */
+/* `instance` is the text that the client sent. Whoever may drain an instance may also report its checks. */
 bool clients_admit_drain(struct http_request *request, const char *instance);
 bool clients_admit_deregistration(struct http_request *request, const char *instance);
 

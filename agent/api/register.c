@@ -1,4 +1,4 @@
-/* Routes that register and deregister instances at run time. */
+/* Routes that register and deregister instances at run time, and report the status of their TTL checks. */
 #include "agent/api/clients.h"
 #include "agent/api/requests.h"
 #include "agent/registry/registry.h"
@@ -37,44 +37,49 @@ static json_t *read_change(const struct agent *agent, struct http_request *reque
     return read_object(request, fields);
 }
 
-void post_register(struct agent *agent, struct http_request *request) {
-    struct definition definition;
+static void add_registration(struct agent *agent, struct http_request *request, const struct definition *definition) {
+    const char *service = definition->spec.id.service;
     struct error error;
     char id[INSTANCE_ID_SIZE];
-    json_t *body = read_change(agent, request, NULL);
-    if (body == NULL) {
-        return;
-    }
-    bool is_valid = definition_read(&definition, body, &error);
-    json_decref(body);
-    if (!is_valid) {
-        respond_error(request, 400, error.text);
-        return;
-    }
-    if (!clients_admit_registration(request, &definition)) {
-        return;
-    }
-    const char *service = definition.spec.id.service;
-    if (definition.is_resumed /* its command still runs, and returns with the next credential */
+    bool is_renewal;
+    if (definition->is_resumed /* its command still runs, and returns with the next credential */
             ? !rights_require(agent_rights(agent), "service:", service, &error)
             : !agent_require(agent, "service:", service, &error)) {
         respond_error(request, 403, error.text);
         return;
     }
-    instance_id_format(&definition.spec.id, id);
+    instance_id_format(&definition->spec.id, id);
     const struct requester requester = requester_of(request); /* a stream may release the request at once */
-    enum registry_result result = registry_add(agent, &definition, request, &error);
-    if (result == REGISTRY_CHANGED) {
+    const enum service_result result = registry_add(agent, definition, request, &is_renewal, &error);
+    if (result != SERVICE_OK) {
+        respond_error(request, result, error.text);
+        return;
+    }
+    if (!is_renewal) {
         clients_record_change(agent, requester, id);
     }
-    if (result == REGISTRY_REFUSED || result == REGISTRY_CONFLICT) {
-        respond_error(request, result == REGISTRY_CONFLICT ? 409 : 400, error.text);
-    } else if (!definition.is_attached) {
+    if (!definition->is_attached) {
         json_t *object = json_object();
         json_put(object, "id", json_text(id));
-        json_put(object, "renewed", json_boolean(result == REGISTRY_RENEWED));
+        json_put(object, "renewed", json_boolean(is_renewal));
         respond_when_stored(agent, request, object);
     }
+}
+
+void post_register(struct agent *agent, struct http_request *request) {
+    struct definition definition;
+    struct error error;
+    json_t *body = read_change(agent, request, NULL);
+    if (body == NULL) {
+        return;
+    }
+    if (!definition_read(&definition, body, &error)) {
+        respond_error(request, 400, error.text);
+    } else if (clients_admit_registration(request, &definition)) {
+        add_registration(agent, request, &definition);
+    }
+    instance_spec_free(&definition.spec);
+    json_decref(body);
 }
 
 static void explain_unregistered(const struct agent *agent, const struct instance_id *id, struct error *error) {
@@ -104,8 +109,11 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     char text[INSTANCE_ID_SIZE];
     bool was_stored;
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
-    const bool may_forget = agent_require(agent, "service:", id->service, &error);
-    const size_t forgotten = may_forget ? lost_forget(agent, id, client_socket_of(request) != NULL) : 0;
+    const struct instance_id endpoint = instance_id_endpoint(id);
+    const bool can_be_lost = instance_id_suits_node(id);
+    const bool may_forget = !can_be_lost || agent_require(agent, "service:", id->service, &error);
+    const size_t forgotten =
+        can_be_lost && may_forget ? lost_forget(agent, &endpoint, client_socket_of(request) != NULL) : 0;
     json_put(object, "removed", removed);
     json_put(object, "forgotten", json_count(forgotten));
     json_put(object, "warning", json_null());
@@ -136,10 +144,52 @@ void post_deregister(struct agent *agent, struct http_request *request) {
     const char *text = json_string_value(json_object_get(body, "service"));
     if (text == NULL) {
         respond_error(request, 400, "\"service\" is expected: NAME, NAME:PORT or NAME:ADDRESS:PORT");
-    } else if (!instance_id_read(&id, text, &error)) {
+    } else if (!services_read_selector(agent, text, &id, &error)) {
         respond_error(request, 400, error.text);
     } else if (clients_admit_deregistration(request, text)) {
         deregister(agent, request, &id);
+    }
+    json_decref(body);
+}
+
+static bool read_report(const struct agent *agent, const json_t *body, struct instance_id *selector,
+                        struct check_report *report, struct error *error) {
+    static const char *const names[] = {"service", "status", "check", "output"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const json_t *value = json_object_get(body, names[i]);
+        const bool is_optional = i >= 2;
+        if (!json_is_string(value) && !(is_optional && (value == NULL || json_is_null(value)))) {
+            return error_set(error, "\"%s\": a string is expected", names[i]);
+        }
+    }
+    report->check_id = json_string_value(json_object_get(body, "check"));
+    report->output = json_string_value(json_object_get(body, "output"));
+    return services_read_selector(agent, json_text_of(body, "service"), selector, error) &&
+           check_status_read(&report->state, json_text_of(body, "status"), error);
+}
+
+void post_report(struct agent *agent, struct http_request *request) {
+    static const char *const fields[] = {"service", "status", "check", "output", NULL};
+    struct instance_id selector;
+    struct check_report report;
+    struct error error;
+    bool has_changed = false;
+    json_t *body = read_change(agent, request, fields);
+    if (body == NULL) {
+        return;
+    }
+    if (!read_report(agent, body, &selector, &report, &error)) {
+        respond_error(request, 400, error.text);
+    } else if (clients_admit_drain(request, json_text_of(body, "service"))) {
+        const enum service_result result = services_report(agent, &selector, &report, &has_changed, &error);
+        if (has_changed) {
+            clients_record_change(agent, requester_of(request), json_text_of(body, "service"));
+        }
+        if (result == SERVICE_OK) {
+            respond(request, 200, json_object());
+        } else {
+            respond_error(request, result, error.text);
+        }
     }
     json_decref(body);
 }

@@ -66,6 +66,7 @@ void post_undrain(struct agent *agent, struct http_request *request);
 void post_maintenance(struct agent *agent, struct http_request *request);
 void post_register(struct agent *agent, struct http_request *request);
 void post_deregister(struct agent *agent, struct http_request *request);
+void post_report(struct agent *agent, struct http_request *request);
 void patch_tags(struct agent *agent, struct http_request *request);
 
 #endif

@@ -505,11 +505,6 @@ void checks_replace(struct checks *checks, const struct check_set *set, uint64_t
     close_checks(&replacement.before);
 }
 
-void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
-                uint64_t delay_ms) {
-    checks_replace(checks, &(struct check_set){.targets = targets, .defaults = *defaults, .instance_id = ""}, delay_ms);
-}
-
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named,
                   struct error *error) {
     size_t count = host->named_count + json_array_size(named);

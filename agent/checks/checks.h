@@ -51,11 +51,6 @@ void checks_replace(struct checks *checks, const struct check_set *set, uint64_t
  * would replace `checks`, which is NULL for a new instance. */
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, struct error *error);
 
-/* Replaces the set of checks. `targets` are valid for target_read, and end with NULL. Checks that already existed keep
- * their state, and new checks first run after `delay_ms`. `defaults` must have an interval. */
-void checks_use(struct checks *checks, const char *const *targets, const struct check_options *defaults,
-                uint64_t delay_ms);
-
 /* Forgets all results, including those of runs in progress, and runs the checks again at once. TTL checks keep their
  * state, because the agent cannot ask for a report. */
 void checks_restart(struct checks *checks);

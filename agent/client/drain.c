@@ -201,7 +201,7 @@ const struct command drain_command = {
     .words = "SERVICE... | --all",
     .description =
         "Takes services of this machine out of rotation, for example before a deployment. SERVICE is a name for all\n"
-        "its instances, or NAME:PORT or NAME:ADDRESS:PORT for one. Returns when the change has reached all members,\n"
+        "its instances, or NAME:PORT, NAME:HOST:PORT or id=ID for one. Returns when all members have the change,\n"
         "and warns if a service has no passing instance left. On timeout, it exits with status 1, and the drain stays\n"
         "in effect. An instance stays drained until `selkie undrain`, even across a restart if the agent has a\n"
         "snapshot. The drain ends when the instance is removed, and does not apply to instances that are added "

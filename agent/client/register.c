@@ -2,9 +2,11 @@
 #include "agent/client/client.h"
 #include "agent/client/rotation.h"
 #include "agent/commands.h"
+#include "agent/consul/translate.h"
 #include "agent/registry/definition.h"
 #include "agent/supervisor/wrapper.h"
 #include "cli/memory.h"
+#include "cli/text_file.h"
 #include "selkie/schedule.h"
 
 #include <stdlib.h>
@@ -44,7 +46,7 @@ enum registration_state {
 struct service_wrapper {
     struct client_options options;
     struct definition definition;
-    char id[INSTANCE_ID_SIZE];
+    char id[sizeof "id=" + INSTANCE_ID_SIZE]; /* selects the instance */
     uint64_t drain_delay_us;
     struct wrapper command;
     enum registration_state state;
@@ -201,7 +203,9 @@ static int registered_command_run(const struct client_options *options, const st
     struct error problem;
     wrapper.options.wait_s = RESPONSE_SECONDS;
     wrapper.options.will_retry = true;
-    instance_id_format(&definition->spec.id, wrapper.id);
+    char id[INSTANCE_ID_SIZE];
+    snprintf(wrapper.id, sizeof wrapper.id, "%s%s", definition->spec.id.given[0] != '\0' ? "id=" : "",
+             instance_id_format(&definition->spec.id, id));
     wrapper_init(&wrapper.command, WRAPPER_SERVICE, arguments, arguments->word_count - arguments->literal_count);
     int code = try_to_register(&wrapper, &problem);
     if (code == EXIT_NO_AGENT) {
@@ -233,19 +237,29 @@ static bool read_option(void *values, const struct setting *setting, const char 
 #define OPTION SETTING_READ(SETTING_TEXT_FUNCTION, read_option, 0)
 
 static const struct setting register_settings[] = {
-    {"service-tag", "TAG", "a tag of the instance, for TAG.NAME.service.selkie; can be repeated", OPTION},
+    {"id", "ID", "identifies the instance on this machine (NAME:[HOST:]PORT)", OPTION},
+    {"service-tag", "TAG", "a tag of the instance: any text, or a label for TAG.NAME.service.selkie; can be repeated",
+     OPTION},
+    {"meta", "KEY=VALUE", "metadata of the instance; can be repeated", OPTION},
     {"weight", "N", "the weight in SRV records (1)", OPTION},
     {"strict", NULL, "if all instances of the service fail, answer DNS queries with none of them",
      SETTING_FIELD(struct register_options, definition.spec.is_strict, SETTING_SWITCH, 0, 1)},
     {"check", "tcp", "check that the instance accepts connections", OPTION},
     {"check-path", "PATH", "check the instance with an HTTP request for this path", OPTION},
+    {"check-https", NULL, "make that request with HTTPS",
+     SETTING_FIELD(struct register_options, definition.spec.uses_https, SETTING_SWITCH, 0, 1)},
+    {"check-verify-tls", "yes|no", "verify the certificate of the HTTPS check (yes)", OPTION},
     {"check-port", "PORT", "the port to check (that of the instance)", OPTION},
     {"check-host", "NAME", "the Host header of the HTTP check", OPTION},
     {"check-status", "LIST", "the statuses that pass the HTTP check (200-299)", OPTION},
+    {"check-warning-status", "LIST", "the statuses that mean a warning", OPTION},
     {"check-every", "TIME", "the interval of the check (the agent's setting)", OPTION},
     {"check-timeout", "TIME", "the timeout of the check", OPTION},
     {"check-failures", "N", "how many checks in a row must fail", OPTION},
+    {"check-successes", "N", "how many checks in a row must pass (1)", OPTION},
     {"check-grace", "TIME", "how long failures do not count while the instance is starting", OPTION},
+    {"check-ttl", "TIME", "a check that fails unless `selkie report` renews it within this time", OPTION},
+    {"remove-after", "TIME", "deregister the instance when a check has been failing for this time", OPTION},
     {"ttl", "TIME", "deregister after this time, unless the same command renews the registration",
      SETTING_FIELD(struct register_options, definition.ttl_us, SETTING_DURATION, DEFINITION_TTL_MIN_US,
                    DURATION_MAX_US)},
@@ -256,7 +270,7 @@ static const struct setting register_settings[] = {
 /* Reads "tag=canary" or "strict", as in the setting `service`. */
 static bool read_option_word(struct instance_spec *spec, const char *word, struct error *error) {
     size_t length = strcspn(word, "=");
-    if (word[length] == '\0' && strcmp(word, "strict") != 0) {
+    if (word[length] == '\0' && strcmp(word, "strict") != 0 && strcmp(word, "check-https") != 0) {
         return error_set(error, "unexpected \"%s\": one instance is expected, and -- before a command", word);
     }
     char *key = memory_copy_part(word, length);
@@ -270,9 +284,10 @@ static bool read_instance(struct instance_spec *spec, const struct arguments *ar
     size_t count = arguments->word_count - arguments->literal_count;
     struct instance_spec named;
     if (count == 0) {
-        return error_set(error, "NAME:[ADDRESS:]PORT is expected before --");
+        return error_set(error, "NAME:[HOST:]PORT is expected before --");
     }
     bool good = instance_spec_init(&named, arguments->words[0].text, error);
+    memcpy(named.id.given, spec->id.given, sizeof named.id.given);
     spec->id = named.id;
     for (size_t i = 1; good && i < count; i++) {
         good = read_option_word(spec, arguments->words[i].text, error);
@@ -297,10 +312,10 @@ static bool check_lifetime(const struct register_options *options, const struct 
 
 /* ---- The commands ---- */
 
-static int register_once(const struct register_options *options, struct error *error) {
+/* Takes ownership of the definition. */
+static int register_once(const struct register_options *options, json_t *definition, struct error *error) {
     int code;
-    json_t *answer = client_request(&options->common, "POST", "/v1/register", definition_describe(&options->definition),
-                                    &code, error);
+    json_t *answer = client_request(&options->common, "POST", "/v1/register", definition, &code, error);
     if (answer == NULL) {
         return code;
     }
@@ -315,17 +330,72 @@ static int register_once(const struct register_options *options, struct error *e
     return EXIT_SUCCESS;
 }
 
-static int register_instance(void *values, const struct arguments *arguments, struct error *error) {
-    struct register_options *options = values;
+/* An instance has a colon. A word without one that is neither a file nor like a path is an instance that lacks its port. */
+static bool is_file(const char *word) {
+    const bool exists = strcmp(word, "-") == 0 || access(word, F_OK) == 0;
+    return strchr(word, ':') != NULL ? exists && strchr(word, '/') != NULL : exists || strpbrk(word, "./") != NULL;
+}
+
+static bool read_file(json_t *definitions, const char *path, struct error *error) {
+    char *text = text_file_read(path, error);
+    json_t *list = text != NULL ? consul_translate_file(text, error) : NULL;
+    struct definition definition;
+    bool good = list != NULL;
+    for (size_t i = 0; good && i < json_array_size(list); i++) {
+        good = definition_read(&definition, json_array_get(list, i), error);
+        instance_spec_free(&definition.spec);
+    }
+    if (!good && text != NULL) {
+        error_prefix(error, "%s: ", path);
+    }
+    (void)json_array_extend(definitions, list);
+    json_decref(list);
+    free(text);
+    return good;
+}
+
+/* Registers Consul's service definitions, once all of them are valid. */
+static int register_files(const struct register_options *options, const struct arguments *arguments,
+                          struct error *error) {
+    json_t *definitions = json_array(), *flags = definition_describe(&options->definition);
+    json_t *no_flags = definition_describe(&(struct definition){.ttl_us = 0});
+    bool good = (json_equal(flags, no_flags) && !arguments->has_literals && options->drain_delay_us == NOT_GIVEN) ||
+                error_set(error, "a file describes its instances completely: it takes no options and no command");
+    for (size_t i = 0; good && i < arguments->word_count; i++) {
+        good = read_file(definitions, arguments->words[i].text, error);
+    }
+    int code = good ? EXIT_SUCCESS : EXIT_USAGE;
+    for (size_t i = 0; code == EXIT_SUCCESS && i < json_array_size(definitions); i++) {
+        code = register_once(options, json_incref(json_array_get(definitions, i)), error);
+        if (code != EXIT_SUCCESS) {
+            error_prefix(error, "%s%s: ", i > 0 ? "the earlier services are registered, but not " : "",
+                         json_text_of(json_array_get(definitions, i), "id"));
+        }
+    }
+    json_decref(no_flags);
+    json_decref(flags);
+    json_decref(definitions);
+    return code;
+}
+
+static int register_words(struct register_options *options, const struct arguments *arguments, struct error *error) {
     if (!read_instance(&options->definition.spec, arguments, error) || !check_lifetime(options, arguments, error)) {
         return EXIT_USAGE;
     }
     if (!arguments->has_literals) {
-        return register_once(options, error);
+        return register_once(options, definition_describe(&options->definition), error);
     }
     uint64_t delay_us = options->drain_delay_us != NOT_GIVEN ? options->drain_delay_us : DRAIN_DELAY_US;
     options->definition.is_attached = true;
     return registered_command_run(&options->common, &options->definition, delay_us, arguments, error);
+}
+
+static int register_instance(void *values, const struct arguments *arguments, struct error *error) {
+    struct register_options *options = values;
+    const bool has_files = arguments->word_count > arguments->literal_count && is_file(arguments->words[0].text);
+    const int code = has_files ? register_files(options, arguments, error) : register_words(options, arguments, error);
+    instance_spec_free(&options->definition.spec);
+    return code;
 }
 
 static int deregister_one(const struct client_options *options, const char *instances, json_t *removed,
@@ -352,7 +422,7 @@ static int deregister_instances(void *values, const struct arguments *arguments,
     struct instance_id id;
     int code = EXIT_SUCCESS;
     for (size_t i = 0; i < arguments->word_count; i++) {
-        if (!instance_id_read(&id, arguments->words[i].text, error)) {
+        if (!instance_id_read_selector(&id, arguments->words[i].text, error)) {
             return EXIT_USAGE;
         }
     }
@@ -375,13 +445,15 @@ const struct command register_command = {
     .name = "register",
     .summary = "add an instance of a service to this machine",
     .main = client_main,
-    .words = "NAME:[ADDRESS:]PORT [-- COMMAND...]",
+    .words = "NAME:[HOST:]PORT [-- COMMAND...] | FILE...",
     .description =
         "Registers an instance of a service with the local agent, or replaces its registration. The registration\n"
         "lasts until `selkie deregister`, even across a restart if the agent has a snapshot.\n"
         "\n"
         "With a command, the instance is registered while the command runs. On SIGTERM, the instance is drained\n"
-        "before the command receives the signal. The exit status is that of the command.\n",
+        "before the command receives the signal. The exit status is that of the command.\n"
+        "\n"
+        "FILE has service definitions in Consul's JSON format; - is standard input.\n",
     .flags = {.title = "The instance", .settings = register_settings},
     .least_words = 1,
     .most_words = SIZE_MAX,
@@ -395,7 +467,7 @@ const struct command deregister_command = {
     .words = "SERVICE...",
     .description =
         "Removes instances that `selkie register` added. SERVICE is a name for all its registered instances, or\n"
-        "NAME:PORT or NAME:ADDRESS:PORT for one. Instances of the agent's settings stay.\n"
+        "NAME:PORT, NAME:HOST:PORT or id=ID for one. Instances of the agent's settings stay.\n"
         "\n"
         "It also forgets lost instances, which ends their alert. A name forgets those of all members.\n",
     .least_words = 1,

@@ -92,16 +92,26 @@ void rotation_warn_of_last(const struct client_options *options, const json_t *b
 
 /* ---- Waiting for health checks ---- */
 
-/* Returns the own instances that the selector chooses. NULL chooses those that are not drained. */
-static json_t *select_own(const json_t *list, const struct instance_id *selector) {
+/* Returns the own instances that the text selects. NULL chooses those that are not drained. */
+static json_t *select_own(const json_t *list, const char *instances) {
+    struct instance_id selector;
+    struct error ignored;
     json_t *own = json_array(), *service;
     size_t i;
     json_array_foreach(list, i, service) {
-        if (is_own(service) && (selector != NULL || !json_flag_of(service, "drained"))) {
+        if (is_own(service) && (instances != NULL || !json_flag_of(service, "drained"))) {
             json_append(own, json_incref(service));
         }
     }
-    json_t *selected = selector != NULL ? service_select(own, selector) : json_incref(own);
+    if (instances == NULL) {
+        return own;
+    }
+    json_t *selected =
+        instance_id_read_selector(&selector, instances, &ignored) ? service_select(own, &selector) : NULL;
+    if (json_array_size(selected) == 0 && instance_id_give(&selector, instances, &ignored)) { /* an ID alone */
+        json_decref(selected);
+        selected = service_select(own, &selector);
+    }
     json_decref(own);
     return selected;
 }
@@ -120,17 +130,13 @@ static bool are_healthy(const json_t *instances, struct error *error) {
 
 int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
                                 struct error *error) {
-    struct instance_id selector;
-    if (instances != NULL && !instance_id_read(&selector, instances, error)) {
-        return EXIT_USAGE;
-    }
     do {
         int code;
         json_t *list = get_list(options, "/v1/services?self=true", &code, error);
         if (list == NULL) {
             return code;
         }
-        json_t *selected = select_own(list, instances != NULL ? &selector : NULL);
+        json_t *selected = select_own(list, instances);
         bool is_done = are_healthy(selected, error);
         json_decref(selected);
         json_decref(list);

@@ -416,7 +416,10 @@ static int join_election(struct agent *agent, const struct election_setting *set
                                                          .priority = setting->priority,
                                                          .service = setting->service,
                                                          .stop_timeout_us = SELKIE_S(STOP_TIMEOUT_S)};
-    int failed = selkie_node_join_election(agent->member.node, &options);
+    int failed;
+    do {
+        failed = selkie_node_join_election(agent->member.node, &options);
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && services_make_room(agent));
     if (failed == 0) {
         struct election *election = find_or_add(&agent->elections, setting->name);
         election->is_voter = true;

@@ -50,14 +50,24 @@ void environment_put(struct environment *environment, const char *name, const ch
 }
 
 void environment_put_instance(struct environment *environment, const struct selkie_node_instance *instance) {
-    const struct instance_id id = instance_id_of(instance);
+    environment_put_instance_as(environment, instance, NULL);
+}
+
+void environment_put_instance_as(struct environment *environment, const struct selkie_node_instance *instance,
+                                 const struct instance_id *identity) {
+    const struct instance_id id = identity != NULL ? *identity : instance_id_of(instance);
+    const bool has_name = id.host[0] != '\0';
     unsigned port = selkie_inet_port(&instance->address);
     char text[INSTANCE_ID_SIZE];
     environment_put(environment, "SELKIE_SERVICE_NAME", instance->service);
     environment_put(environment, "SELKIE_SERVICE_ID", instance_id_format(&id, text));
-    environment_put(environment, "SELKIE_SERVICE_ADDRESS",
-                    port != 0 ? selkie_inet_format(&instance->address, text) : "");
-    environment_put(environment, "SELKIE_SERVICE_IP", address_text_format_ip(&instance->address, text));
+    if (has_name) {
+        snprintf(text, sizeof text, "%s:%u", id.host, port);
+    } else {
+        (void)selkie_inet_format(&instance->address, text);
+    }
+    environment_put(environment, "SELKIE_SERVICE_ADDRESS", port != 0 ? text : "");
+    environment_put(environment, "SELKIE_SERVICE_IP", has_name ? "" : address_text_format_ip(&instance->address, text));
     snprintf(text, sizeof text, "%u", port);
     environment_put(environment, "SELKIE_SERVICE_PORT", port != 0 ? text : "");
     environment_put(environment, "SELKIE_SERVICE_TAGS", instance->tags);

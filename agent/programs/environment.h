@@ -21,6 +21,11 @@ void environment_put(struct environment *environment, const char *name, const ch
 /* Adds the variables SELKIE_SERVICE_*, which health checks and service handlers get. */
 void environment_put_instance(struct environment *environment, const struct selkie_node_instance *instance);
 
+/* The same with an ID or a host name, which member data does not have. `identity` may be NULL. */
+struct instance_id;
+void environment_put_instance_as(struct environment *environment, const struct selkie_node_instance *instance,
+                                 const struct instance_id *identity);
+
 void environment_free(struct environment *environment);
 
 #endif

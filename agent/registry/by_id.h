@@ -9,6 +9,7 @@
 #include "cli/json.h"
 
 struct agent;
+struct checks;
 
 /* Lists all instances, including those of the settings. Each has the fields of its definition (see by_id_get), with
  * these changes:
@@ -25,6 +26,9 @@ json_t *by_id_list(struct agent *agent);
 /* Returns a copy of the definition of a registered instance, as by_id_put takes it, or NULL. Fields that were not given
  * are missing or null. */
 json_t *by_id_get(struct agent *agent, const char *id);
+
+/* Returns the running checks of any instance, or NULL. It takes logarithmic time. */
+const struct checks *by_id_checks(struct agent *agent, const char *id);
 
 /* Returns the ID of the instance that has this check, as a JSON string, or NULL. */
 json_t *by_id_find_check(struct agent *agent, const char *check_id);

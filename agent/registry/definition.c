@@ -1,5 +1,6 @@
 #include "agent/registry/definition.h"
 
+#include "agent/checks/named_check.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
 
@@ -12,7 +13,8 @@ enum field_type { FIELD_TEXT, FIELD_TEXTS, FIELD_COUNT, FIELD_SECONDS, FIELD_SWI
 static const struct field {
     const char *name, *option;
     enum field_type type;
-} fields[] = {{"tags", "tag", FIELD_TEXTS},
+} fields[] = {{"id", "id", FIELD_TEXT},
+              {"tags", "tag", FIELD_TEXTS},
               {"weight", "weight", FIELD_COUNT},
               {"strict", "strict", FIELD_SWITCH},
               {"check", "check", FIELD_TEXT},
@@ -23,7 +25,13 @@ static const struct field {
               {"check_every_s", "check-every", FIELD_SECONDS},
               {"check_timeout_s", "check-timeout", FIELD_SECONDS},
               {"check_failures", "check-failures", FIELD_COUNT},
-              {"check_grace_s", "check-grace", FIELD_SECONDS}};
+              {"check_grace_s", "check-grace", FIELD_SECONDS},
+              {"check_successes", "check-successes", FIELD_COUNT},
+              {"check_https", "check-https", FIELD_SWITCH},
+              {"check_verify_tls", "check-verify-tls", FIELD_SWITCH},
+              {"check_warning_status", "check-warning-status", FIELD_TEXT},
+              {"check_ttl_s", "check-ttl", FIELD_SECONDS},
+              {"remove_after_s", "remove-after", FIELD_SECONDS}};
 enum { FIELDS_SIZE = sizeof fields / sizeof *fields };
 
 /* ---- Reading ---- */
@@ -79,6 +87,9 @@ static bool read_value(struct instance_spec *spec, const struct field *field, co
                        struct error *error) {
     char buffer[VALUE_TEXT_SIZE];
     const char *text = format_value(buffer, field->type, value);
+    if (text != NULL && field->type == FIELD_TEXTS && spec->id.given[0] != '\0') {
+        return instance_spec_add_tag(spec, text, error);
+    }
     return text != NULL ? instance_spec_set(spec, field->option, text, error) : refuse_type(field, error);
 }
 
@@ -94,9 +105,75 @@ static bool read_field(struct instance_spec *spec, const struct field *field, co
     return good;
 }
 
+/* ---- Reading: details ---- */
+
+static bool read_switch(const json_t *object, const char *name, bool *is_on, struct error *error) {
+    const json_t *value = json_object_get(object, name);
+    *is_on = json_is_true(value);
+    return !is_given(value) || json_is_boolean(value) || error_set(error, "\"%s\": true or false is expected", name);
+}
+
+static bool is_u16(const json_t *value) {
+    return json_is_integer(value) && json_integer_value(value) >= 0 && json_integer_value(value) <= UINT16_MAX;
+}
+
+static bool read_meta(struct instance_spec *spec, json_t *meta, struct error *error) {
+    const char *key;
+    const json_t *value;
+    bool good = !is_given(meta) || json_is_object(meta) || error_set(error, "an object of strings is expected");
+    json_object_foreach(meta, key, value) {
+        good = good && (json_is_string(value) ? instance_spec_add_meta(spec, key, json_string_value(value), error)
+                                              : error_set(error, "an object of strings is expected"));
+    }
+    if (!good) {
+        error_prefix(error, "\"meta\": ");
+    }
+    return good;
+}
+
+static bool check_addresses(json_t *addresses, struct error *error) {
+    const char *tag;
+    const json_t *value;
+    bool good = !is_given(addresses) || json_is_object(addresses);
+    json_object_foreach(addresses, tag, value) {
+        good = good && instance_text_is_valid(tag) && json_object_size(value) == 2 &&
+               json_is_string(json_object_get(value, "address")) &&
+               instance_text_is_valid(json_text_of(value, "address")) && is_u16(json_object_get(value, "port"));
+    }
+    return good || error_set(error, "\"tagged_addresses\": an object is expected, such as "
+                                    "{\"lan\": {\"address\": \"10.0.0.5\", \"port\": 80}}");
+}
+
+/* These fields stay JSON. Empty values count as absent, so that they need no record. */
+static bool read_details(struct instance_spec *spec, const json_t *object, struct error *error) {
+    static const char *const names[] = {"checks", "tagged_addresses", "tag_override", "warning_weight"};
+    const json_t *weight = json_object_get(object, "warning_weight");
+    bool has_override;
+    if (is_given(weight) && !is_u16(weight)) {
+        return error_set(error, "\"warning_weight\": a whole number from 0 to 65535 is expected");
+    }
+    if (!read_meta(spec, json_object_get(object, "meta"), error) ||
+        !check_addresses(json_object_get(object, "tagged_addresses"), error) ||
+        !read_switch(object, "tag_override", &has_override, error) ||
+        !named_checks_validate(json_object_get(object, "checks"), error)) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const json_t *value = json_object_get(object, names[i]);
+        if (json_is_true(value) || json_is_integer(value) || json_array_size(value) + json_object_size(value) > 0) {
+            instance_spec_put_detail(spec, names[i], json_deep_copy(value));
+        }
+    }
+    return true;
+}
+
+/* ---- Reading: the whole ---- */
+
 static bool check_name(const char *name, struct error *error) {
-    enum { OTHERS = 5 };
-    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service", "ttl_s", "attached", "resumed", "report_loss"};
+    enum { OTHERS = 10 };
+    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service",      "ttl_s",         "attached", "resumed",
+                                                   "report_loss",  "meta",          "checks",   "tagged_addresses",
+                                                   "tag_override", "warning_weight"};
     for (size_t i = 0; i < FIELDS_SIZE; i++) {
         known[OTHERS + i] = fields[i].name;
     }
@@ -118,19 +195,12 @@ static bool read_spec(struct instance_spec *spec, const json_t *object, struct e
         const json_t *value = json_object_get(object, fields[i].name);
         good = !is_given(value) || read_field(spec, &fields[i], value, error);
     }
-    return good && instance_spec_validate(spec, error);
+    return good && read_details(spec, object, error) && instance_spec_validate(spec, error);
 }
 
-static bool read_switch(const json_t *object, const char *name, bool *is_on, struct error *error) {
-    const json_t *value = json_object_get(object, name);
-    *is_on = json_is_true(value);
-    return !is_given(value) || json_is_boolean(value) || error_set(error, "\"%s\": true or false is expected", name);
-}
-
-bool definition_read(struct definition *definition, json_t *object, struct error *error) {
+static bool read_definition(struct definition *definition, json_t *object, struct error *error) {
     const char *name;
     json_t *value;
-    definition->client_socket[0] = '\0';
     json_object_foreach(object, name, value) {
         if (!check_name(name, error)) {
             return false;
@@ -147,6 +217,15 @@ bool definition_read(struct definition *definition, json_t *object, struct error
             error_set(error, "\"ttl_s\" and \"attached\" cannot be used together"));
 }
 
+bool definition_read(struct definition *definition, json_t *object, struct error *error) {
+    *definition = (struct definition){.ttl_us = 0};
+    const bool good = read_definition(definition, object, error);
+    if (!good) {
+        instance_spec_free(&definition->spec);
+    }
+    return good;
+}
+
 /* ---- Describing ---- */
 
 static void put_text(json_t *object, const char *name, const char *text) {
@@ -161,13 +240,19 @@ static void put_seconds(json_t *object, const char *name, uint64_t us) {
     json_put(object, name, us != 0 ? json_seconds(us) : json_null());
 }
 
-static json_t *describe_tags(const char *tags) {
-    json_t *list = json_array();
-    for (size_t length; *tags != '\0'; tags += length + (tags[length] == ',')) {
-        length = strcspn(tags, ",");
-        json_append(list, json_bytes(tags, length));
-    }
-    return list;
+static void put_extensions(json_t *object, const struct instance_spec *spec) {
+    const struct check_options *check = &spec->check_options;
+    json_t *details = json_deep_copy(spec->details);
+    put_text(object, "id", spec->id.given);
+    put_count(object, "check_successes", check->successes);
+    json_put(object, "check_https", json_boolean(spec->uses_https));
+    json_put(object, "check_verify_tls",
+             check->verify_tls[0] != '\0' ? json_boolean(strcmp(check->verify_tls, "yes") == 0) : json_null());
+    put_text(object, "check_warning_status", check->warning_statuses);
+    put_seconds(object, "check_ttl_s", spec->check_ttl_ms * 1000);
+    put_seconds(object, "remove_after_s", check->remove_after_ms * 1000);
+    (void)json_object_update(object, details);
+    json_decref(details);
 }
 
 json_t *definition_describe(const struct definition *definition) {
@@ -175,8 +260,8 @@ json_t *definition_describe(const struct definition *definition) {
     const struct check_options *check = &spec->check_options;
     char id[INSTANCE_ID_SIZE];
     json_t *object = json_object();
-    put_text(object, "service", instance_id_format(&spec->id, id));
-    json_put(object, "tags", describe_tags(spec->tags));
+    put_text(object, "service", instance_id_format_endpoint(&spec->id, id));
+    json_put(object, "tags", instance_spec_tags(spec));
     put_count(object, "weight", spec->weight);
     json_put(object, "strict", json_boolean(spec->is_strict));
     put_text(object, "check", spec->has_tcp_check ? "tcp" : "");
@@ -193,6 +278,9 @@ json_t *definition_describe(const struct definition *definition) {
     json_put(object, "resumed", json_boolean(definition->is_resumed));
     if (definition->reports_loss) { /* version 0.3 refuses the field */
         json_put(object, "report_loss", json_true());
+    }
+    if (!instance_spec_is_basic(spec)) { /* and these */
+        put_extensions(object, spec);
     }
     return object;
 }

@@ -18,7 +18,7 @@ struct definition {
     char client_socket[SOCKET_PATH_SIZE];
 };
 
-/* Reads and validates a JSON object. */
+/* Reads and validates a JSON object. After success, the caller frees `spec`. */
 bool definition_read(struct definition *definition, json_t *object, struct error *error);
 
 /* Returns the object that definition_read reads. */

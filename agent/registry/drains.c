@@ -11,7 +11,7 @@ static const char *format_key(char key[KEY_SIZE], const struct instance_id *id, 
     char text[INSTANCE_ID_SIZE];
     struct instance_id lower = *id;
     service_name_lower(id->service, lower.service);
-    snprintf(key, KEY_SIZE, "%s %s", is_client ? "client" : "operator", instance_id_format(&lower, text));
+    snprintf(key, KEY_SIZE, "%s %s", is_client ? "client" : "operator", instance_id_format_endpoint(&lower, text));
     return key;
 }
 
@@ -35,7 +35,7 @@ bool drains_is_drained(const selkie_node *node, const struct instance_id *id) {
     struct selkie_node_instance instance;
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
         const struct instance_id other = instance_id_of(&instance);
-        if (instance_id_equal(&other, id)) {
+        if (instance_id_same_endpoint(&other, id)) {
             return instance.is_draining;
         }
     }

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { VERSION = 1, SET_ASIDE_MAX = 100, SALVAGE_MAX = 1 << 20 /* bytes; an intact file is much smaller */ };
+enum { VERSION = 1, SET_ASIDE_MAX = 100, SALVAGE_MAX = 1 << 23 /* bytes; an intact file is smaller */ };
 
 /* ---- Reading ---- */
 
@@ -25,15 +25,30 @@ static bool read_owner(struct definition *definition, const json_t *owner, struc
     return true;
 }
 
-static bool read_entry(struct definition *definition, const json_t *entry, struct error *error) {
+static bool read_instance(struct definition *definition, const json_t *entry, struct error *error) {
     const char *words = json_string_value(json_object_get(entry, "instance"));
-    *definition = (struct definition){.is_resumed = true};
-    if (words == NULL) {
-        return error_set(error, "\"instance\" is expected");
+    if (words != NULL) {
+        return instance_spec_read(&definition->spec, words, error);
     }
-    return instance_spec_read(&definition->spec, words, error) &&
-           read_owner(definition, json_object_get(entry, "client_socket"), error) &&
-           definition_read_ttl(json_object_get(entry, "ttl_s"), &definition->ttl_us, error);
+    json_t *object = json_loads(json_text_of(entry, "definition"), JSON_REJECT_DUPLICATES, NULL);
+    const bool good =
+        object != NULL ? definition_read(definition, object, error) : error_set(error, "\"instance\" is expected");
+    json_decref(object);
+    return good;
+}
+
+static bool deliver_entry(const json_t *entry, registry_file_on_entry *on_entry, void *context, struct error *error) {
+    struct definition definition = {.ttl_us = 0};
+    const bool good = read_instance(&definition, entry, error) &&
+                      read_owner(&definition, json_object_get(entry, "client_socket"), error) &&
+                      definition_read_ttl(json_object_get(entry, "ttl_s"), &definition.ttl_us, error);
+    if (good) {
+        definition.is_resumed = true;
+        definition.is_attached = definition.reports_loss = false;
+        on_entry(context, &definition);
+    }
+    instance_spec_free(&definition.spec);
+    return good;
 }
 
 static enum registry_file_state read_contents(const json_t *contents, registry_file_on_entry *on_entry, void *context,
@@ -50,10 +65,7 @@ static enum registry_file_state read_contents(const json_t *contents, registry_f
         return REGISTRY_FILE_DAMAGED;
     }
     for (size_t i = 0; i < json_array_size(entries); i++) {
-        struct definition definition;
-        if (read_entry(&definition, json_array_get(entries, i), error)) {
-            on_entry(context, &definition);
-        } else {
+        if (!deliver_entry(json_array_get(entries, i), on_entry, context, error)) {
             error_prefix(error, "entry %zu: ", i + 1);
             state = REGISTRY_FILE_DAMAGED;
         }
@@ -70,16 +82,13 @@ static bool starts_with_later_version(FILE *stream) {
 /* Reads the entries of a file that is no valid JSON as a whole. Each entry is an object, so it starts at some brace,
  * and one that was cut off does not parse. */
 static void salvage_entries(FILE *stream, registry_file_on_entry *on_entry, void *context) {
-    struct definition definition;
     struct error ignored;
     bool good = fseek(stream, 0, SEEK_SET) == 0;
     int byte;
     for (long at = 0; good && at < SALVAGE_MAX && (byte = getc(stream)) != EOF; at++) {
         if (byte == '{' && ungetc(byte, stream) != EOF) {
             json_t *entry = json_loadf(stream, JSON_REJECT_DUPLICATES | JSON_DISABLE_EOF_CHECK, NULL);
-            if (read_entry(&definition, entry, &ignored)) {
-                on_entry(context, &definition);
-            }
+            (void)deliver_entry(entry, on_entry, context, &ignored);
             json_decref(entry);
             good = fseek(stream, at + 1, SEEK_SET) == 0;
         }
@@ -127,17 +136,17 @@ enum registry_file_state registry_file_read(const char *path, registry_file_on_e
     return state;
 }
 
-json_t *registry_file_read_drains(const char *path) {
+json_t *registry_file_read_field(const char *path, const char *field) {
     FILE *stream = open_regular(path);
     if (stream == NULL) {
         return NULL;
     }
     json_t *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, NULL);
     const bool is_known = json_integer_value(json_object_get(contents, "version")) == VERSION;
-    json_t *drains = is_known ? json_incref(json_object_get(contents, "client_drains")) : NULL;
+    json_t *value = is_known ? json_incref(json_object_get(contents, field)) : NULL;
     (void)fclose(stream);
     json_decref(contents);
-    return drains;
+    return value;
 }
 
 char *registry_file_set_aside(const char *path, struct error *error) {
@@ -162,9 +171,10 @@ char *registry_file_set_aside(const char *path, struct error *error) {
 /* ---- Writing ---- */
 
 json_t *registry_file_entry(const struct definition *definition) {
-    char *words = instance_spec_format(&definition->spec);
+    const bool is_basic = instance_spec_is_basic(&definition->spec);
+    char *words = is_basic ? instance_spec_format(&definition->spec) : json_line(definition_describe(definition));
     json_t *entry = json_object();
-    json_put(entry, "instance", json_text(words));
+    json_put(entry, is_basic ? "instance" : "definition", json_text(words));
     if (definition->ttl_us != 0) {
         json_put(entry, "ttl_s", json_seconds(definition->ttl_us));
     }
@@ -175,12 +185,15 @@ json_t *registry_file_entry(const struct definition *definition) {
     return entry;
 }
 
-char *registry_file_format(json_t *entries, json_t *client_drains) {
+char *registry_file_format(json_t *entries, json_t *client_drains, json_t *states) {
     json_t *contents = json_object();
     json_put(contents, "version", json_count(VERSION));
     json_put(contents, "registrations", entries);
     if (json_array_size(client_drains) > 0) {
         json_put(contents, "client_drains", json_incref(client_drains));
+    }
+    if (json_object_size(states) > 0) {
+        json_put(contents, "states", json_incref(states));
     }
     char *text = json_dumps(contents, JSON_INDENT(1) | JSON_REAL_PRECISION(14));
     json_decref(contents);

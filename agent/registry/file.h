@@ -6,6 +6,10 @@
  * Version 0.3 restores such an entry, and drops the field at its next write. Only the control socket can change the
  * entry after that, which is safe.
  *
+ * An entry that version 0.3 would not understand has `definition` instead of `instance`: the body of POST /v1/register
+ * as a string, so that no object within it can pass for an entry of a damaged file. Version 0.3 restores the other
+ * entries, logs an error, and keeps a copy of the file. The object `states` is described in services/states.h.
+ *
  * The list `client_drains` names the drained instances of client sockets, including attached ones (drains.h).
  *
  * Readers ignore fields that they do not know. The version changes only if that would be wrong. */
@@ -28,8 +32,8 @@ typedef void registry_file_on_entry(void *context, const struct definition *defi
 enum registry_file_state registry_file_read(const char *path, registry_file_on_entry *on_entry, void *context,
                                             struct error *error);
 
-/* Returns the file's `client_drains`, which the caller frees, or NULL. */
-json_t *registry_file_read_drains(const char *path);
+/* Returns a field of the file, which the caller frees, or NULL. */
+json_t *registry_file_read_field(const char *path, const char *field);
 
 /* Renames a damaged file to a name that is not in use. Returns that name, which the caller frees, or NULL. */
 char *registry_file_set_aside(const char *path, struct error *error);
@@ -38,6 +42,6 @@ char *registry_file_set_aside(const char *path, struct error *error);
 json_t *registry_file_entry(const struct definition *definition);
 
 /* Returns the contents of a file with these entries, and frees their list. The caller frees the text. */
-char *registry_file_format(json_t *entries, json_t *client_drains);
+char *registry_file_format(json_t *entries, json_t *client_drains, json_t *states);
 
 #endif

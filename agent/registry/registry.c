@@ -4,6 +4,7 @@
 #include "agent/registry/drains.h"
 #include "agent/registry/file.h"
 #include "agent/services/lost.h"
+#include "agent/services/states.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -29,6 +30,7 @@ struct registry {
     struct error no_writer; /* why */
     json_t *held_drains;    /* see drains.h */
     json_t *saved_drains;   /* the `client_drains` of the file; may be NULL */
+    json_t *saved_states;   /* its `states`; may be NULL */
 };
 
 static struct registry *registry_of(struct agent *agent) {
@@ -82,7 +84,9 @@ static struct registration *put_registration(struct agent *agent, const struct d
         list_append(&agent->registry->registrations, &registration->link);
     }
     registration->agent = agent;
+    instance_spec_free(&registration->definition.spec);
     registration->definition = *definition;
+    registration->definition.spec = instance_spec_copy(&definition->spec);
     registration->is_offered = is_offered;
     registration->expires_ms = uv_now(&agent->loop) + definition->ttl_us / 1000;
     return registration;
@@ -98,6 +102,7 @@ static void remove_registration(struct registration *registration, const char *w
     if (registration->is_offered && !services_deregister(agent, id, &error) && !agent->is_leaving) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot remove %s: %s", text, error.text);
     }
+    instance_spec_free(&registration->definition.spec);
     free(registration);
     registry_save_drains(agent);
 }
@@ -112,7 +117,7 @@ static void save(const struct registry *registry) {
             json_append(entries, registry_file_entry(&each->definition));
         }
     }
-    writer_set(registry->writer, registry_file_format(entries, registry->saved_drains));
+    writer_set(registry->writer, registry_file_format(entries, registry->saved_drains, registry->saved_states));
 }
 
 /* A leaving node keeps its instances, so the file keeps their drains. */
@@ -125,13 +130,19 @@ void registry_save_drains(struct agent *agent) {
     json_t *drains = json_array(), *before = registry->saved_drains;
     LIST_EACH (each, &registry->registrations, const struct registration, link) {
         const struct instance_id *instance = &each->definition.spec.id;
-        if (services_has_client(agent, instance) && drains_is_drained(agent->member.node, instance)) {
-            json_append(drains, json_text(instance_id_format(instance, id)));
+        if (is_of_client(&each->definition) && services_has_client(agent, instance) &&
+            drains_is_drained(agent->member.node, instance)) {
+            json_append(drains, json_text(instance_id_format_endpoint(instance, id)));
         }
     }
     drains_list_held(registry->held_drains, agent->member.node, drains);
     registry->saved_drains = drains;
-    if (json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before)) {
+    json_t *states = registry->writer != NULL ? states_describe(agent) : json_incref(registry->saved_states);
+    const bool has_new_states = json_object_size(states) + json_object_size(registry->saved_states) > 0 &&
+                                !json_equal(states, registry->saved_states);
+    json_decref(registry->saved_states);
+    registry->saved_states = states;
+    if (has_new_states || (json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before))) {
         save(registry);
     }
     json_decref(before);
@@ -146,8 +157,10 @@ static void announce_loss(const struct registration *registration, const char *c
         total += json_integer_value(count);
     }
     json_decref(counts);
-    if (!is_of_client(&registration->definition) || total < CLIENT_LOSSES_MAX) {
-        lost_announce(registration->agent, &registration->definition.spec.id, cause);
+    if (services_is_alone_in_node(registration->agent, &registration->definition.spec.id) &&
+        (!is_of_client(&registration->definition) || total < CLIENT_LOSSES_MAX)) {
+        const struct instance_id endpoint = instance_id_endpoint(&registration->definition.spec.id);
+        lost_announce(registration->agent, &endpoint, cause);
     }
 }
 
@@ -204,9 +217,15 @@ static void on_stream_ended(void *context) {
 
 /* This may free the registration, if the client has gone already. */
 static void begin_stream(struct registration *registration, struct http_request *request) {
-    char id[INSTANCE_ID_SIZE], line[INSTANCE_ID_SIZE + 64];
-    snprintf(line, sizeof line, "{\"event\": \"registered\", \"id\": \"%s\"}\n",
-             instance_id_format(&registration->definition.spec.id, id)); /* an id needs no escaping */
+    char id[INSTANCE_ID_SIZE], line[2 * INSTANCE_ID_SIZE + 64]; /* escaping at most doubles an ID */
+    json_t *text = json_text(instance_id_format(&registration->definition.spec.id, id));
+    char *quoted = json_dumps(text, JSON_ENCODE_ANY);
+    if (quoted == NULL) {
+        memory_exhausted();
+    }
+    snprintf(line, sizeof line, "{\"event\": \"registered\", \"id\": %s}\n", quoted);
+    free(quoted);
+    json_decref(text);
     registration->stream = request;
     http_begin_lines(request, "application/x-ndjson", line, on_stream_ended, registration);
 }
@@ -221,6 +240,19 @@ static void dismiss_client(struct registration *registration) {
 }
 
 /* ---- Evictions ---- */
+
+static void on_failed_too_long(struct agent *agent, const struct instance_id *id) {
+    struct registration *registration = find_registration(registry_of(agent), id);
+    if (registration == NULL || agent->is_leaving) {
+        return;
+    }
+    announce_loss(registration, "check-failed");
+    if (registration->definition.is_attached) {
+        dismiss_client(registration);
+    }
+    remove_registration(registration, ": a health check has failed for too long");
+    save(agent->registry);
+}
 
 void registry_remove_evicted(struct agent *agent) {
     char id[INSTANCE_ID_SIZE];
@@ -256,36 +288,42 @@ static bool is_same_definition(const struct definition *a, const struct definiti
 
 /* The snapshot remembers drained instances. A wrapper that drained its instance while the machine shut down must not
  * leave the next command on that port drained. */
-static void forget_earlier_drain(struct agent *agent, const char *id) {
+static void forget_earlier_drain(struct agent *agent, const struct instance_id *instance) {
+    char id[INSTANCE_ID_SIZE];
+    struct instance_id selector = *instance;
     struct error error;
-    if (!services_drain(agent, id, false, &error)) {
+    if (!instance_id_give(&selector, instance_id_format(instance, id), &error) ||
+        services_drain_selected(agent, &selector, NULL, &error) != SERVICE_OK) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot undrain %s: %s", id, error.text);
     }
 }
 
 /* Offers the instance. A new one is drained only if it resumes, and was drained under the same kind of owner. */
-static bool offer(struct agent *agent, const struct definition *definition, bool is_new, struct error *error) {
+static enum service_result offer(struct agent *agent, const struct definition *definition, bool is_new,
+                                 struct error *error) {
     const struct instance_id *id = &definition->spec.id;
     json_t *held = agent->registry->held_drains;
-    char text[INSTANCE_ID_SIZE];
     const bool is_client = is_of_client(definition);
     const bool is_drained = definition->is_resumed && drains_is_held(held, id, is_client);
-    if (!services_register(agent, &definition->spec, is_client, is_drained, error)) {
-        return false;
+    const struct registration_origin origin = {is_client, definition->is_resumed, is_drained};
+    const enum service_result result = services_register(agent, &definition->spec, origin, error);
+    if (result != SERVICE_OK) {
+        return result;
     }
     drains_release(held, id, is_client);
     drains_release(held, id, true); /* the operator has taken the instance over */
-    if (is_new && !is_drained && (is_client || !definition->is_resumed) && drains_is_drained(agent->member.node, id)) {
+    if (is_new && !is_drained && (is_client || !definition->is_resumed) && drains_is_drained(agent->member.node, id) &&
+        services_is_alone_in_node(agent, id)) {
         if (is_client) { /* the node has used up the drain that it remembered for the operator */
             drains_hold(held, id, false);
         }
-        forget_earlier_drain(agent, instance_id_format(id, text));
+        forget_earlier_drain(agent, id);
     }
-    return true;
+    return SERVICE_OK;
 }
 
-enum registry_result registry_add(struct agent *agent, const struct definition *definition,
-                                  struct http_request *request, struct error *error) {
+enum service_result registry_add(struct agent *agent, const struct definition *definition, struct http_request *request,
+                                 bool *is_renewal, struct error *error) {
     struct registry *registry = registry_of(agent);
     struct registration *old = find_registration(registry, &definition->spec.id);
     char id[INSTANCE_ID_SIZE];
@@ -294,43 +332,47 @@ enum registry_result registry_add(struct agent *agent, const struct definition *
     if (old != NULL && !evicts_old && (old->definition.is_attached || definition->is_attached)) {
         error_set(error, "%s is registered already%s: `selkie deregister %s` removes that registration", id,
                   old->definition.is_attached ? ", for a running command" : "", id);
-        return REGISTRY_CONFLICT;
+        return SERVICE_CONFLICT;
     }
-    if (!offer(agent, definition, old == NULL || evicts_old, error)) {
-        return REGISTRY_REFUSED;
+    const enum service_result result = offer(agent, definition, old == NULL || evicts_old, error);
+    if (result != SERVICE_OK) {
+        return result;
     }
     if (evicts_old) {
         old->is_offered = true; /* one that could not be restored is evicted too */
         old = NULL;
     }
     registry_remove_evicted(agent);
-    bool is_renewal = old != NULL && old->is_offered && is_same_definition(&old->definition, definition);
+    *is_renewal = old != NULL && old->is_offered && is_same_definition(&old->definition, definition);
     struct registration *registration = put_registration(agent, definition, true);
     registry_save_drains(agent);
-    if (!is_renewal) {
+    if (!*is_renewal) {
         log_write(&agent->options.log, SELKIE_LOG_INFO, "registered %s", id);
     }
     if (definition->is_attached) {
         begin_stream(registration, request);
-    } else if (!is_renewal) {
+    } else if (!*is_renewal) {
         save(registry);
     }
     schedule_expiry(registry);
-    return is_renewal ? REGISTRY_RENEWED : REGISTRY_CHANGED;
+    return SERVICE_OK;
 }
 
-static bool is_selected(const struct instance_id *id, const struct instance_id *selector) {
-    return selkie_inet_port(&selector->address) == 0 ? strcasecmp(id->service, selector->service) == 0
-                                                     : instance_id_equal(id, selector);
+static bool is_selected(const struct instance_id *id, const struct instance_id *selector, bool is_id) {
+    if (instance_id_is_name(selector)) {
+        return strcasecmp(id->service, selector->service) == 0;
+    }
+    return is_id ? instance_id_equal(id, selector) : instance_id_same_endpoint(id, selector);
 }
 
 json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool *was_stored) {
     struct registry *registry = registry_of(agent);
     json_t *removed = json_array();
+    const bool is_id = id->given[0] != '\0' || find_registration(registry, id) != NULL;
     *was_stored = false;
     LIST_EACH_SAFE (each, &registry->registrations, struct registration, link) {
         char text[INSTANCE_ID_SIZE];
-        if (!is_selected(&each->definition.spec.id, id)) {
+        if (!is_selected(&each->definition.spec.id, id, is_id)) {
             continue;
         }
         json_append(removed, json_text(instance_id_format(&each->definition.spec.id, text)));
@@ -377,7 +419,7 @@ static void restore_entry(void *context, const struct definition *definition) {
     }
     /* A client had the instance, so a drain in the snapshot is its own, even if a crash kept it out of this file. */
     const bool is_new = !is_of_client(definition);
-    bool is_offered = check_right(agent, definition, &error) && offer(agent, definition, is_new, &error);
+    bool is_offered = check_right(agent, definition, &error) && offer(agent, definition, is_new, &error) == SERVICE_OK;
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
@@ -415,7 +457,14 @@ void registry_take_drains(struct agent *agent) {
     char path[sizeof agent->options.snapshot + sizeof REGISTRY_FILE_SUFFIX];
     snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);
     const bool has_file = agent->snapshot_conflict == NULL && agent->options.snapshot[0] != '\0';
-    json_t *drains = has_file ? registry_file_read_drains(path) : NULL;
+    json_t *drains = has_file ? registry_file_read_field(path, "client_drains") : NULL;
+    json_t *states = has_file ? registry_file_read_field(path, "states") : NULL;
+    agent->services.state_changed = registry_save_drains;
+    agent->services.failed_too_long = on_failed_too_long;
+    if (states != NULL) {
+        registry_of(agent)->saved_states = json_deep_copy(states);
+        states_restore(agent, states);
+    }
     if (drains != NULL) {
         registry_of(agent)->saved_drains = drains;
         drains_take(agent->registry->held_drains, agent->member.node, drains);
@@ -449,6 +498,7 @@ void registry_stop(struct agent *agent) {
         if (each->stream != NULL) {
             http_end_lines(each->stream);
         }
+        instance_spec_free(&each->definition.spec);
         free(each);
     }
     if (registry->writer != NULL) {
@@ -456,6 +506,7 @@ void registry_stop(struct agent *agent) {
     }
     json_decref(registry->held_drains);
     json_decref(registry->saved_drains);
+    json_decref(registry->saved_states);
     agent->registry = NULL;
     registry->expiry.data = registry;
     uv_close((uv_handle_t *)&registry->expiry, on_closed);

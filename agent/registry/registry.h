@@ -6,31 +6,26 @@
 #include "agent/http/server.h"
 #include "agent/registry/definition.h"
 #include "agent/registry/writer.h"
+#include "agent/services/result.h"
 
 struct agent;
-
-enum registry_result {
-    REGISTRY_CHANGED,
-    REGISTRY_RENEWED,  /* the same definition was registered already */
-    REGISTRY_CONFLICT, /* an attached registration cannot replace another registration, nor be replaced */
-    REGISTRY_REFUSED
-};
 
 /* Registers the stored instances. Problems are logged, and do not keep the agent from starting. */
 void registry_restore(struct agent *agent);
 
-/* Call it before the node has instances, so that none of the operator's inherits the drain of a client. */
+/* Call it before the node has instances, so that none of the operator's inherits the drain of a client. It also
+ * restores their states (services/states.h). */
 void registry_take_drains(struct agent *agent);
 
-/* Call it after a drain or an undrain. */
+/* Call it after a drain or an undrain. It also saves the states. */
 void registry_save_drains(struct agent *agent);
 
 /* Adds, replaces or renews a registration. For an attached registration, success takes over `request` and answers it
- * with a stream; otherwise `request` is not used. */
-enum registry_result registry_add(struct agent *agent, const struct definition *definition,
-                                  struct http_request *request, struct error *error);
+ * with a stream; otherwise `request` is not used. *is_renewal: the same definition was registered already. */
+enum service_result registry_add(struct agent *agent, const struct definition *definition, struct http_request *request,
+                                 bool *is_renewal, struct error *error);
 
-/* Removes one registration, or all of a service if the id has no port. Returns the list of their ids. *was_stored says
+/* Removes one registration, or else all with this name or endpoint. Returns the list of their ids. *was_stored says
  * whether that changes the file. */
 json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool *was_stored);
 

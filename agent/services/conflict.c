@@ -4,10 +4,13 @@
 
 const char *conflict_reason(const struct election_settings *elections, const struct instance_id *client,
                             const struct instance_id *other) {
+    if ((client->given[0] != '\0' || other->given[0] != '\0') && instance_id_equal(client, other)) {
+        return "both have the same ID";
+    }
     if (strcasecmp(client->service, other->service) != 0) {
         return NULL;
     }
-    if (selkie_inet_port(&other->address) == 0) {
+    if (instance_id_is_name(other)) {
         return "it would hide the service in the tags";
     }
     if (selkie_inet_port(&other->address) == selkie_inet_port(&client->address)) {

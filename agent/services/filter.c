@@ -7,6 +7,7 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 static const char *const state_names[FILTER_STATE_COUNT + 1] = {"passing",  "failing", "draining",
                                                                 "starting", "lost",    NULL};
@@ -59,16 +60,25 @@ bool service_filter_matches(const struct service_filter *filter, const json_t *s
 static bool has_id(const json_t *service, const struct instance_id *selector) {
     struct instance_id id;
     struct error ignored;
-    return selkie_inet_port(&selector->address) != 0 && instance_id_read(&id, json_text_of(service, "id"), &ignored) &&
+    if (selector->given[0] != '\0') {
+        return strcmp(json_text_of(service, "id"), selector->given) == 0;
+    }
+    return !instance_id_is_name(selector) && instance_id_read(&id, json_text_of(service, "id"), &ignored) &&
            instance_id_equal(&id, selector);
 }
 
 /* Compares with the address that clients use, so that NAME:ADDRESS:PORT also works with the member's address. */
 static bool has_name_and_address(const json_t *service, const struct instance_id *selector) {
     struct instance_id id = {.service = ""};
-    snprintf(id.service, sizeof id.service, "%s", json_text_of(service, "name"));
-    bool has_port = selkie_inet_parse(&id.address, json_text_of(service, "address"));
-    return (has_port || selkie_inet_port(&selector->address) == 0) && instance_id_selects(selector, &id);
+    struct error ignored;
+    char text[INSTANCE_ID_SIZE];
+    const char *name = json_text_of(service, "name"), *address = json_text_of(service, "address");
+    snprintf(id.service, sizeof id.service, "%s", name);
+    snprintf(text, sizeof text, "%s:%s", name, address);
+    const bool has_port = selkie_inet_parse(&id.address, address) || instance_id_read(&id, text, &ignored);
+    return selector->given[0] == '\0' &&
+           (instance_id_is_name(selector) ? strcasecmp(selector->service, name) == 0
+                                          : has_port && instance_id_selects(selector, &id));
 }
 
 json_t *service_select(const json_t *services, const struct instance_id *selector) {

@@ -28,7 +28,7 @@ const char *service_shown_state(const json_t *service);
 
 /* Returns those instances of one member that the selector chooses, as a list that the caller frees. A name chooses all
  * instances of a service. NAME:PORT chooses the instance at the member's address, or if there is none, all instances
- * with that port. */
+ * with that port. id=ID chooses one instance. */
 json_t *service_select(const json_t *services, const struct instance_id *selector);
 
 /* Explains that the text `instances` selects none of this member's instances, and returns false. */

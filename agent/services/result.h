@@ -14,4 +14,7 @@ enum service_result {
     SERVICE_STORE_FULL = 507
 };
 
+/* Translates 0, or an error of the node. */
+enum service_result service_result_of(int failed);
+
 #endif

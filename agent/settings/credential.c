@@ -68,7 +68,7 @@ static bool check_member_data(const struct agent_options *options, const char *r
         good = check_setting("tag", tag, rights_require_tag(rights, tag, error), error);
     }
     for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
-        good = check_setting("service", instance_id_format(&spec.id, id),
+        good = check_setting("service", instance_id_format_endpoint(&spec.id, id),
                              rights_require(rights, "service:", spec.id.service, error), error);
     }
     for (size_t i = 0; good && i < options->elections.count; i++) {

@@ -32,7 +32,10 @@ static void get_published_tags(const struct agent *agent, struct tag_list *tags)
 /* `value`: NULL to remove the tag. */
 static bool set_tag(struct agent *agent, const char *tag, const char *value, struct error *error) {
     char *key = memory_copy_part(tag, strcspn(tag, "="));
-    int failed = selkie_node_set_tag(agent->member.node, key, value);
+    int failed;
+    do {
+        failed = selkie_node_set_tag(agent->member.node, key, value);
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && services_make_room(agent));
     if (failed != 0) {
         error_set(error, "the tag %s: %s", key, agent_strerror(agent, failed));
     }
@@ -97,12 +100,18 @@ static bool check_size(const struct agent *agent, const struct tag_list *tags, s
 /* The rollback needs memory, even if running out of it was the error. */
 static bool publish_tags(struct agent *agent, const struct tag_list *tags, struct error *error) {
     struct tag_list old, new = *tags, reached;
-    struct error ignored;
+    struct error ignored, problem;
     get_published_tags(agent, &old);
     const struct selkie_node_member self = own_member(agent->member.node);
     bool is_in_maintenance = selkie_node_maintenance(&self) != NULL;
-    if ((is_in_maintenance && !tag_list_set(&new, "weight=0", error)) || !check_size(agent, &new, error)) {
+    if (is_in_maintenance && !tag_list_set(&new, "weight=0", error)) {
         return false;
+    }
+    while (!check_size(agent, &new, &problem)) {
+        if (!services_make_room(agent)) {
+            *error = problem;
+            return false;
+        }
     }
     void *spare = memory_try_malloc(SPARE);
     bool good = spare != NULL ? change_tags(agent, &old, &new, error) : error_set(error, "out of memory");

@@ -21,12 +21,11 @@ static const char *next_text(const char *text) {
 }
 
 static struct instance_id stored_id(const char *text) {
-    char word[INSTANCE_ID_SIZE];
-    struct instance_id id;
+    struct instance_spec spec;
     struct error ignored; /* the text is canonical */
-    snprintf(word, sizeof word, "%.*s", (int)strcspn(text + 1, " "), text + 1);
-    (void)instance_id_read(&id, word, &ignored);
-    return id;
+    (void)instance_spec_read_setting(&spec, text + 1, &ignored);
+    instance_spec_free(&spec);
+    return spec.id;
 }
 
 /* Compares without parsing, since each new instance is compared with all others. */
@@ -39,7 +38,11 @@ static const char *find_text(const struct service_settings *settings, const stru
     char word[INSTANCE_ID_SIZE];
     const size_t length = strlen(instance_id_format(id, word));
     for (const char *text = settings->texts; *text != '\0'; text = next_text(text)) {
-        if (begins_with(text, word, length, " ")) {
+        if (id->given[0] == '\0' && !begins_with(text, word, length, " ") && strstr(text, " id=") == NULL) {
+            continue;
+        }
+        const struct instance_id other = stored_id(text);
+        if (instance_id_equal(&other, id)) {
             return text;
         }
     }
@@ -69,10 +72,18 @@ static bool store_instance(struct service_settings *settings, const struct insta
     remove_overridden(settings, spec->id.service, source);
     const char *known = find_text(settings, &spec->id);
     bool good;
-    if (known != NULL) {
-        good = strcmp(known + strcspn(known, " "), text + strcspn(text, " ")) == 0 ||
-               error_set(error, "the instance %s is given twice, with different options",
-                         instance_id_format(&spec->id, settings->repeated));
+    if (spec->check_options.remove_after_ms != 0) {
+        good = error_set(error, "remove-after is only for registered instances: a reload would bring this one back");
+    } else if (known != NULL) {
+        const struct instance_id other = stored_id(known);
+        char id[INSTANCE_ID_SIZE];
+        good = instance_id_same_endpoint(&other, &spec->id) &&
+               strcmp(known + strcspn(known, " "), text + strcspn(text, " ")) == 0;
+        if (!good) {
+            instance_id_format_endpoint(&other, settings->repeated);
+            error_set(error, "the instance %s is given twice, with different options",
+                      instance_id_format(&spec->id, id));
+        }
     } else {
         good = text_list_append(settings->texts, sizeof settings->texts, text) ||
                error_set(error, "the services exceed the limit of %d characters in total", SERVICES_SIZE - 2);
@@ -101,8 +112,10 @@ static size_t instance_length(const char *text) {
     return at;
 }
 
-bool service_settings_add(struct service_settings *settings, const char *text, unsigned source, struct error *error) {
-    struct instance_spec spec;
+bool service_settings_add(struct service_settings *settings, const char *line, unsigned source, struct error *error) {
+    struct instance_spec spec = {.details = NULL};
+    char *normal = instance_words_normalize(line);
+    const char *text = normal;
     bool good = true;
     SELKIE_ASSERT(source <= 9);
     while (*text != '\0' && good) {
@@ -110,9 +123,11 @@ bool service_settings_add(struct service_settings *settings, const char *text, u
         char *words = plain_trimmed(text, length);
         good = *words == '\0' || (instance_spec_read_setting(&spec, words, error) &&
                                   store_instance(settings, &spec, (char)('0' + source), error));
+        instance_spec_free(&spec);
         free(words);
         text += length + (text[length] == ',');
     }
+    free(normal);
     return good;
 }
 
@@ -126,7 +141,8 @@ static bool read_tags(const struct agent_options *options, struct instance_spec 
     }
     for (const char *text = options->services.texts; *text != '\0'; text = next_text(text)) {
         const struct instance_id id = stored_id(text);
-        if (strcasecmp(id.service, name) == 0 && selkie_inet_is_unspecified(&id.address)) {
+        if (strcasecmp(id.service, name) == 0 && selkie_inet_is_unspecified(&id.address) &&
+            instance_id_suits_node(&id)) {
             return false;
         }
     }
@@ -135,7 +151,7 @@ static bool read_tags(const struct agent_options *options, struct instance_spec 
     return true;
 }
 
-bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec) {
+bool service_settings_next_whole(const struct agent_options *options, size_t *cursor, struct instance_spec *spec) {
     struct error ignored; /* the text is canonical */
     if (*cursor == SERVICES_SIZE) {
         return false;
@@ -147,6 +163,14 @@ bool service_settings_next(const struct agent_options *options, size_t *cursor, 
     }
     *cursor += strlen(text) + 1;
     return instance_spec_read_setting(spec, text + 1, &ignored);
+}
+
+bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec) {
+    const bool is_found = service_settings_next_whole(options, cursor, spec);
+    if (is_found) {
+        instance_spec_free(spec);
+    }
+    return is_found;
 }
 
 bool service_settings_have(const struct agent_options *options, const struct instance_id *id) {
@@ -169,6 +193,22 @@ static bool check_has_instance(const struct agent_options *options, const char *
                      length, check, has_port ? "" : ":PORT");
 }
 
+bool service_settings_need_record(const struct agent_options *options, const struct instance_spec *spec) {
+    struct target target;
+    struct error ignored; /* the text was validated */
+    bool can_warn = false;
+    for (const char *check = NULL; (check = check_list_next(&options->checks, &spec->id, check)) != NULL;) {
+        (void)target_read(&target, check_target(check), &ignored);
+        can_warn = can_warn || target.kind == TARGET_TTL || target.options.warning_statuses[0] != '\0';
+    }
+    return instance_spec_needs_record(spec) || (can_warn && !instance_id_is_name(&spec->id));
+}
+
+static bool check_store(const struct agent_options *options, const struct instance_spec *spec, struct error *error) {
+    return options->kv.is_on || !service_settings_need_record(options, spec) ||
+           error_set(error, "this instance needs a record in the key-value store, which is off: set `kv on`");
+}
+
 static bool check_options_have_checks(const struct agent_options *options, const struct instance_spec *spec,
                                       struct error *error) {
     bool has_check = false, has_http_check = false;
@@ -179,8 +219,8 @@ static bool check_options_have_checks(const struct agent_options *options, const
         has_http_check =
             has_http_check || (target_read(&target, check_target(check), error) && target.kind == TARGET_HTTP);
     }
-    if (!instance_spec_validate_with(spec, has_check, has_http_check, error)) {
-        error_prefix(error, "--service %s: ", instance_id_format(&spec->id, id));
+    if (!instance_spec_validate_with(spec, has_check, has_http_check, error) || !check_store(options, spec, error)) {
+        error_prefix(error, "--service %s: ", instance_id_format_endpoint(&spec->id, id));
         return false;
     }
     return true;
@@ -192,8 +232,9 @@ bool service_settings_check(const struct agent_options *options, struct error *e
     for (const char *check = options->checks.texts; good && *check != '\0'; check = next_text(check)) {
         good = check_has_instance(options, check, error);
     }
-    for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
+    for (size_t cursor = 0; good && service_settings_next_whole(options, &cursor, &spec);) {
         good = check_options_have_checks(options, &spec, error);
+        instance_spec_free(&spec);
     }
     return good;
 }

@@ -18,11 +18,17 @@ struct service_settings {
 
 /* Adds instances, which are separated by commas. They replace the instances of the same services from other sources.
  * `source` is at most 9. */
-bool service_settings_add(struct service_settings *settings, const char *text, unsigned source, struct error *error);
+bool service_settings_add(struct service_settings *settings, const char *line, unsigned source, struct error *error);
 
 /* Iterates over the instances of --service, and then the service that the tags describe, whose port is 0. The cursor
- * starts as 0. */
+ * starts as 0. The descriptions lack their details. */
 bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec);
+
+/* The same with the details. The caller frees each description. */
+bool service_settings_next_whole(const struct agent_options *options, size_t *cursor, struct instance_spec *spec);
+
+/* Like instance_spec_needs_record, but also considers the `check` lines. */
+bool service_settings_need_record(const struct agent_options *options, const struct instance_spec *spec);
 
 /* Returns true if service_settings_next yields this instance. */
 bool service_settings_have(const struct agent_options *options, const struct instance_id *id);

@@ -21,6 +21,7 @@ enum setting_kind {
     SETTING_TEXT,              /* a char array */
     SETTING_FUNCTION,          /* `read` receives the value, normalised by plain_value (plain_text.h) */
     SETTING_TEXT_FUNCTION,     /* `read` receives the value verbatim */
+    SETTING_WORDS_FUNCTION,    /* likewise, but a file has the value as for SETTING_FUNCTION */
     SETTING_PAIR_FUNCTION,     /* likewise, for `KEY=VALUE`; in files, each part can be quoted */
     SETTING_COMMAND_FUNCTION   /* likewise, for a program with arguments, which can have their own quotes */
 };

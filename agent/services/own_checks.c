@@ -1,0 +1,202 @@
+/* Runs the health checks of an own instance (own_instance.h). */
+#include "agent/checks/target.h"
+#include "agent/dns/local_address.h"
+#include "agent/own_member.h"
+#include "agent/services/own_instance.h"
+#include "cli/memory.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+static bool publish_health(struct own_instance *instance, enum selkie_health health, struct error *error) {
+    const enum selkie_health before = instance->health;
+    instance->health = health;
+    if (!own_instance_publish(instance, error)) {
+        instance->health = before;
+        return false;
+    }
+    instance->published_version = instance->checks.version;
+    return true;
+}
+
+/* ---- Callbacks of the checks ---- */
+
+/* An instance keeps its health while a check that was added later has no verdict yet. */
+static void on_checked(void *context) {
+    struct own_instance *instance = context;
+    struct agent *agent = instance->agent;
+    const enum health_state state = checks_state(&instance->checks);
+    enum selkie_health health = state == HEALTH_FAILING ? SELKIE_HEALTH_FAILING : SELKIE_HEALTH_PASSING;
+    health = state == HEALTH_UNKNOWN ? instance->health : health;
+    const bool is_record_stale = instance->has_record && instance->published_version != instance->checks.version;
+    struct error error;
+    if (agent->is_leaving || (health == instance->health && !is_record_stale)) {
+        return;
+    }
+    if (!publish_health(instance, health, &error)) { /* the next result tries again */
+        log_write(&agent->options.log, SELKIE_LOG_ERROR, "%s", error.text);
+    }
+    if (agent->services.is_running) {
+        notify_own_data(agent);
+    }
+    json_t *saved = is_record_stale ? checks_save(&instance->checks) : NULL;
+    if (saved != NULL) {
+        agent->services.state_changed(agent);
+        json_decref(saved);
+    }
+}
+
+static void on_failed_too_long(void *context) {
+    const struct own_instance *instance = context;
+    const struct instance_id id = instance->spec.id;
+    instance->agent->services.failed_too_long(instance->agent, &id);
+}
+
+/* If the tags no longer describe the instance, it has no port. */
+static struct selkie_node_instance current_view(const struct own_instance *instance) {
+    const struct instance_spec *spec = &instance->spec;
+    struct selkie_node_instance view = {.service = spec->id.service, .tags = ""};
+    if (instance_id_is_name(&spec->id)) {
+        struct selkie_node_instance entry;
+        return own_instance_find_entry(instance, &entry) ? entry : view;
+    }
+    view.tags = spec->tags;
+    view.weight = spec->weight != 0 ? spec->weight : 1;
+    view.has_own_address = !selkie_inet_is_unspecified(&spec->id.address) || spec->id.host[0] != '\0';
+    view.address = view.has_own_address ? spec->id.address : own_member(instance->agent->member.node).address;
+    selkie_inet_set_port(&view.address, selkie_inet_port(&spec->id.address));
+    return view;
+}
+
+/* Only --advertise can name an address that this machine does not have. */
+static bool is_behind_nat(const struct agent *agent, const struct selkie_inet *address) {
+    if (agent->options.advertise[0] == '\0') {
+        return selkie_inet_is_placeholder(address);
+    }
+    const struct selkie_inet local = local_address_find(address);
+    return memcmp(local.ip, address->ip, sizeof local.ip) != 0;
+}
+
+static struct target_instance locate(void *context) {
+    const struct own_instance *instance = context;
+    const struct selkie_node_instance view = current_view(instance);
+    return (struct target_instance){.address = view.address,
+                                    .host = instance->spec.id.host,
+                                    .has_own_address = view.has_own_address,
+                                    .is_behind_nat =
+                                        !view.has_own_address && is_behind_nat(instance->agent, &view.address)};
+}
+
+static struct environment make_environment(void *context) {
+    const struct own_instance *instance = context;
+    const struct selkie_node_instance view = current_view(instance);
+    struct environment environment = environment_make(instance->agent->options.socket);
+    environment_put_instance_as(&environment, &view,
+                                instance_id_is_name(&instance->spec.id) ? NULL : &instance->spec.id);
+    return environment;
+}
+
+static void write_label(void *context, char label[INSTANCE_ID_SIZE]) {
+    const struct own_instance *instance = context;
+    const struct instance_id *id = &instance->spec.id;
+    unsigned count = 0;
+    OWN_INSTANCES_EACH (each, instance->agent) {
+        count += each->is_offered && strcasecmp(each->spec.id.service, id->service) == 0;
+    }
+    if (count > 1) {
+        (void)instance_id_format(id, label);
+    } else {
+        snprintf(label, INSTANCE_ID_SIZE, "%s", id->service);
+    }
+}
+
+void own_checks_init_host(struct agent *agent) {
+    agent->services.check_host = (struct check_host){.loop = &agent->loop,
+                                                     .log = &agent->options.log,
+                                                     .checked = on_checked,
+                                                     .locate = locate,
+                                                     .environment = make_environment,
+                                                     .label = write_label,
+                                                     .failed_too_long = on_failed_too_long};
+}
+
+/* ---- The set of checks ---- */
+
+enum { OWN_TARGET_SIZE = sizeof "https://:65535" + CHECK_PATH_SIZE };
+
+/* Writes the instance's own check as a target (checks/target.h). Returns false if it has none. */
+static bool write_own_target(const struct instance_spec *spec, char target[OWN_TARGET_SIZE]) {
+    char port[sizeof "//:65535"] = "";
+    if (spec->check_port != 0) {
+        snprintf(port, sizeof port, "//:%u", spec->check_port);
+    }
+    if (spec->has_tcp_check) {
+        snprintf(target, OWN_TARGET_SIZE, "tcp%s%s", spec->check_port != 0 ? ":" : "", port);
+    } else {
+        snprintf(target, OWN_TARGET_SIZE, "%s:%s%s", spec->uses_https ? "https" : "http",
+                 spec->check_port != 0 ? port : "//", spec->check_path);
+    }
+    return spec->has_tcp_check || spec->check_path[0] != '\0';
+}
+
+/* The settings can name programs, which a registration must not be able to run. */
+static const char *next_check_line(const struct own_instance *instance, const char *last) {
+    return instance->origin == ORIGIN_SETTINGS
+               ? check_list_next(&instance->agent->services.options->checks, &instance->spec.id, last)
+               : NULL;
+}
+
+void own_instance_fill_checks(struct own_instance *instance, struct checks *checks, uint64_t delay_ms) {
+    const struct instance_spec *spec = &instance->spec;
+    const struct check_options of_agent = {.every_ms = instance->agent->options.check_every_us / 1000};
+    char own_target[OWN_TARGET_SIZE], ttl_target[OWN_TARGET_SIZE], id[INSTANCE_ID_SIZE];
+    size_t count = 0;
+    for (const char *line = NULL; (line = next_check_line(instance, line)) != NULL;) {
+        count++;
+    }
+    const char **targets = memory_zeroed(count + 3, sizeof *targets), **end = targets;
+    if (write_own_target(spec, own_target)) {
+        *end++ = own_target;
+    }
+    if (spec->check_ttl_ms != 0) {
+        snprintf(ttl_target, sizeof ttl_target, "ttl:%" PRIu64 "ms", spec->check_ttl_ms);
+        *end++ = ttl_target;
+    }
+    for (const char *line = NULL; (line = next_check_line(instance, line)) != NULL;) {
+        *end++ = check_target(line);
+    }
+    struct check_set set = {.targets = targets,
+                            .named = json_object_get(spec->details, "checks"),
+                            .defaults = spec->check_options,
+                            .instance_id = instance_id_format(&spec->id, id),
+                            .is_registered = instance->origin != ORIGIN_SETTINGS};
+    check_options_inherit(&set.defaults, &of_agent);
+    checks_replace(checks, &set, delay_ms);
+    if (instance->saved_checks != NULL) {
+        checks_restore(checks, instance->saved_checks);
+    }
+    free((void *)targets);
+}
+
+void own_instance_use_checks(struct own_instance *instance, uint64_t delay_ms) {
+    own_instance_fill_checks(instance, &instance->checks, delay_ms);
+    json_decref(instance->saved_checks);
+    instance->saved_checks = NULL;
+    instance->has_stale_checks = false;
+    on_checked(instance); /* a failing check may be gone */
+}
+
+bool own_instance_recheck(struct own_instance *instance, struct error *error) {
+    if (list_is_empty(&instance->checks.list)) {
+        return true;
+    }
+    checks_restart(&instance->checks);
+    if (checks_state(&instance->checks) != HEALTH_UNKNOWN) { /* TTL checks keep their state */
+        on_checked(instance);
+        return true;
+    }
+    return publish_health(instance, SELKIE_HEALTH_UNCHECKED, error);
+}

@@ -1,0 +1,122 @@
+/* Describes an own instance as a record (own_instance.h). */
+#include "agent/services/own_instance.h"
+#include "agent/services/record.h"
+#include "agent/settings/address_text.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]) {
+    const struct instance_id *id = &instance->spec.id;
+    return selkie_inet_is_unspecified(&id->address) ? id->host : address_text_format_ip(&id->address, text);
+}
+
+/* ---- The lists of a record, which free_lists frees ---- */
+
+static void list_tags(struct instance_record *record, const json_t *tags) {
+    const char **list = memory_zeroed(json_array_size(tags) + 1, sizeof *list);
+    for (; record->tag_count < json_array_size(tags); record->tag_count++) {
+        list[record->tag_count] = json_string_value(json_array_get(tags, record->tag_count));
+    }
+    record->tags = list;
+}
+
+static void list_pairs(struct instance_record *record, const json_t *details) {
+    json_t *meta = json_object_get(details, "meta"), *addresses = json_object_get(details, "tagged_addresses"), *value;
+    struct record_meta *pairs = memory_zeroed(json_object_size(meta) + 1, sizeof *pairs);
+    struct record_address *tagged = memory_zeroed(json_object_size(addresses) + 1, sizeof *tagged);
+    const char *key;
+    json_object_foreach(meta, key, value) {
+        pairs[record->meta_count++] = (struct record_meta){key, json_string_value(value)};
+    }
+    json_object_foreach(addresses, key, value) {
+        tagged[record->tagged_address_count++] =
+            (struct record_address){key, json_text_of(value, "address"), (uint16_t)json_count_of(value, "port")};
+    }
+    record->meta = pairs;
+    record->tagged_addresses = tagged;
+}
+
+/* A check that is only planned has the status of the running check that it replaces. */
+static void list_checks(struct instance_record *record, const struct checks *planned, const struct checks *running) {
+    static const enum record_status statuses[] = {[HEALTH_UNKNOWN] = RECORD_STARTING,
+                                                  [HEALTH_PASSING] = RECORD_PASSING,
+                                                  [HEALTH_FAILING] = RECORD_CRITICAL,
+                                                  [HEALTH_WARNING] = RECORD_WARNING};
+    struct record_check *list = memory_zeroed(list_length(&planned->list) + 1, sizeof *list);
+    for (const struct check *check = NULL; (check = checks_next(planned, check)) != NULL;) {
+        struct check_view view = check_describe(check);
+        const struct check *old = planned != running ? checks_find(running, view.id) : NULL;
+        if (old != NULL && strcmp(check_describe(old).type, view.type) == 0) {
+            view.state = check_describe(old).state;
+        }
+        const char *type = strcmp(view.type, "script") == 0 ? "program" : view.type;
+        list[record->check_count++] = (struct record_check){view.id, view.name, type, statuses[view.state]};
+    }
+    record->checks = list;
+}
+
+static void free_lists(const struct instance_record *record) {
+    free((void *)record->tags);
+    free((void *)record->meta);
+    free((void *)record->tagged_addresses);
+    free((void *)record->checks);
+}
+
+/* ---- Publishing ---- */
+
+static enum service_result publish(struct own_instance *instance, const struct checks *checks, struct error *error) {
+    const struct instance_spec *spec = &instance->spec;
+    char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
+    json_t *tags = instance_spec_tags(spec);
+    struct instance_record record = {.id = instance_id_format(&spec->id, id),
+                                     .service = spec->id.service,
+                                     .host = own_instance_host(instance, host),
+                                     .port = selkie_inet_port(&spec->id.address),
+                                     .weight = spec->weight,
+                                     .warning_weight = (uint16_t)json_count_of(spec->details, "warning_weight"),
+                                     .is_strict = spec->is_strict,
+                                     .has_tag_override = json_flag_of(spec->details, "tag_override"),
+                                     .is_draining = instance->drain != NULL,
+                                     .drain_reason = instance->drain};
+    list_tags(&record, tags);
+    list_pairs(&record, spec->details);
+    list_checks(&record, checks, &instance->checks);
+    const int failed = record_publish(instance->agent, &record, error);
+    free_lists(&record);
+    json_decref(tags);
+    instance->has_record |= failed == 0;
+    return service_result_of(failed);
+}
+
+/* A check is reported by its ID alone. A client socket cannot hold an ID against the operator. */
+static bool claim_check_id(const struct own_instance *instance, const char *check_id, struct error *error) {
+    char id[INSTANCE_ID_SIZE];
+    OWN_INSTANCES_EACH (other, instance->agent) {
+        if (other != instance && other->is_offered && checks_find(&other->checks, check_id) != NULL) {
+            return other->origin == ORIGIN_CLIENT && instance->origin != ORIGIN_CLIENT
+                       ? own_instance_withdraw(other, error)
+                       : error_set(error, "the instance %s has a check with the ID %s already",
+                                   instance_id_format(&other->spec.id, id), check_id);
+        }
+    }
+    return true;
+}
+
+/* The running checks change only when a change has succeeded, but its record must list the new ones from the start:
+ * without them, the instance would pass, and the store might have no room for them later. */
+enum service_result own_instance_publish_record(struct own_instance *instance, struct error *error) {
+    if (!instance->has_stale_checks) {
+        return publish(instance, &instance->checks, error);
+    }
+    struct checks planned = {.host = instance->checks.host, .context = instance};
+    bool good = true;
+    own_instance_fill_checks(instance, &planned, 0);
+    for (const struct check *check = NULL; good && (check = checks_next(&planned, check)) != NULL;) {
+        good = claim_check_id(instance, check_describe(check).id, error);
+    }
+    const enum service_result result = good ? publish(instance, &planned, error) : SERVICE_INVALID;
+    checks_stop(&planned);
+    return result;
+}
