@@ -1,6 +1,7 @@
 #include "agent/http/server.h"
 
 #include "agent/http/body.h"
+#include "agent/http/connection.h"
 #include "agent/http/control_socket.h"
 #include "agent/http/head.h"
 #include "agent/http/parser.h"
@@ -16,8 +17,6 @@
 
 enum {
     BODY_MAX = 65536,
-    UNREAD_MAX = 1 << 20, /* bytes of a stream that may be queued for a client */
-    READ_SIZE = 16384,
     REQUEST_MS = 4000,   /* the timeout for a complete request */
     RESPONSE_MS = 10000, /* the timeout for reading the response, or any more of a stream */
     LINGER_MS = 1000,    /* how long to wait for the client to close its end */
@@ -30,54 +29,11 @@ enum {
     GRACE_MS = 1000
 };
 
-/* What a connection waits for. */
-enum phase {
-    PHASE_REQUEST,
-    PHASE_HANDLER, /* the handler has the request, or is streaming */
-    PHASE_WRITTEN, /* the whole response is queued */
-    PHASE_OVER     /* the response is sent, and the client should close the connection */
-};
-
-struct http_connection {
-    struct http_request request; /* must be first: a request pointer is cast to its connection */
-    struct http_server *server;
-    struct list_link link;
-    struct http_message *message;
-    char *target; /* of the request, in parts */
-    union {
-        uv_stream_t stream;
-        uv_pipe_t pipe;
-        uv_tcp_t tcp;
-    } client;
-    uv_timer_t timer;
-    uv_write_t write;
-    uv_shutdown_t shutdown;
-    char head[HTTP_HEAD_SIZE];
-    char *body;
-    struct http_body blocks; /* instead of `body`: what is left to send, from the block that is being written */
-    struct http_turn turn;   /* waits to call the handler, or `drained` */
-    enum phase phase;
-    unsigned open_handles;
-    bool is_closing;
-    bool has_reached_handler;
-    bool is_half_closed;            /* the client sends no more, and may still read */
-    bool holds_slot;                /* counts towards the server's limit */
-    void (*ended)(void *context);   /* set while the response is a stream; otherwise NULL */
-    void (*drained)(void *context); /* set if the client paces the stream */
-    void *ended_context;
-    size_t unread_max;
-    unsigned lines; /* writes in progress */
-    bool has_last_line;
-    uint64_t written, sent; /* bytes that were given to libuv, and that it had sent at the last look */
-    uint64_t idle_since_ms; /* the start of the phase, or when the client was last seen to read */
-    char bytes[READ_SIZE];
-};
-
 static void resume_accepting(struct http_server *server);
 
 /* ---- Idle clients ---- */
 
-static void mark_active(struct http_connection *connection) {
+void http_connection_mark_active(struct http_connection *connection) {
     connection->idle_since_ms = uv_now(connection->server->loop);
 }
 
@@ -86,7 +42,7 @@ static uint64_t measure_idle_ms(struct http_connection *connection) {
     uint64_t sent = connection->written - uv_stream_get_write_queue_size(&connection->client.stream);
     if (sent != connection->sent) {
         connection->sent = sent;
-        mark_active(connection);
+        http_connection_mark_active(connection);
     }
     return uv_now(connection->server->loop) - connection->idle_since_ms;
 }
@@ -128,13 +84,6 @@ static void release_slot(struct http_connection *connection) {
     }
 }
 
-/* Otherwise the clients of a client socket could use up the agent's file descriptors. */
-static void release_slot_if_allowed(struct http_connection *connection) {
-    if (!connection->server->is_client_socket) {
-        release_slot(connection);
-    }
-}
-
 static void free_if_done(struct http_connection *connection) {
     if (connection->open_handles > 0 || connection->phase == PHASE_HANDLER) {
         return;
@@ -155,7 +104,7 @@ static void on_closed(uv_handle_t *handle) {
 }
 
 /* No more lines will be sent. */
-static void leave_lines(struct http_connection *connection) {
+void http_connection_leave_lines(struct http_connection *connection) {
     void (*ended)(void *context) = connection->ended;
     if (ended != NULL) {
         (void)http_turns_cancel(&connection->server->turns, &connection->turn);
@@ -165,8 +114,8 @@ static void leave_lines(struct http_connection *connection) {
     }
 }
 
-static void close_connection(struct http_connection *connection) {
-    leave_lines(connection);
+void http_connection_close(struct http_connection *connection) {
+    http_connection_leave_lines(connection);
     if (!connection->is_closing) {
         connection->is_closing = true;
         uv_close((uv_handle_t *)&connection->client.stream, on_closed);
@@ -177,7 +126,11 @@ static void close_connection(struct http_connection *connection) {
 }
 
 static void on_timeout(uv_timer_t *timer) {
-    close_connection(timer->data);
+    http_connection_close(timer->data);
+}
+
+void http_connection_limit_response_time(struct http_connection *connection) {
+    (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
 }
 
 /* Runs while a half-closed client waits for its response, and while lines of a stream are unsent. */
@@ -186,13 +139,13 @@ static void on_poll(uv_timer_t *timer) {
     bool may_pause = connection->drained != NULL && !connection->request.is_restricted;
     bool is_stalled = connection->lines > 0 && !may_pause && measure_idle_ms(connection) >= RESPONSE_MS;
     if (is_stalled || is_gone(connection)) {
-        close_connection(connection);
+        http_connection_close(connection);
     } else if (connection->lines == 0 && !connection->is_half_closed) {
         (void)uv_timer_stop(timer);
     }
 }
 
-static void start_polling(struct http_connection *connection) {
+void http_connection_start_polling(struct http_connection *connection) {
     if (!uv_is_active((uv_handle_t *)&connection->timer)) {
         (void)uv_timer_start(&connection->timer, on_poll, POLL_MS, POLL_MS);
     }
@@ -203,13 +156,13 @@ static void on_shut_down(uv_shutdown_t *shutdown, int status) {
 }
 
 /* The response is sent. Closing while the client still sends would reset the connection and discard the response. */
-static void finish(struct http_connection *connection, int status) {
+void http_connection_finish(struct http_connection *connection, int status) {
     bool is_over = status != 0 || connection->is_half_closed || connection->server->has_stopped;
     connection->phase = PHASE_OVER;
-    mark_active(connection);
+    http_connection_mark_active(connection);
     if (is_over || connection->is_closing ||
         uv_shutdown(&connection->shutdown, &connection->client.stream, on_shut_down) != 0) {
-        close_connection(connection);
+        http_connection_close(connection);
         return;
     }
     (void)uv_timer_start(&connection->timer, on_timeout, LINGER_MS, 0);
@@ -225,7 +178,7 @@ static void write_parts(struct http_connection *connection, const uv_buf_t *part
         connection->written += parts[i].len;
     }
     if (uv_write(&connection->write, &connection->client.stream, parts, count, on_written) != 0) {
-        close_connection(connection);
+        http_connection_close(connection);
     }
 }
 
@@ -240,7 +193,7 @@ static void on_written(uv_write_t *write, int status) {
         http_body_drop_block(&connection->blocks);
     }
     if (status != 0 || connection->is_closing || connection->blocks.size == 0) {
-        finish(connection, status);
+        http_connection_finish(connection, status);
         return;
     }
     const uv_buf_t block = first_block(connection);
@@ -267,8 +220,8 @@ static void send_response(struct http_connection *connection, unsigned status, c
                                allow != NULL ? "Allow: " : "", allow != NULL ? allow : "", allow != NULL ? "\r\n" : "",
                                request->fields != NULL ? request->fields : "", type, size);
     const uv_buf_t parts[] = {uv_buf_init(connection->head, (unsigned)length), start};
-    mark_active(connection);
-    (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
+    http_connection_mark_active(connection);
+    http_connection_limit_response_time(connection);
     write_parts(connection, parts, has_body ? 2 : 1);
 }
 
@@ -291,8 +244,12 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
     http_respond(request, status, "application/json", copy, copy != NULL ? strlen(copy) : 0);
 }
 
+/* A client socket keeps the slot. Otherwise its clients could use up the agent's file descriptors. */
 void http_defer(struct http_request *request) {
-    release_slot_if_allowed((struct http_connection *)(void *)request);
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    if (!connection->server->is_client_socket) {
+        release_slot(connection);
+    }
 }
 
 unsigned http_count_pending(const struct http_request *request) {
@@ -302,114 +259,6 @@ unsigned http_count_pending(const struct http_request *request) {
         count += is_pending && &other->request != request && strcmp(other->request.path, request->path) == 0;
     }
     return count;
-}
-
-/* ---- Streaming responses ---- */
-
-struct line {
-    uv_write_t write;
-    struct http_connection *connection;
-    char text[];
-};
-
-/* If more lines were sent while the turn waited, their end takes another turn. */
-static void call_drained(void *context) {
-    struct http_connection *connection = context;
-    if (connection->lines == 0 && !connection->has_last_line) {
-        connection->drained(connection->ended_context);
-    }
-}
-
-static void on_line_written(uv_write_t *write, int status) {
-    struct line *line = write->data;
-    struct http_connection *connection = line->connection;
-    free(line);
-    connection->lines--;
-    if (status != 0) {
-        close_connection(connection);
-    } else if (connection->lines == 0 && connection->has_last_line) {
-        leave_lines(connection);
-        finish(connection, 0);
-    } else if (connection->lines == 0 && connection->ended != NULL && connection->drained != NULL) {
-        http_turns_take(&connection->server->turns, &connection->turn, call_drained, connection);
-    }
-}
-
-static void write_line(struct http_connection *connection, const char *text, const char *end) {
-    size_t size = strlen(text), end_size = strlen(end);
-    struct line *line = malloc(sizeof *line + size + end_size);
-    if (connection->is_closing || line == NULL) {
-        free(line);
-        close_connection(connection);
-        return;
-    }
-    memcpy(line->text, text, size);
-    memcpy(line->text + size, end, end_size);
-    line->write.data = line;
-    line->connection = connection;
-    uv_buf_t bytes = uv_buf_init(line->text, (unsigned)(size + end_size));
-    if (connection->lines++ == 0) {
-        mark_active(connection);
-        start_polling(connection);
-    }
-    connection->written += bytes.len;
-    if (uv_write(&line->write, &connection->client.stream, &bytes, 1, on_line_written) != 0) {
-        connection->lines--;
-        free(line);
-        close_connection(connection);
-    }
-}
-
-void http_begin_lines(struct http_request *request, const char *type, const char *text, void (*ended)(void *context),
-                      void *context) {
-    struct http_connection *connection = (struct http_connection *)(void *)request;
-    char head[HTTP_HEAD_SIZE];
-    size_t length = http_head_begin(head, 200);
-    /* Without X-Accel-Buffering, nginx holds lines back until its buffer is full. */
-    snprintf(head + length, sizeof head - length, "%sX-Accel-Buffering: no\r\nContent-Type: %s\r\n\r\n",
-             request->fields != NULL ? request->fields : "", type);
-    connection->ended = ended;
-    connection->ended_context = context;
-    connection->unread_max = UNREAD_MAX + strlen(text);
-    release_slot_if_allowed(connection);
-    write_line(connection, head, text);
-}
-
-void http_pace_lines(struct http_request *request, void (*drained)(void *context)) {
-    ((struct http_connection *)(void *)request)->drained = drained;
-}
-
-bool http_send_line(struct http_request *request, const char *line) {
-    struct http_connection *connection = (struct http_connection *)(void *)request;
-    if (uv_stream_get_write_queue_size(&connection->client.stream) > connection->unread_max) {
-        return false;
-    }
-    write_line(connection, line, "\n");
-    return true;
-}
-
-void http_send_last_line(struct http_request *request, const char *line) {
-    struct http_connection *connection = (struct http_connection *)(void *)request;
-    connection->has_last_line = true;
-    if (line != NULL) {
-        write_line(connection, line, "\n");
-    } else if (connection->lines == 0) {
-        leave_lines(connection);
-        finish(connection, 0);
-    }
-}
-
-void http_end_lines(struct http_request *request) {
-    struct http_connection *connection = (struct http_connection *)(void *)request;
-    (void)http_turns_cancel(&connection->server->turns, &connection->turn);
-    connection->ended = NULL;
-    connection->phase = PHASE_WRITTEN;
-    connection->has_last_line = true;
-    if (connection->lines == 0) {
-        finish(connection, 0);
-    } else {
-        (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
-    }
 }
 
 /* ---- Requests ---- */
@@ -456,7 +305,7 @@ static void handle(struct http_connection *connection) {
     }
     connection->target = strdup(http_message_target(message));
     if (connection->target == NULL) {
-        close_connection(connection);
+        http_connection_close(connection);
         return;
     }
     http_target_split(connection->target, &request->path, &request->query);
@@ -493,12 +342,12 @@ static void read_request(struct http_connection *connection, const char *bytes, 
 static void on_end_of_requests(struct http_connection *connection, ssize_t why) {
     bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
     if (why != UV_EOF || !is_due || is_gone(connection)) {
-        close_connection(connection);
+        http_connection_close(connection);
         return;
     }
     connection->is_half_closed = true;
     if (connection->phase == PHASE_HANDLER) {
-        start_polling(connection);
+        http_connection_start_polling(connection);
     }
 }
 
@@ -532,7 +381,7 @@ static struct http_connection *new_connection(struct http_server *server) {
     list_prepend(&server->connections, &connection->link);
     connection->holds_slot = true;
     server->count++;
-    mark_active(connection);
+    http_connection_mark_active(connection);
     uv_loop_t *loop = server->loop;
     if (server->is_tcp) {
         (void)uv_tcp_init(loop, &connection->client.tcp);
@@ -561,9 +410,9 @@ static void open_connection(struct http_server *server, int client) {
         server->is_tcp ? uv_tcp_open(&connection->client.tcp, client) : uv_pipe_open(&connection->client.pipe, client);
     if (failed != 0) {
         close(client);
-        close_connection(connection);
+        http_connection_close(connection);
     } else if (uv_read_start(&connection->client.stream, provide_buffer, on_bytes) != 0) {
-        close_connection(connection);
+        http_connection_close(connection);
     } else {
         (void)uv_timer_start(&connection->timer, on_timeout, REQUEST_MS, 0);
     }
@@ -573,7 +422,7 @@ static void open_connection(struct http_server *server, int client) {
 static void stop_connection(struct http_connection *connection) {
     bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
     if (!is_due || connection->ended != NULL) {
-        close_connection(connection);
+        http_connection_close(connection);
     } else if (http_turns_cancel(&connection->server->turns, &connection->turn)) {
         http_refuse(&connection->request, 503, "the agent is stopping");
     }
@@ -582,14 +431,14 @@ static void stop_connection(struct http_connection *connection) {
 /* Close the connection if its response is a stream, or has not begun. */
 static void abort_if_pending(struct http_connection *connection) {
     if (connection->phase == PHASE_HANDLER) {
-        close_connection(connection);
+        http_connection_close(connection);
     }
 }
 
 /* Closes an idle connection, and frees its slot at once. */
 static void evict_connection(struct http_connection *connection) {
     release_slot(connection);
-    close_connection(connection);
+    http_connection_close(connection);
 }
 
 /* ---- The server ---- */

@@ -1,0 +1,114 @@
+/* The streaming responses of server.h. */
+#include "agent/http/connection.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { UNREAD_MAX = 1 << 20 /* bytes of a stream that may be queued for a client */ };
+
+struct line {
+    uv_write_t write;
+    struct http_connection *connection;
+    char text[];
+};
+
+/* If more lines were sent while the turn waited, their end takes another turn. */
+static void call_drained(void *context) {
+    struct http_connection *connection = context;
+    if (connection->lines == 0 && !connection->has_last_line) {
+        connection->drained(connection->ended_context);
+    }
+}
+
+static void on_line_written(uv_write_t *write, int status) {
+    struct line *line = write->data;
+    struct http_connection *connection = line->connection;
+    free(line);
+    connection->lines--;
+    if (status != 0) {
+        http_connection_close(connection);
+    } else if (connection->lines == 0 && connection->has_last_line) {
+        http_connection_leave_lines(connection);
+        http_connection_finish(connection, 0);
+    } else if (connection->lines == 0 && connection->ended != NULL && connection->drained != NULL) {
+        http_turns_take(&connection->server->turns, &connection->turn, call_drained, connection);
+    }
+}
+
+static void write_line(struct http_connection *connection, const char *text, const char *end) {
+    size_t size = strlen(text), end_size = strlen(end);
+    struct line *line = malloc(sizeof *line + size + end_size);
+    if (connection->is_closing || line == NULL) {
+        free(line);
+        http_connection_close(connection);
+        return;
+    }
+    memcpy(line->text, text, size);
+    memcpy(line->text + size, end, end_size);
+    line->write.data = line;
+    line->connection = connection;
+    uv_buf_t bytes = uv_buf_init(line->text, (unsigned)(size + end_size));
+    if (connection->lines++ == 0) {
+        http_connection_mark_active(connection);
+        http_connection_start_polling(connection);
+    }
+    connection->written += bytes.len;
+    if (uv_write(&line->write, &connection->client.stream, &bytes, 1, on_line_written) != 0) {
+        connection->lines--;
+        free(line);
+        http_connection_close(connection);
+    }
+}
+
+void http_begin_lines(struct http_request *request, const char *type, const char *text, void (*ended)(void *context),
+                      void *context) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    char head[HTTP_HEAD_SIZE];
+    size_t length = http_head_begin(head, 200);
+    /* Without X-Accel-Buffering, nginx holds lines back until its buffer is full. */
+    snprintf(head + length, sizeof head - length, "%sX-Accel-Buffering: no\r\nContent-Type: %s\r\n\r\n",
+             request->fields != NULL ? request->fields : "", type);
+    connection->ended = ended;
+    connection->ended_context = context;
+    connection->unread_max = UNREAD_MAX + strlen(text);
+    http_defer(request);
+    write_line(connection, head, text);
+}
+
+void http_pace_lines(struct http_request *request, void (*drained)(void *context)) {
+    ((struct http_connection *)(void *)request)->drained = drained;
+}
+
+bool http_send_line(struct http_request *request, const char *line) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    if (uv_stream_get_write_queue_size(&connection->client.stream) > connection->unread_max) {
+        return false;
+    }
+    write_line(connection, line, "\n");
+    return true;
+}
+
+void http_send_last_line(struct http_request *request, const char *line) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->has_last_line = true;
+    if (line != NULL) {
+        write_line(connection, line, "\n");
+    } else if (connection->lines == 0) {
+        http_connection_leave_lines(connection);
+        http_connection_finish(connection, 0);
+    }
+}
+
+void http_end_lines(struct http_request *request) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    (void)http_turns_cancel(&connection->server->turns, &connection->turn);
+    connection->ended = NULL;
+    connection->phase = PHASE_WRITTEN;
+    connection->has_last_line = true;
+    if (connection->lines == 0) {
+        http_connection_finish(connection, 0);
+    } else {
+        http_connection_limit_response_time(connection);
+    }
+}
