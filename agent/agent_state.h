@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_AGENT_STATE_H
 
 #include "agent/api/history.h"
+#include "agent/consul/consul.h"
 #include "agent/elections/elections.h"
 #include "agent/events/accusers.h"
 #include "agent/events/notify.h"
@@ -31,7 +32,7 @@ struct reachability_matrix;
 struct dns;
 struct watchdog;
 
-/* An address of --http. It has no server if a wildcard address with the same port covers it. */
+/* An address of --http or --consul-api. It has no server if a wildcard address with the same port covers it. */
 struct http_listener {
     struct selkie_inet address;
     bool has_server;
@@ -63,6 +64,9 @@ struct agent {
     struct http_server server;                               /* serves the control socket */
     struct http_listener http_listeners[HTTP_ADDRESSES_MAX]; /* of --http, in the order of the settings */
     size_t http_listener_count;
+    struct http_listener consul_listeners[HTTP_ADDRESSES_MAX];
+    size_t consul_listener_count;
+    struct consul consul;
     struct http_tokens http_tokens;
     struct client_socket client_sockets[CLIENT_SOCKETS_MAX];
     size_t client_socket_count; /* those that are open */

@@ -73,6 +73,11 @@ void banner_print(const struct agent *agent) {
     if (is_local && options->key[0] == '\0' && options->credential[0] == '\0') {
         printf("A cluster of several machines needs a key: see `selkie help keygen`.\n\n");
     }
+    for (size_t i = 0; i < agent->consul_listener_count; i++) {
+        printf("The Consul-compatible API is at http://%s.\n%s",
+               selkie_inet_format(&agent->consul_listeners[i].address, address),
+               i + 1 == agent->consul_listener_count ? "\n" : "");
+    }
     free(name);
     fflush(stdout);
 }

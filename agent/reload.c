@@ -1,10 +1,12 @@
 #include "agent/reload.h"
 
+#include "agent/consul/consul.h"
 #include "agent/dependents.h"
 #include "agent/dns/dns.h"
 #include "agent/own_member.h"
 #include "agent/registry/registry.h"
 #include "agent/rights.h"
+#include "agent/serve.h"
 #include "agent/settings/credential.h"
 #include "agent/settings/member.h"
 #include "agent/settings/programs.h"
@@ -212,22 +214,6 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     return good;
 }
 
-/* ---- The HTTP tokens ---- */
-
-/* Every pending request was authorized by the old token, or by the lack of one. /metrics and /healthz need no token,
- * but a scrape of a large cluster may be aborted, too. */
-static void set_http_tokens(struct agent *agent, const struct http_tokens *tokens) {
-    if (strcmp(agent->http_tokens.full, tokens->full) == 0 && strcmp(agent->http_tokens.view, tokens->view) == 0) {
-        return;
-    }
-    agent->http_tokens = *tokens;
-    for (size_t i = 0; i < agent->http_listener_count; i++) {
-        if (agent->http_listeners[i].has_server) {
-            http_server_abort_pending(&agent->http_listeners[i].server);
-        }
-    }
-}
-
 /* ---- Reloading ---- */
 
 /* Lists the changed settings that need a restart. */
@@ -269,8 +255,9 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         waiting = list_waiting(agent, options);
         agent->is_store_waiting = options->kv.is_on && !agent->options.kv.is_on;
         agent_options_keep(options, &agent->options);
+        serve_change_access(agent, options, &http_tokens);
         agent->options = *options;
-        set_http_tokens(agent, &http_tokens);
+        consul_notify_catalog(agent);
         handlers_use_settings(agent);
     } else {
         origins_locate(origins, error);

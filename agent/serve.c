@@ -3,11 +3,14 @@
 #include "agent/api/api.h"
 #include "agent/api/audit.h"
 #include "agent/base/systemd.h"
+#include "agent/base/text_list.h"
+#include "agent/consul/consul.h"
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
 #include "agent/settings/address_text.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,6 +22,11 @@ static void on_accept_error(void *agent, int why) {
 static void on_remote_accept_error(void *agent, int why) {
     log_write(&((struct agent *)agent)->options.log, SELKIE_LOG_ERROR, "cannot accept a --http connection for now: %s",
               uv_strerror(why));
+}
+
+static void on_consul_accept_error(void *agent, int why) {
+    log_write(&((struct agent *)agent)->options.log, SELKIE_LOG_ERROR,
+              "cannot accept a --consul-api connection for now: %s", uv_strerror(why));
 }
 
 static bool serve_commands(struct agent *agent, struct error *error) {
@@ -87,49 +95,103 @@ static bool is_covered(const struct selkie_inet *wanted, size_t count, size_t in
     return false;
 }
 
-static bool start_listener(struct agent *agent, struct http_listener *listener, const char *text, struct error *error) {
-    int file = tcp_socket_open(text, HTTP_PORT, &listener->address, error);
+/* A setting with the addresses of an HTTP server. */
+struct listener_setting {
+    const char *name, *addresses;
+    unsigned port;             /* the default */
+    struct http_server server; /* the pattern for each server */
+    void (*log_address)(struct agent *agent, const struct selkie_inet *address);
+};
+
+static bool start_listener(struct agent *agent, const struct listener_setting *setting, struct http_listener *listener,
+                           const char *text, struct error *error) {
+    int file = tcp_socket_open(text, setting->port, &listener->address, error);
     if (file < 0) {
         return false;
     }
-    listener->server = (struct http_server){.handler = api_handle_remote,
-                                            .on_error = on_remote_accept_error,
-                                            .context = agent,
-                                            .is_tcp = true,
-                                            .address = listener->address};
+    listener->server = setting->server;
+    listener->server.context = agent;
+    listener->server.is_tcp = true;
+    listener->server.address = listener->address;
     int failed = http_server_start(&listener->server, &agent->loop, file);
     listener->has_server = failed == 0;
     return failed == 0 || error_set(error, "%s", uv_strerror(failed));
 }
 
-static void log_listener_address(struct agent *agent, const struct selkie_inet *address) {
+static bool start_listeners(struct agent *agent, const struct listener_setting *setting,
+                            struct http_listener *listeners, size_t *listener_count, struct error *error) {
+    char texts[HTTP_ADDRESSES_MAX][ADDRESS_SIZE];
+    struct selkie_inet wanted[HTTP_ADDRESSES_MAX];
+    const char *rest = setting->addresses, *text;
+    size_t count = 0, length;
+    bool good = true;
+    for (; good && count < HTTP_ADDRESSES_MAX && (text = address_text_next(&rest, &length)) != NULL; count++) {
+        snprintf(texts[count], ADDRESS_SIZE, "%.*s", (int)length, text);
+        good = address_text_read(texts[count], setting->port, &wanted[count], error);
+    }
+    for (size_t i = 0; good && i < count; i++) {
+        struct http_listener *listener = &listeners[(*listener_count)++];
+        listener->address = wanted[i];
+        if (!is_covered(wanted, count, i) && !start_listener(agent, setting, listener, texts[i], error)) {
+            error_prefix(error, "--%s %s: ", setting->name, texts[i]);
+            return false;
+        }
+        setting->log_address(agent, &listener->address);
+    }
+    return good;
+}
+
+static void for_each_server(struct http_listener *listeners, size_t count, void (*action)(struct http_server *server)) {
+    for (size_t i = 0; i < count; i++) {
+        if (listeners[i].has_server) {
+            action(&listeners[i].server);
+        }
+    }
+}
+
+static void log_http_address(struct agent *agent, const struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE];
     bool has_api = http_tokens_are_set(&agent->http_tokens) || selkie_inet_is_loopback(address);
     log_write(&agent->options.log, SELKIE_LOG_INFO, "serving /metrics%s /healthz%s at http://%s",
               has_api ? "," : " and", has_api ? " and the API" : "", selkie_inet_format(address, text));
 }
 
-/* Off by default. */
+static void log_consul_address(struct agent *agent, const struct selkie_inet *address) {
+    char text[SELKIE_INET_TEXT_SIZE];
+    log_write(&agent->options.log, SELKIE_LOG_INFO, "serving the Consul-compatible API at http://%s",
+              selkie_inet_format(address, text));
+}
+
+/* Both are off by default. */
 static bool serve_http(struct agent *agent, struct error *error) {
-    char texts[HTTP_ADDRESSES_MAX][ADDRESS_SIZE];
-    struct selkie_inet wanted[HTTP_ADDRESSES_MAX];
-    const char *rest = agent->options.http, *text;
-    size_t count = 0, length;
-    bool good = http_tokens_read(&agent->options, &agent->keys, &agent->http_tokens, error);
-    for (; good && count < HTTP_ADDRESSES_MAX && (text = address_text_next(&rest, &length)) != NULL; count++) {
-        snprintf(texts[count], ADDRESS_SIZE, "%.*s", (int)length, text);
-        good = address_text_read(texts[count], HTTP_PORT, &wanted[count], error);
+    const struct listener_setting http = {"http",
+                                          agent->options.http,
+                                          HTTP_PORT,
+                                          {.handler = api_handle_remote, .on_error = on_remote_accept_error},
+                                          log_http_address};
+    const struct listener_setting consul = {
+        "consul-api",
+        agent->options.consul_api,
+        CONSUL_PORT,
+        {.handler = consul_handle, .on_error = on_consul_accept_error, .has_plain_errors = true},
+        log_consul_address};
+    return http_tokens_read(&agent->options, &agent->keys, &agent->http_tokens, error) &&
+           start_listeners(agent, &http, agent->http_listeners, &agent->http_listener_count, error) &&
+           start_listeners(agent, &consul, agent->consul_listeners, &agent->consul_listener_count, error);
+}
+
+/* Every pending request was authorized by the old rules. /metrics and /healthz need no token, but a scrape of a large
+ * cluster may be aborted, too. */
+void serve_change_access(struct agent *agent, const struct agent_options *options, const struct http_tokens *tokens) {
+    const struct http_tokens *old = &agent->http_tokens;
+    if (strcmp(old->full, tokens->full) != 0 || strcmp(old->view, tokens->view) != 0) {
+        for_each_server(agent->http_listeners, agent->http_listener_count, http_server_abort_pending);
     }
-    for (size_t i = 0; good && i < count; i++) {
-        struct http_listener *listener = &agent->http_listeners[agent->http_listener_count++];
-        listener->address = wanted[i];
-        if (!is_covered(wanted, count, i) && !start_listener(agent, listener, texts[i], error)) {
-            error_prefix(error, "--http %s: ", texts[i]);
-            return false;
-        }
-        log_listener_address(agent, &listener->address);
+    if (strcmp(old->consul, tokens->consul) != 0 ||
+        !tag_text_equal(agent->options.consul.anonymous, options->consul.anonymous)) {
+        for_each_server(agent->consul_listeners, agent->consul_listener_count, http_server_abort_pending);
     }
-    return good;
+    agent->http_tokens = *tokens;
 }
 
 bool serve(struct agent *agent, struct error *error) {
@@ -143,16 +205,15 @@ bool serve(struct agent *agent, struct error *error) {
         return false;
     }
     audit_start(agent);
+    consul_start(agent);
     return true;
 }
 
 void serve_stop(struct agent *agent) {
     http_server_stop(&agent->server);
     serve_close_client_sockets(agent);
-    for (size_t i = 0; i < agent->http_listener_count; i++) {
-        if (agent->http_listeners[i].has_server) {
-            http_server_stop(&agent->http_listeners[i].server);
-        }
-    }
+    consul_stop(agent);
+    for_each_server(agent->http_listeners, agent->http_listener_count, http_server_stop);
+    for_each_server(agent->consul_listeners, agent->consul_listener_count, http_server_stop);
     dns_stop(agent);
 }

@@ -62,8 +62,8 @@ static int try_bind(const struct selkie_inet *address) {
 }
 
 static bool collide(const struct listener *a, const struct listener *b) {
-    /* Addresses of --http that overlap share a socket. */
-    const bool can_share = strcmp(a->setting, "http") == 0 || selkie_inet_same_address(&a->address, &b->address);
+    /* Addresses of an HTTP server that overlap share a socket. */
+    const bool can_share = a->protocols == USES_TCP || selkie_inet_same_address(&a->address, &b->address);
     if ((strcmp(a->setting, b->setting) == 0 && can_share) || (a->protocols & b->protocols) == 0) {
         return false;
     }
@@ -111,14 +111,16 @@ static bool add_member(struct listeners *all, const char *bind, struct selkie_in
     return good;
 }
 
-/* Checks that this user may listen on the addresses of --bind, --http and --dns, and that they do not collide. A port
+/* Checks that this user may listen on the addresses of its settings, and that they do not collide. A port
  * may be in use, because a running agent holds it. `member` has the IP address of --bind, with any port. */
 static bool validate_ports(const struct agent_options *options, struct selkie_inet member, struct error *error) {
     static const struct listener http = {.setting = "http", .protocols = USES_TCP};
+    static const struct listener consul = {.setting = "consul-api", .protocols = USES_TCP};
     static const struct listener dns = {.setting = "dns", .protocols = USES_TCP | USES_UDP};
     struct listeners all = {.count = 0};
     const bool good = add_member(&all, options->bind, member, error) &&
                       add_listeners(&all, http, options->http, HTTP_PORT, error) &&
+                      add_listeners(&all, consul, options->consul_api, CONSUL_PORT, error) &&
                       add_listeners(&all, dns, options->dns, DNS_PORT, error);
     free(all.items);
     return good;

@@ -22,6 +22,9 @@ GOOD_SETTINGS = (
     "dns 127.0.0.1:8600,::1",
     "dns-domain .Consul.",
     "dns-ttl 5s",
+    "consul-api 127.0.0.1,:8501",
+    "consul-datacenter east",
+    "consul-anonymous catalog,register,kv:app/",
     "client-socket /run/a.sock group=web allow=service:web,service:db-*,store-read /run/b.sock allow=service:*",
     "service web:80,db:5432",
     "tag service=cache",
@@ -49,6 +52,8 @@ WRONG_SETTINGS = (
     "client-socket" + " /a allow=store-read" * 2,
     "client-socket" + "".join(f" /{number} allow=store-read" for number in range(9)),
     "tag a=" + "x" * 1000,
+    "consul-datacenter East",
+    *(f"consul-anonymous {text}" for text in ("kv", ",", "catalog,none", "kv:" + "x" * 300, "catalog," * 600)),
 )
 
 
@@ -285,6 +290,18 @@ def requests_over_tcp() -> Seeds:
     resumed = (get("2", "/v1/events", host, f"Last-Event-ID: {text}") for text in ("1-0", "-", "x"))
     event = b'POST /v1/event HTTP/1.1\r\nContent-Length: 13\r\n\r\n{"name": "a"}'
     yield "tcp-events", b"---\n".join((event, *resumed))
+    consul = (
+        "agent/self",
+        *(f"health/service/web?{query}" for query in ("index=x", "index=1&wait=1m0.5s&tag=a&passing", "wait=0")),
+        *(f"catalog/nodes?{query}" for query in ("wait=-1s", "wait=1x", "wait=9999999h", "node-meta=a:b", "a=%00")),
+        *(f"kv/{rest}" for rest in ("a", "app/?keys", f"a?token={token}&cas=0", "app/a?dc=b", "app/a?ns=default")),
+        *("session/create", "absent", "health/node/", "agent/maintenance", "agent/checks", "health/state/any"),
+    )
+    for first in range(0, len(consul), 7):
+        reads = (get("9", f"/v1/{path}", host) for path in consul[first : first + 7])
+        yield f"consul-{first // 7}", b"---\n".join(reads)
+    clients = (f"X-Consul-Token: {token}", f"Authorization: {given[0]}", "Origin: null", "Host: example.com")
+    yield "consul-access", b"---\n".join(get("9", "/v1/agent/members", field) for field in clients)
 
 
 # ---- dns: a query, after a byte for the kind of client ----

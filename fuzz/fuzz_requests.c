@@ -26,7 +26,8 @@ enum part {
     PAYLOAD = '5',        /* what a member sends to the node, so that there are other members to ask about */
     STOP = '6',           /* the agent gets SIGTERM, and serves requests until it has left */
     ENTRY = '7',          /* a key, a newline and a value: any member can write the agent's own keys in the store */
-    CLIENT = '8'          /* a request on a client socket */
+    CLIENT = '8',         /* a request on a client socket */
+    CONSUL = '9'          /* a request to the Consul-compatible API */
 };
 
 static void must_be_json(const char *body, size_t size) {
@@ -41,7 +42,7 @@ static void must_be_json(const char *body, size_t size) {
 }
 
 /* Lines end when the client has gone, so their message may be incomplete. */
-static void must_be_valid(const char *response, size_t size) {
+static void must_be_valid(const char *response, size_t size, bool is_consul) {
     static const char proceed[] = "HTTP/1.1 100 Continue\r\n\r\n";
     size_t skipped = strncmp(response, proceed, sizeof proceed - 1) == 0 ? sizeof proceed - 1 : 0;
     response += skipped;
@@ -55,8 +56,13 @@ static void must_be_valid(const char *response, size_t size) {
     FUZZ_MUST(progress == HTTP_COMPLETE || progress == HTTP_INCOMPLETE);
     const char *body = strstr(response, "\r\n\r\n");
     FUZZ_MUST(body);
-    if (!strstr(response, "Content-Type: text/")) {
-        must_be_json(body + 4, size - (size_t)(body + 4 - response));
+    const size_t body_size = size - (size_t)(body + 4 - response);
+    if (is_consul && body_size > 0 && strstr(response, "Content-Type: application/json") != NULL) {
+        json_t *value = json_loadb(body + 4, body_size, JSON_DECODE_ANY, NULL);
+        FUZZ_MUST(value != NULL);
+        json_decref(value);
+    } else if (!is_consul && !strstr(response, "Content-Type: text/")) {
+        must_be_json(body + 4, body_size);
     }
     http_message_free(message);
 }
@@ -75,6 +81,16 @@ static void handle_as_client(void *context, struct http_request *request) {
     agent->server.context = agent;
 }
 
+static void choose_consul(struct agent *agent) {
+    agent->options.consul = (struct consul_settings){"dc1", "catalog\0kv:app/\0"};
+    snprintf(agent->http_tokens.consul, sizeof agent->http_tokens.consul, TOKEN);
+    agent->server.handler = consul_handle;
+    if (agent->consul_listener_count == 0) {
+        agent->consul_listener_count = 1;
+        consul_start(agent);
+    }
+}
+
 /* The server keeps its Unix socket, and only treats its clients as those of --http or of a client socket. Returns false
  * for the control socket. */
 static bool choose_listener(struct agent *agent, char part) {
@@ -87,8 +103,10 @@ static bool choose_listener(struct agent *agent, char part) {
     agent->http_listener_count = 1;
     if (part == CLIENT) {
         agent->server.handler = handle_as_client;
+    } else if (part == CONSUL) {
+        choose_consul(agent);
     }
-    return is_tcp || part == CLIENT;
+    return is_tcp || part == CLIENT || part == CONSUL;
 }
 
 static void send_request(struct served *served, const char *part, size_t size) {
@@ -97,7 +115,7 @@ static void send_request(struct served *served, const char *part, size_t size) {
     size_t skipped = choose_listener(&served->agent, part[0]) ? 1 : 0;
     size_t answered = served_ask(served, part + skipped, size - skipped, response, sizeof response);
     if (answered > 0) {
-        must_be_valid(response, answered);
+        must_be_valid(response, answered, part[0] == CONSUL);
     }
     FUZZ_MUST(skipped == 0 || served->agent.is_leaving == was_leaving);
     if (part[0] == TCP_PUBLIC && strncmp(response, "HTTP/1.1 200", strlen("HTTP/1.1 200")) == 0) {

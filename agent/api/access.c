@@ -15,8 +15,8 @@
     "Content-Security-Policy: frame-ancestors 'none'\r\n"                                                              \
     "Cross-Origin-Resource-Policy: same-origin\r\n"
 
-/* "10.0.0.5:9746", "[::1]:9746" or "localhost", with or without a port. */
-static bool is_address(const char *host) {
+bool access_has_address_as_host(const struct http_request *request) {
+    const char *host = http_request_field(request, HTTP_HOST);
     unsigned char address[16];
     char text[INET6_ADDRSTRLEN] = "";
     bool is_v6 = host[0] == '[';
@@ -29,13 +29,13 @@ static bool is_address(const char *host) {
 }
 
 /* A wildcard address does not count, also if the client used 127.0.0.1: a local proxy may forward remote clients. */
-static bool is_at_loopback_listener(const struct agent *agent, const struct http_request *request) {
+bool access_is_at_loopback(const struct http_listener *listeners, size_t count, const struct http_request *request) {
     struct selkie_inet local;
     if (!http_request_local_address(request, &local) || !selkie_inet_is_loopback(&local)) {
         return false;
     }
-    for (size_t i = 0; i < agent->http_listener_count; i++) {
-        if (selkie_inet_same_address(&agent->http_listeners[i].address, &local)) {
+    for (size_t i = 0; i < count; i++) {
+        if (selkie_inet_same_address(&listeners[i].address, &local)) {
             return true;
         }
     }
@@ -57,13 +57,13 @@ static bool authenticate(const struct agent *agent, struct http_request *request
                       "as \"Bearer TOKEN\"");
         return false;
     }
-    if (!is_at_loopback_listener(agent, request)) {
+    if (!access_is_at_loopback(agent->http_listeners, agent->http_listener_count, request)) {
         respond_error(request, 403,
                       "this address of --http is not a loopback address: only /metrics and /healthz are served without "
                       "--http-token or --http-view-token. For local clients, add --http 127.0.0.1 with the same port");
         return false;
     }
-    if (!is_address(http_request_field(request, HTTP_HOST))) {
+    if (!access_has_address_as_host(request)) {
         respond_error(request, 403, "without --http-token, the host in the URL must be an IP address or localhost");
         return false;
     }
@@ -85,7 +85,7 @@ static bool is_costly(const struct http_request *request) {
 /* Browsers send Sec-Fetch-Site only to loopback and over HTTPS. Elsewhere a script's request has an Origin, but the request
  * for an image has nothing, and still carries the password that the browser remembers. So the web UI identifies itself
  * with a header that another site cannot set. */
-static bool is_cross_site(const struct http_request *request) {
+bool access_is_cross_site(const struct http_request *request) {
     const char *site = http_request_field(request, HTTP_SEC_FETCH_SITE);
     const char *origin = http_request_field(request, HTTP_ORIGIN), *origin_host = strstr(origin, "://");
     if (*site != '\0') {
@@ -103,7 +103,7 @@ static bool is_cross_site(const struct http_request *request) {
 bool access_authorize(const struct agent *agent, struct http_request *request) {
     bool has_bearer = http_tokens_are_set(&agent->http_tokens) && field_begins(request, HTTP_AUTHORIZATION, "Bearer ");
     request->fields = COMMON_FIELDS;
-    if (strcmp(request->path, "/") != 0 && !has_bearer && is_cross_site(request)) {
+    if (strcmp(request->path, "/") != 0 && !has_bearer && access_is_cross_site(request)) {
         respond_error(request, 403, "requests from the pages of other sites are refused");
         return false;
     }

@@ -356,6 +356,21 @@ static void print_dns(FILE *out, const struct dns *dns) {
                  "DNS clients over TCP that were disconnected at the connection limit");
 }
 
+static void print_consul(FILE *out, const struct consul *consul) {
+    print_number(out, "consul_requests_total", "counter", consul->requests, "requests to the Consul-compatible API");
+    print_number(out, "consul_denied_total", "counter", consul->denied_requests,
+                 "requests to the Consul-compatible API that lacked the token");
+    print_number(
+        out, "consul_refused_total", "counter", consul->refused_requests,
+        "requests to the Consul-compatible API for a feature that selkie lacks, or over the limit of waiting reads");
+    print_number(out, "consul_unavailable_total", "counter", consul->unavailable_reads,
+                 "reads of the Consul-compatible API that got status 503");
+    print_number(out, "consul_consistent_reads_total", "counter", consul->consistent_reads,
+                 "reads of the Consul-compatible API that asked for consistency, which selkie does not provide");
+    print_number(out, "consul_waiting_reads", "gauge", consul->waiting_count,
+                 "blocking reads of the Consul-compatible API that are waiting");
+}
+
 /* Only the leader reports 1, so that the sum over all agents is the number of leaders. */
 static void print_leader(FILE *out, const struct agent *agent) {
     const selkie_node *node = agent->member.node;
@@ -386,6 +401,7 @@ static void print_agent(FILE *out, const struct agent *agent) {
     print_number(out, "revocations_file_failing", "gauge", selkie_uv_revocations_status(&agent->member) != 0,
                  "1 while the file of the revocations cannot be written");
     print_dns(out, agent->dns);
+    print_consul(out, &agent->consul);
     print_number(out, "start_time_seconds", "gauge", agent->started_at,
                  "when the agent started, in seconds since the Unix epoch");
 }

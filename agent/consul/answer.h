@@ -3,6 +3,8 @@
 #ifndef SELKIE_AGENT_CONSUL_ANSWER_H
 #define SELKIE_AGENT_CONSUL_ANSWER_H
 
+#include "base/siphash.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,19 +17,30 @@ struct consul_answer {
     char *bytes;
     size_t size, capacity;
     size_t hashed_size; /* `hash` covers the bytes before this */
-    uint64_t hash;
+    struct sip hash;
     bool is_out_of_memory; /* bytes are missing */
 };
 
+/* Starts an empty answer. The hash also covers the path. */
+void answer_init(struct consul_answer *answer, const char *path);
+
+/* Makes room for more bytes. Returns false if memory runs out. */
+bool answer_grow(struct consul_answer *answer, size_t more);
+
 /* Appends bytes as they are. */
-void answer_bytes(struct consul_answer *answer, const void *bytes, size_t size);
+static inline void answer_bytes(struct consul_answer *answer, const void *bytes, size_t size) {
+    if (size > 0 && (size <= answer->capacity - answer->size || answer_grow(answer, size))) {
+        memcpy(answer->bytes + answer->size, bytes, size);
+        answer->size += size;
+    }
+}
 
 static inline void answer_raw(struct consul_answer *answer, const char *text) {
     answer_bytes(answer, text, strlen(text));
 }
 
 /* These append `before` as it is, and then a JSON value: answer_string(answer, "{\"Key\":", key). Bytes that are not
- * UTF-8 are escaped as by json_text. */
+ * UTF-8 become U+FFFD. */
 void answer_string(struct consul_answer *answer, const char *before, const char *text);
 void answer_string_part(struct consul_answer *answer, const char *before, const char *text, size_t length);
 void answer_number(struct consul_answer *answer, const char *before, uint64_t number);
@@ -38,8 +51,10 @@ void answer_unhashed_string(struct consul_answer *answer, const char *before, co
 /* Call this before each element of an array or object. It appends a comma, except before the first. */
 void answer_separate(struct consul_answer *answer);
 
-/* Adds the bytes so far to the hash, which does not depend on how often this is called. `is_complete` includes the
- * last ones. */
-void answer_update_hash(struct consul_answer *answer, bool is_complete);
+/* Adds the bytes so far to the hash, which does not depend on how often this is called. */
+void answer_update_hash(struct consul_answer *answer);
+
+/* Returns the hash of a complete answer. */
+uint64_t answer_finish_hash(struct consul_answer *answer);
 
 #endif

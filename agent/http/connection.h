@@ -5,8 +5,6 @@
 #include "agent/http/head.h"
 #include "agent/http/server.h"
 
-enum { READ_SIZE = 16384 };
-
 /* What a connection waits for. */
 enum phase {
     PHASE_REQUEST,
@@ -31,15 +29,19 @@ struct http_connection {
     uv_shutdown_t shutdown;
     char head[HTTP_HEAD_SIZE];
     char *body;
-    struct http_body blocks; /* instead of `body`: what is left to send, from the block that is being written */
-    struct http_turn turn;   /* waits to call the handler, or `drained` */
+    struct http_body blocks;        /* instead of `body`: what is left to send, from the block that is being written */
+    uv_buf_t borrowed;              /* instead of `body`: what is left after the part that is being written */
+    void (*release)(void *context); /* of the borrowed body */
+    void *release_context;
+    struct http_turn turn; /* waits to call the handler, or `drained` */
     enum phase phase;
     unsigned open_handles;
     bool is_closing;
     bool has_reached_handler;
-    bool is_half_closed;            /* the client sends no more, and may still read */
+    bool is_half_closed; /* the client sends no more, and may still read */
+    bool is_long_poll;
     bool holds_slot;                /* counts towards the server's limit */
-    void (*ended)(void *context);   /* set while the response is a stream; otherwise NULL */
+    void (*ended)(void *context);   /* set during a stream or a long poll; otherwise NULL */
     void (*drained)(void *context); /* set if the client paces the stream */
     void *ended_context;
     size_t unread_max;
@@ -47,7 +49,6 @@ struct http_connection {
     bool has_last_line;
     uint64_t written, sent; /* bytes that were given to libuv, and that it had sent at the last look */
     uint64_t idle_since_ms; /* the start of the phase, or when the client was last seen to read */
-    char bytes[READ_SIZE];
 };
 
 void http_connection_mark_active(struct http_connection *connection);

@@ -16,6 +16,7 @@ static const char *reason_of(unsigned status) {
                    {409, "Conflict"},
                    {413, "Content Too Large"},
                    {414, "URI Too Long"},
+                   {429, "Too Many Requests"},
                    {431, "Request Header Fields Too Large"},
                    {500, "Internal Server Error"},
                    {501, "Not Implemented"},

@@ -6,6 +6,7 @@
 #include "agent/http/head.h"
 #include "agent/http/parser.h"
 #include "agent/http/target.h"
+#include "base/minmax.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -17,6 +18,7 @@
 
 enum {
     BODY_MAX = 65536,
+    READ_SIZE = 16384,
     REQUEST_MS = 4000,   /* the timeout for a complete request */
     RESPONSE_MS = 10000, /* the timeout for reading the response, or any more of a stream */
     LINGER_MS = 1000,    /* how long to wait for the client to close its end */
@@ -94,6 +96,9 @@ static void free_if_done(struct http_connection *connection) {
     free(connection->target);
     free(connection->body);
     http_body_free(&connection->blocks);
+    if (connection->release != NULL) {
+        connection->release(connection->release_context);
+    }
     free(connection);
 }
 
@@ -182,9 +187,19 @@ static void write_parts(struct http_connection *connection, const uv_buf_t *part
     }
 }
 
-static uv_buf_t first_block(const struct http_connection *connection) {
+/* Returns the next part of a large body to write, which is empty at the end. */
+static uv_buf_t take_part(struct http_connection *connection) {
     struct http_block *block = http_body_first_block(&connection->blocks);
-    return block != NULL ? uv_buf_init(block->bytes, (unsigned)block->size) : uv_buf_init(NULL, 0);
+    if (block != NULL) {
+        return uv_buf_init(block->bytes, (unsigned)block->size);
+    }
+    uv_buf_t *rest = &connection->borrowed;
+    const uv_buf_t part = uv_buf_init(rest->base, (unsigned)min_size(rest->len, HTTP_BLOCK_SIZE));
+    if (part.len > 0) {
+        rest->base += part.len;
+        rest->len -= part.len;
+    }
+    return part;
 }
 
 static void on_written(uv_write_t *write, int status) {
@@ -192,12 +207,12 @@ static void on_written(uv_write_t *write, int status) {
     if (connection->blocks.size > 0) {
         http_body_drop_block(&connection->blocks);
     }
-    if (status != 0 || connection->is_closing || connection->blocks.size == 0) {
+    const uv_buf_t part = take_part(connection);
+    if (status != 0 || connection->is_closing || part.len == 0) {
         http_connection_finish(connection, status);
         return;
     }
-    const uv_buf_t block = first_block(connection);
-    write_parts(connection, &block, 1);
+    write_parts(connection, &part, 1);
 }
 
 /* Sends the head, and `start`: the body of `size` bytes, or its first block. */
@@ -207,11 +222,13 @@ static void send_response(struct http_connection *connection, unsigned status, c
     const char *allow = request->allow != NULL && status == 405 ? request->allow : NULL;
     bool has_body = request->method == NULL || strcmp(request->method, "HEAD") != 0;
     connection->phase = PHASE_WRITTEN;
+    connection->ended = NULL;
     if (connection->is_closing) {
         free_if_done(connection);
         return;
     }
     if (!has_body) {
+        connection->borrowed.len = 0;
         http_body_free(&connection->blocks);
     }
     size_t length = http_head_begin(connection->head, status);
@@ -234,14 +251,25 @@ void http_respond(struct http_request *request, unsigned status, const char *typ
 void http_respond_with_body(struct http_request *request, const char *type, struct http_body body) {
     struct http_connection *connection = (struct http_connection *)(void *)request;
     connection->blocks = body;
-    send_response(connection, 200, type, body.size, first_block(connection));
+    send_response(connection, 200, type, body.size, take_part(connection));
+}
+
+void http_respond_borrowed(struct http_request *request, unsigned status, const char *type, uv_buf_t body,
+                           void (*release)(void *context), void *context) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->borrowed = body;
+    connection->release = release;
+    connection->release_context = context;
+    send_response(connection, status, type, body.len, take_part(connection));
 }
 
 void http_refuse(struct http_request *request, unsigned status, const char *reason) {
     char body[200];
-    snprintf(body, sizeof body, "{\"error\": \"%s\"}\n", reason);
+    const bool is_plain = http_request_server(request)->has_plain_errors;
+    snprintf(body, sizeof body, is_plain ? "%s" : "{\"error\": \"%s\"}\n", reason);
     char *copy = strdup(body);
-    http_respond(request, status, "application/json", copy, copy != NULL ? strlen(copy) : 0);
+    http_respond(request, status, is_plain ? HTTP_PLAIN_TEXT : "application/json", copy,
+                 copy != NULL ? strlen(copy) : 0);
 }
 
 /* A client socket keeps the slot. Otherwise its clients could use up the agent's file descriptors. */
@@ -250,6 +278,18 @@ void http_defer(struct http_request *request) {
     if (!connection->server->is_client_socket) {
         release_slot(connection);
     }
+}
+
+bool http_begin_long_poll(struct http_request *request, void (*ended)(void *context), void *context) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    if (connection->is_closing || connection->is_half_closed) {
+        return false;
+    }
+    connection->is_long_poll = true;
+    connection->ended = ended;
+    connection->ended_context = context;
+    http_defer(request);
+    return true;
 }
 
 unsigned http_count_pending(const struct http_request *request) {
@@ -308,6 +348,7 @@ static void handle(struct http_connection *connection) {
         http_connection_close(connection);
         return;
     }
+    request->has_escaped_nul = strstr(connection->target, "%00") != NULL;
     http_target_split(connection->target, &request->path, &request->query);
     request->body = http_message_body(message, &request->body_size);
     request->is_restricted = server->is_tcp || server->is_client_socket;
@@ -341,7 +382,8 @@ static void read_request(struct http_connection *connection, const char *bytes, 
 /* A half-closed client may still wait for the response. */
 static void on_end_of_requests(struct http_connection *connection, ssize_t why) {
     bool is_due = connection->phase == PHASE_HANDLER || connection->phase == PHASE_WRITTEN;
-    if (why != UV_EOF || !is_due || is_gone(connection)) {
+    bool has_given_up = connection->is_long_poll && connection->phase == PHASE_HANDLER;
+    if (why != UV_EOF || !is_due || has_given_up || is_gone(connection)) {
         http_connection_close(connection);
         return;
     }
@@ -360,10 +402,11 @@ static void on_bytes(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) 
     }
 }
 
+/* The parser copies what it keeps, so all connections share one buffer. */
 static void provide_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer) {
-    struct http_connection *connection = handle->data;
-    (void)size;
-    *buffer = uv_buf_init(connection->bytes, sizeof connection->bytes);
+    static char bytes[READ_SIZE];
+    (void)handle, (void)size;
+    *buffer = uv_buf_init(bytes, sizeof bytes);
 }
 
 /* ---- Opening ---- */

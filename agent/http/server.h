@@ -1,4 +1,4 @@
-/* The HTTP server, which runs in the agent's loop: on Unix sockets, and over TCP for --http. Each connection
+/* The HTTP server, which runs in the agent's loop: on Unix sockets, and over TCP for --http and --consul-api. Each connection
  * carries one request. */
 #ifndef SELKIE_AGENT_HTTP_SERVER_H
 #define SELKIE_AGENT_HTTP_SERVER_H
@@ -12,6 +12,8 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#define HTTP_PLAIN_TEXT "text/plain; charset=utf-8"
+
 /* Valid until http_respond. */
 struct http_request {
     const char *method; /* "GET" */
@@ -19,11 +21,12 @@ struct http_request {
     const char *query;  /* "status=alive"; "": none */
     const char *body;
     size_t body_size;
-    bool is_restricted; /* it arrived over TCP or on a client socket, rather than on the control socket */
+    bool has_escaped_nul; /* the path or the query has %00, which is not decoded */
+    bool is_restricted;   /* it arrived over TCP or on a client socket, rather than on the control socket */
     bool has_uid;
     uid_t uid;          /* the user who connected to a Unix socket */
     const char *allow;  /* for a response with status 405: the allowed methods, a static string */
-    const char *fields; /* extra response headers, each ending in "\r\n": a static string, or NULL */
+    const char *fields; /* extra response headers, each ending in "\r\n", or NULL. Copied by http_respond */
 };
 
 /* Returns the value of a header; "": it is missing. */
@@ -44,6 +47,7 @@ struct http_server {
     void *context;
     bool is_tcp;                /* otherwise it is a Unix socket */
     bool is_client_socket;      /* streams and deferred requests count towards its limit too */
+    bool has_plain_errors;      /* http_refuse sends plain text instead of JSON */
     struct selkie_inet address; /* with is_tcp: the address that it listens on */
     /* The remaining fields are private. */
     uv_loop_t *loop;
@@ -71,12 +75,21 @@ void http_server_stop(struct http_server *server);
 /* Responds and releases the request, even if the client has gone. `body` comes from malloc, and is freed. */
 void http_respond(struct http_request *request, unsigned status, const char *type, char *body, size_t size);
 
+/* The same with a body that several responses share. `release` is called once, when this response no longer needs it. */
+void http_respond_borrowed(struct http_request *request, unsigned status, const char *type, uv_buf_t body,
+                           void (*release)(void *context), void *context);
+
 /* The same with an error message. It needs little memory. */
 void http_refuse(struct http_request *request, unsigned status, const char *reason);
 
 /* The response will take seconds, so the request stops counting towards the server's limit. The caller limits how many
  * such requests there are. */
 void http_defer(struct http_request *request);
+
+/* Like http_defer, for a response that may take minutes. If the client closes its end of the connection before the
+ * response, or the server aborts the request, `ended` is called, and the request is invalid from then on. Returns false
+ * and does nothing if that has happened already. */
+bool http_begin_long_poll(struct http_request *request, void (*ended)(void *context), void *context);
 
 /* Counts the other requests for the same path that this server's handler has not finished, including streams. */
 unsigned http_count_pending(const struct http_request *request);

@@ -90,6 +90,9 @@ static bool apply_store(struct agent_options *options, const char *rights, struc
     if (kv_settings_have_handler(options)) {
         return error_set(error, "--on kv: %s", missing.text);
     }
+    if (options->consul_api[0] != '\0') {
+        return error_set(error, "--consul-api: %s", missing.text);
+    }
     options->kv.is_on = false;
     options->kv.file[0] = '\0';
     return true;

@@ -110,15 +110,17 @@ static bool read_dns(void *values, const struct setting *setting, const char *te
            add_addresses(options->dns, &options->dns_source, options->source, text, error);
 }
 
+/* For --http and --consul-api. */
 static bool read_http(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
-    (void)setting;
+    char *list = (char *)values + setting->offset;
+    const unsigned port = list == options->http ? HTTP_PORT : CONSUL_PORT;
+    unsigned *list_source = list == options->http ? &options->http_source : &options->consul_api_source;
     if (address_text_count(text) == 0) {
-        return error_set(error, "\"%s\" is not an address: expected one such as 127.0.0.1:%d", text, HTTP_PORT);
+        return error_set(error, "\"%s\" is not an address: expected one such as 127.0.0.1:%u", text, port);
     }
-    return check_addresses(text, HTTP_PORT, error) &&
-           add_addresses(options->http, &options->http_source, options->source, text, error) &&
-           (address_text_count(options->http) <= HTTP_ADDRESSES_MAX ||
+    return check_addresses(text, port, error) && add_addresses(list, list_source, options->source, text, error) &&
+           (address_text_count(list) <= HTTP_ADDRESSES_MAX ||
             error_set(error, "at most %d addresses are expected", HTTP_ADDRESSES_MAX));
 }
 
@@ -358,6 +360,21 @@ static const struct setting store_settings[] = {
      NUMBER(kv.size, SETTING_BYTES, SELKIE_KV_SIZE_MIN, SELKIE_KV_SIZE_MAX, ON_RESTART)},
     SETTING_END};
 
+static const struct setting consul_api_settings[] = {
+    {"consul-api", "ADDRESS",
+     "serve the Consul-compatible API on this address and port, such as 127.0.0.1:8500; can be repeated, or separated "
+     "by commas (off)",
+     SETTING_FUNCTION, 0, 0, FIELD(consul_api), NULL, read_http, ON_RESTART},
+    {"consul-datacenter", "NAME", "the name of the datacenter in that API (" CONSUL_DEFAULT_DATACENTER ")",
+     SETTING_FUNCTION, 0, 0, FIELD(consul.datacenter), NULL, consul_read_datacenter, ON_RELOAD},
+    {"consul-token", "FILE", "the token in this file grants everything in that API, including writes",
+     SECRET_PATH(consul_token)},
+    {"consul-anonymous", "LIST",
+     "what clients of that API may do without the token: none, or any of catalog, register, kv:PREFIX and "
+     "kv-write:PREFIX; can be repeated, or separated by commas (catalog on loopback addresses, otherwise none)",
+     SETTING_READ(SETTING_FUNCTION, consul_read_anonymous, ON_RELOAD)},
+    SETTING_END};
+
 static const struct setting handler_settings[] = {
     {"on", "EVENT=PROGRAM",
      "run a handler on an event. Event types: member-join, member-update, member-left, member-failed, member-suspect, "
@@ -392,6 +409,7 @@ static const struct setting_group groups[] = {
     {"Services and health checks", service_settings, 0, false, NULL},
     {"Leader election", leader_settings, 0, false, NULL},
     {"Key-value store", store_settings, 0, false, NULL},
+    {"Consul-compatible API", consul_api_settings, 0, false, NULL},
     {"Event handlers", handler_settings, 0, false, NULL},
     {"Logging, to standard error", log_settings, 0, false, NULL},
     {"Older forms", older_settings, 0, false, NULL},
@@ -509,7 +527,8 @@ static bool check_all(struct agent_options *options, struct origins *origins, st
     bool good = check_key(options, error) && check_credential(options, error) && profile_check(options, error) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
                 check_quorum(options, error) && election_settings_check(options, error) &&
-                check_propagation(options, error) && kv_settings_complete(options, origins, error);
+                check_propagation(options, error) && kv_settings_complete(options, origins, error) &&
+                consul_settings_check(options, origins, error);
     if (good) {
         settings_warn(options, origins);
     } else {
@@ -524,6 +543,7 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
     *options = (struct agent_options){.log = {.level = SELKIE_LOG_INFO},
                                       .check_every_us = SELKIE_S(10),
                                       .dns_settings = {.keep_failed_us = DNS_DEFAULT_KEEP_FAILED_US},
+                                      .consul = {.datacenter = CONSUL_DEFAULT_DATACENTER},
                                       .propagation_every_us = SELKIE_S(60),
                                       .kv = {.is_on = true, .size = SELKIE_KV_SIZE_DEFAULT}};
     size_t name_size = sizeof options->name;

@@ -4,6 +4,7 @@
 
 #include "agent/base/log.h"
 #include "agent/checks/check_list.h"
+#include "agent/consul/settings.h"
 #include "agent/dns/settings.h"
 #include "agent/handlers/handler.h"
 #include "agent/http/control_socket.h"
@@ -21,6 +22,7 @@ enum { HTTP_ADDRESSES_MAX = 8 };
 
 /* Default ports. */
 #define HTTP_PORT 9746u
+#define CONSUL_PORT 8500u
 #define DNS_PORT 8600u
 
 enum agent_profile { PROFILE_LAN, PROFILE_WAN, PROFILE_LOCAL };
@@ -43,6 +45,9 @@ struct agent_options {
     bool metrics_omit_alive;
     char dns[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
     struct dns_settings dns_settings;
+    char consul_api[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
+    char consul_token[PATH_SIZE];
+    struct consul_settings consul;
     enum agent_profile profile;
     uint64_t failed_after_us;      /* 0: the profile's default */
     uint64_t propagation_every_us; /* 0: never */
@@ -64,6 +69,7 @@ struct agent_options {
     unsigned source;       /* the source being read: the file, the environment or the flags */
     /* The source of each list: */
     unsigned seeds_source, handlers_source, checks_source, dns_source, http_source, client_sockets_source;
+    unsigned consul_api_source, consul_anonymous_source;
 };
 
 extern const struct setting_groups agent_settings;

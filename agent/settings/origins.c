@@ -28,7 +28,8 @@ enum repetition {
 
 static enum repetition repetition_of(const struct setting *setting) {
     /* These lists have a size because they need a restart. */
-    const bool is_list = strcmp(setting->name, "http") == 0 || strcmp(setting->name, "client-socket") == 0;
+    const bool is_list = strcmp(setting->name, "http") == 0 || strcmp(setting->name, "consul-api") == 0 ||
+                         strcmp(setting->name, "client-socket") == 0;
     if (setting->size > 0 && !is_list) {
         return REPLACES;
     }

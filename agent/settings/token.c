@@ -72,9 +72,10 @@ static bool read_token(const char *setting, const char *path, const struct clust
 
 bool http_tokens_read(const struct agent_options *options, const struct cluster_keys *keys, struct http_tokens *tokens,
                       struct error *error) {
-    struct http_tokens found = {"", ""};
+    struct http_tokens found = {"", "", ""};
     if (!read_token("http-token", options->http_token, keys, found.full, error) ||
-        !read_token("http-view-token", options->http_view_token, keys, found.view, error)) {
+        !read_token("http-view-token", options->http_view_token, keys, found.view, error) ||
+        !read_token("consul-token", options->consul_token, keys, found.consul, error)) {
         return false;
     }
     if (found.view[0] != '\0' && strcmp(found.view, found.full) == 0) {
@@ -82,6 +83,12 @@ bool http_tokens_read(const struct agent_options *options, const struct cluster_
                          "--http-view-token: %s: this is the token of --http-token, which can read the store: generate "
                          "a separate token with `selkie keygen`",
                          options->http_view_token);
+    }
+    if (http_token_equals(found.consul, found.full) || http_token_equals(found.consul, found.view)) {
+        return error_set(error,
+                         "--consul-token: %s: this is a token of --http, which promises read-only access: generate a "
+                         "separate token with `selkie keygen`",
+                         options->consul_token);
     }
     *tokens = found;
     return true;
@@ -93,14 +100,13 @@ bool http_tokens_are_set(const struct http_tokens *tokens) {
 
 /* ---- Requests ---- */
 
-/* Compares in constant time. */
-static bool is_same(const char *token, const char *given) {
+bool http_token_equals(const char *token, const char *given) {
     size_t length = strlen(token), given_length = strlen(given);
     unsigned char difference = length != given_length;
     for (size_t i = 0; i < given_length; i++) {
         difference |= (unsigned char)(token[i % (length + 1)] ^ given[i]);
     }
-    return difference == 0;
+    return difference == 0 && length > 0;
 }
 
 bool http_token_matches(const char *token, const char *authorization) {
@@ -111,10 +117,11 @@ bool http_token_matches(const char *token, const char *authorization) {
         return false;
     }
     if (strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0) {
-        return is_same(token, value);
+        return http_token_equals(token, value);
     }
     size_t size;
     pair[base64_decode(value, pair, sizeof pair - 1, &size) ? size : 0] = '\0';
     const char *colon = strchr(pair, ':');
-    return strncasecmp(authorization, "Basic ", strlen("Basic ")) == 0 && colon != NULL && is_same(token, colon + 1);
+    return strncasecmp(authorization, "Basic ", strlen("Basic ")) == 0 && colon != NULL &&
+           http_token_equals(token, colon + 1);
 }

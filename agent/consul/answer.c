@@ -1,0 +1,131 @@
+#include "agent/consul/answer.h"
+
+#include "base/minmax.h"
+#include "base/small.h"
+#include "base/utf8.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { FIRST_CAPACITY = 4096, ANSWER_MAX = 1 << 30 };
+
+/* ---- The hash: SipHash's rounds without a key, so that all agents agree ---- */
+
+static void hash_word(struct sip *hash, uint64_t word) {
+    hash->d ^= word;
+    sip_round(hash);
+    hash->a ^= word;
+}
+
+void answer_update_hash(struct consul_answer *answer) {
+    struct sip hash = answer->hash;
+    size_t at = answer->hashed_size;
+    for (; answer->size - at >= sizeof(uint64_t); at += sizeof(uint64_t)) {
+        hash_word(&hash, small_word((const unsigned char *)answer->bytes + at));
+    }
+    answer->hash = hash;
+    answer->hashed_size = at;
+}
+
+/* Includes the last, partial word. */
+static void hash_all_bytes(struct consul_answer *answer) {
+    answer_update_hash(answer);
+    const size_t rest = answer->size - answer->hashed_size;
+    const uint64_t word = rest > 0 ? small_number(answer->bytes + answer->hashed_size, rest) : 0;
+    hash_word(&answer->hash, word | (uint64_t)rest << 56);
+    answer->hashed_size = answer->size;
+}
+
+uint64_t answer_finish_hash(struct consul_answer *answer) {
+    struct sip *hash = &answer->hash;
+    hash_all_bytes(answer);
+    hash_word(hash, answer->status);
+    for (int i = 0; i < 3; i++) {
+        sip_round(hash);
+    }
+    return hash->a ^ hash->b ^ hash->c ^ hash->d;
+}
+
+/* ---- Bytes ---- */
+
+void answer_init(struct consul_answer *answer, const char *path) {
+    *answer = (struct consul_answer){.status = 200, .type = "application/json", .hash = sip_start(0, 0)};
+    answer_raw(answer, path);
+    hash_all_bytes(answer);
+    answer->size = answer->hashed_size = 0;
+}
+
+/* An answer that does not fit is refused, and must leave the emergency reserve to the agent. */
+bool answer_grow(struct consul_answer *answer, size_t more) {
+    const size_t capacity = max_size(answer->size + more, max_size(2 * answer->capacity, FIRST_CAPACITY));
+    char *bytes = capacity <= ANSWER_MAX ? realloc(answer->bytes, capacity) : NULL;
+    if (bytes == NULL) {
+        answer->is_out_of_memory = true;
+        return false;
+    }
+    answer->bytes = bytes;
+    answer->capacity = capacity;
+    return true;
+}
+
+/* ---- JSON ---- */
+
+/* Appends a character that is not plain ASCII, and returns its size in the text. */
+static size_t append_character(struct consul_answer *answer, const unsigned char *at, size_t left) {
+    char escape[sizeof "\\u001f"];
+    uint32_t character;
+    const size_t size = utf8_take(at, left, &character);
+    if (size == 0) {
+        answer_raw(answer, "\\ufffd");
+        return 1;
+    }
+    if (size > 1) {
+        answer_bytes(answer, at, size);
+    } else {
+        snprintf(escape, sizeof escape, *at < ' ' ? "\\u%04x" : "\\%c", *at);
+        answer_raw(answer, escape);
+    }
+    return size;
+}
+
+void answer_string_part(struct consul_answer *answer, const char *before, const char *text, size_t length) {
+    const unsigned char *at = (const unsigned char *)text, *end = at + length;
+    answer_raw(answer, before);
+    answer_raw(answer, "\"");
+    while (at < end) {
+        const unsigned char *plain = at;
+        while (at < end && *at >= ' ' && *at < 0x80 && *at != '"' && *at != '\\') {
+            at++;
+        }
+        answer_bytes(answer, plain, (size_t)(at - plain));
+        at += at < end ? append_character(answer, at, (size_t)(end - at)) : 0;
+    }
+    answer_raw(answer, "\"");
+}
+
+void answer_string(struct consul_answer *answer, const char *before, const char *text) {
+    answer_string_part(answer, before, text, strlen(text));
+}
+
+void answer_unhashed_string(struct consul_answer *answer, const char *before, const char *text) {
+    hash_all_bytes(answer);
+    answer_string(answer, before, text);
+    answer->hashed_size = answer->size;
+}
+
+void answer_number(struct consul_answer *answer, const char *before, uint64_t number) {
+    char digits[sizeof "18446744073709551615"];
+    size_t first = sizeof digits;
+    do {
+        digits[--first] = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    answer_raw(answer, before);
+    answer_bytes(answer, digits + first, sizeof digits - first);
+}
+
+void answer_separate(struct consul_answer *answer) {
+    if (answer->size > 0 && answer->bytes[answer->size - 1] != '[' && answer->bytes[answer->size - 1] != '{') {
+        answer_raw(answer, ",");
+    }
+}

@@ -1,0 +1,41 @@
+/* The Consul-compatible API (--consul-api, docs/consul-api.md), as the rest of the agent sees it. */
+#ifndef SELKIE_AGENT_CONSUL_CONSUL_H
+#define SELKIE_AGENT_CONSUL_CONSUL_H
+
+#include "agent/http/server.h"
+#include "cli/json.h"
+#include "selkie/kv.h"
+
+struct agent;
+struct consul_query;
+
+/* All zeros while the API is off. */
+struct consul {
+    /* For metrics: */
+    uint64_t requests, consistent_reads, unavailable_reads, denied_requests, refused_requests;
+    unsigned waiting_count;
+    /* The remaining fields are private. */
+    json_t *logged_refusals; /* an object with their kinds as keys */
+    bool is_on;
+    unsigned waiting_max;
+    struct list queries;
+    struct list due;                  /* the queries that are being evaluated, in turns */
+    uv_idle_t next_slice;             /* runs while there are any */
+    struct consul_query *large_query; /* only one large answer is produced at a time */
+    struct list parked;               /* the queries that wait for it */
+    unsigned unsent_count;            /* responses that their clients have not read yet */
+    size_t unsent_size;               /* of their bodies */
+};
+
+/* Both do nothing without --consul-api. */
+void consul_start(struct agent *agent);
+void consul_stop(struct agent *agent);
+
+/* The request handler. Its context is the agent. */
+void consul_handle(void *context, struct http_request *request);
+
+/* These wake blocking reads: after a change of the catalog or the settings, and after a change of the store. */
+void consul_notify_catalog(struct agent *agent);
+void consul_notify_entry(struct agent *agent, const struct selkie_kv_entry *entry);
+
+#endif

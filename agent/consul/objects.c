@@ -1,0 +1,146 @@
+#include "agent/consul/objects.h"
+
+#include "base/fnv.h"
+#include "base/siphash.h"
+
+#include <stdio.h>
+
+enum { REPEATED_TAGS_SIZE_MAX = 64 << 10 };
+
+void consul_write_node_id(struct consul_answer *answer, const char *before, const char *name) {
+    char id[] = "xxxxxxxx-xxxx-8xxx-8xxx-xxxxxxxxxxxx"; /* version 8 of RFC 9562: custom */
+    struct sip bits = sip_start(fnv64_add(FNV64_INIT, name, strlen(name)), 0);
+    for (char *digit = id; *digit != '\0'; digit++) {
+        sip_round(&bits);
+        if (*digit == 'x') {
+            *digit = "0123456789abcdef"[bits.a >> 60];
+        }
+    }
+    answer_string(answer, before, id);
+}
+
+void consul_write_meta(struct consul_answer *answer, const char *before, const char *tags) {
+    answer_raw(answer, before);
+    answer_raw(answer, "{");
+    for (const char *tag = tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        const char *equals = strchr(tag, '=');
+        if (equals != NULL) {
+            answer_separate(answer);
+            answer_string_part(answer, "", tag, (size_t)(equals - tag));
+            answer_string(answer, ":", equals + 1);
+        }
+    }
+    answer_raw(answer, "}");
+}
+
+void consul_write_tags(struct consul_answer *answer, const char *before, const char *const *tags, size_t count) {
+    answer_raw(answer, before);
+    answer_raw(answer, "[");
+    for (size_t i = 0; i < count; i++) {
+        answer_string(answer, i > 0 ? "," : "", tags[i]);
+    }
+    answer_raw(answer, "]");
+}
+
+void consul_write_node_fields(struct consul_answer *answer, const char *before, const struct catalog_member *member,
+                              const char *datacenter) {
+    answer_raw(answer, before);
+    consul_write_node_id(answer, "\"ID\":", member->name);
+    answer_string(answer, ",\"Node\":", member->name);
+    answer_string(answer, ",\"Address\":", member->ip);
+    answer_string(answer, ",\"Datacenter\":", datacenter);
+    answer_string(answer, ",\"TaggedAddresses\":{\"lan\":", member->ip);
+    answer_string(answer, ",\"wan\":", member->ip);
+    answer_raw(answer, "}");
+}
+
+static void write_tagged_addresses(struct consul_answer *answer, const struct instance_record *record) {
+    answer_raw(answer, "TaggedAddresses\":{");
+    for (size_t i = 0; i < record->tagged_address_count; i++) {
+        answer_string(answer, i > 0 ? "," : "", record->tagged_addresses[i].tag);
+        answer_string(answer, ":{\"Address\":", record->tagged_addresses[i].host);
+        answer_number(answer, ",\"Port\":", record->tagged_addresses[i].port);
+        answer_raw(answer, "}");
+    }
+    answer_raw(answer, "}");
+}
+
+void consul_write_service_fields(struct consul_answer *answer, const char *before, const struct instance_record *record,
+                                 const char *address, bool is_prefixed) {
+    const char *next = is_prefixed ? ",\"Service" : ",\""; /* the start of each name */
+    answer_raw(answer, before);
+    answer_string(answer, is_prefixed ? "\"ServiceID\":" : "\"ID\":", record->id);
+    answer_string(answer, is_prefixed ? ",\"ServiceName\":" : ",\"Service\":", record->service);
+    answer_raw(answer, next);
+    consul_write_tags(answer, "Tags\":", record->tags, record->tag_count);
+    answer_raw(answer, next);
+    answer_string(answer, "Address\":", address);
+    answer_raw(answer, next);
+    answer_number(answer, "Port\":", record->port);
+    answer_raw(answer, next);
+    answer_raw(answer, "Meta\":{");
+    for (size_t i = 0; i < record->meta_count; i++) {
+        answer_string(answer, i > 0 ? "," : "", record->meta[i].key);
+        answer_string(answer, ":", record->meta[i].value);
+    }
+    answer_raw(answer, "}");
+    answer_raw(answer, next);
+    answer_number(answer, "Weights\":{\"Passing\":", record->weight);
+    answer_number(answer, ",\"Warning\":", record->warning_weight);
+    answer_raw(answer, "}");
+    answer_raw(answer, next);
+    answer_raw(answer, record->has_tag_override ? "EnableTagOverride\":true" : "EnableTagOverride\":false");
+    if (record->tagged_address_count > 0) {
+        answer_raw(answer, next);
+        write_tagged_addresses(answer, record);
+    }
+}
+
+/* Each check repeats the tags of its service. Without a limit, one record could add megabytes to an answer. */
+static size_t count_repeated_tags(const struct instance_record *service) {
+    size_t count = 0;
+    for (size_t size = 0; count < service->tag_count; count++) {
+        size += (strlen(service->tags[count]) + 1) * service->check_count;
+        if (size > REPEATED_TAGS_SIZE_MAX) {
+            break;
+        }
+    }
+    return count;
+}
+
+static const char *or_empty(const char *text) {
+    return text != NULL ? text : "";
+}
+
+/* Only the agent that runs a check knows its notes and its output. */
+void consul_write_check(struct consul_answer *answer, const char *before, const char *node,
+                        const struct instance_record *service, const struct consul_check *check) {
+    static const struct instance_record none = {.id = "", .service = ""};
+    service = service != NULL ? service : &none;
+    answer_raw(answer, before);
+    answer_string(answer, "{\"Node\":", node);
+    answer_string(answer, ",\"CheckID\":", check->id);
+    answer_string(answer, ",\"Name\":", check->name);
+    answer_string(answer, ",\"Status\":", check->status);
+    answer_unhashed_string(answer, ",\"Notes\":", or_empty(check->notes));
+    answer_unhashed_string(answer, ",\"Output\":", or_empty(check->output));
+    answer_string(answer, ",\"Type\":", or_empty(check->type));
+    answer_string(answer, ",\"ServiceID\":", service->id);
+    answer_string(answer, ",\"ServiceName\":", service->service);
+    consul_write_tags(answer, ",\"ServiceTags\":", service->tags, count_repeated_tags(service));
+    answer_raw(answer, "}");
+}
+
+struct consul_check consul_maintenance_check(const char *reason) {
+    return (struct consul_check){.id = "_node_maintenance",
+                                 .name = "Node Maintenance Mode",
+                                 .status = "critical",
+                                 .type = "maintenance",
+                                 .notes = reason};
+}
+
+struct consul_check consul_drain_check(char id[CONSUL_DRAIN_ID_SIZE], const char *service_id, const char *reason) {
+    snprintf(id, CONSUL_DRAIN_ID_SIZE, "_service_maintenance:%s", service_id);
+    return (struct consul_check){
+        .id = id, .name = "Service Maintenance Mode", .status = "critical", .type = "maintenance", .notes = reason};
+}

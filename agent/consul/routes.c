@@ -1,0 +1,250 @@
+/* Routes each request of the Consul-compatible API to its handler, unless it is denied or refused. */
+#include "agent/api/access.h"
+#include "agent/consul/discovery.h"
+#include "agent/consul/kv_routes.h"
+#include "agent/consul/registration.h"
+#include "agent/reserve.h"
+
+#include <strings.h>
+
+struct consul_route {
+    const char *method;
+    const char *path; /* after /v1/. If it ends with a slash, a name follows */
+    enum consul_access access;
+    void (*handle)(const struct consul_call *call);
+    const struct consul_read *read; /* instead of a handler */
+};
+
+static const struct consul_route consul_routes[] = {
+    {"GET", "health/service/", CONSUL_CATALOG, NULL, &consul_health_service},
+    {"GET", "health/checks/", CONSUL_CATALOG, NULL, &consul_health_checks},
+    {"GET", "health/node/", CONSUL_CATALOG, NULL, &consul_health_node},
+    {"GET", "health/state/", CONSUL_CATALOG, consul_get_health_state, NULL},
+    {"GET", "catalog/services", CONSUL_CATALOG, NULL, &consul_catalog_services},
+    {"GET", "catalog/service/", CONSUL_CATALOG, NULL, &consul_catalog_service},
+    {"GET", "catalog/nodes", CONSUL_CATALOG, NULL, &consul_catalog_nodes},
+    {"GET", "catalog/node/", CONSUL_CATALOG, NULL, &consul_catalog_node},
+    {"GET", "catalog/datacenters", CONSUL_CATALOG, NULL, &consul_catalog_datacenters},
+    {"GET", "agent/self", CONSUL_CATALOG, NULL, &consul_agent_self},
+    {"GET", "agent/members", CONSUL_CATALOG, NULL, &consul_agent_members},
+    {"GET", "agent/services", CONSUL_CATALOG, NULL, &consul_agent_services},
+    {"GET", "agent/checks", CONSUL_CATALOG, NULL, &consul_agent_checks},
+    {"GET", "status/leader", CONSUL_CATALOG, NULL, &consul_status_leader},
+    {"GET", "status/peers", CONSUL_CATALOG, NULL, &consul_status_peers},
+    {"PUT", "agent/service/register", CONSUL_REGISTER, consul_register_service, NULL},
+    {"PUT", "agent/service/deregister/", CONSUL_REGISTER, consul_deregister_service, NULL},
+    {"PUT", "agent/service/maintenance/", CONSUL_REGISTER, consul_set_service_maintenance, NULL},
+    {"PUT", "agent/maintenance", CONSUL_REGISTER, consul_set_node_maintenance, NULL},
+    {"PUT", "agent/check/register", CONSUL_REGISTER, consul_register_check, NULL},
+    {"PUT", "agent/check/deregister/", CONSUL_REGISTER, consul_deregister_check, NULL},
+    {"PUT", "agent/check/pass/", CONSUL_REGISTER, consul_pass_check, NULL},
+    {"PUT", "agent/check/warn/", CONSUL_REGISTER, consul_warn_check, NULL},
+    {"PUT", "agent/check/fail/", CONSUL_REGISTER, consul_fail_check, NULL},
+    {"PUT", "agent/check/update/", CONSUL_REGISTER, consul_update_check, NULL},
+    {"GET", "kv/", CONSUL_KV_READ, consul_get_kv, NULL},
+    {"PUT", "kv/", CONSUL_KV_WRITE, consul_put_kv, NULL},
+    {"DELETE", "kv/", CONSUL_KV_WRITE, consul_delete_kv, NULL},
+};
+
+/* ---- Refusals ---- */
+
+#define NO_LOCKS                                                                                                       \
+    "selkie's store is eventually consistent, and has no sessions, locks, check-and-set or transactions: use `selkie " \
+    "run --leader` for work that only one machine may do"
+#define NO_MESH "selkie has no service mesh: connect to the addresses of health/service"
+#define NO_EXTERNAL                                                                                                    \
+    "in selkie, each instance belongs to a member: use agent/service/register and agent/service/deregister, with an "  \
+    "Address"
+#define NO_TENANTS "selkie has no namespaces, partitions or peers: remove the parameter, and use separate clusters"
+
+/* Each also covers the paths below it. */
+static const struct {
+    const char *path, *message;
+} refused_paths[] = {
+    {"session", NO_LOCKS},
+    {"txn", NO_LOCKS},
+    {"acl", "selkie has no ACLs: use --consul-token and --consul-anonymous"},
+    {"connect", NO_MESH},
+    {"agent/connect", NO_MESH},
+    {"catalog/connect", NO_MESH},
+    {"health/connect", NO_MESH},
+    {"config", NO_MESH},
+    {"query", "selkie has no prepared queries: use health/service, or DNS"},
+    {"event", "selkie's events are not part of this API: use `selkie event`"},
+    {"snapshot", "selkie has no Raft snapshots: use `selkie kv export`"},
+    {"operator", "selkie has no servers to operate: see `selkie members` and `selkie keys`"},
+    {"coordinate", "selkie has no network coordinates: use `selkie rtt`"},
+    {"catalog/register", NO_EXTERNAL},
+    {"catalog/deregister", NO_EXTERNAL},
+};
+
+/* Ignoring one of these would select the wrong instances, or pretend a guarantee. */
+static const struct {
+    const char *name;
+    const char *accepted; /* this value and an empty one have no effect; NULL: all values are refused */
+    bool is_for_store;
+    unsigned status;
+    const char *message;
+} refused_parameters[] = {
+    {"filter", "", false, 400, "selkie has no filter expressions: use the parameters tag, node-meta and passing"},
+    {"peer", "", false, 400, NO_TENANTS},
+    {"ns", "default", false, 400, NO_TENANTS},
+    {"partition", "default", false, 400, NO_TENANTS},
+    {"cas", NULL, true, 501, NO_LOCKS},
+    {"acquire", NULL, true, 501, NO_LOCKS},
+    {"release", NULL, true, 501, NO_LOCKS},
+    {"flags", "0", true, 501,
+     "selkie's store has no flags, which locks use: put them into the value, or use `selkie run --leader`"},
+};
+
+static bool is_for_store(const struct consul_route *route) {
+    return route->access == CONSUL_KV_READ || route->access == CONSUL_KV_WRITE;
+}
+
+static bool has_other_value(const struct consul_call *call, const char *name, const char *accepted) {
+    const char *value;
+    for (size_t position = 0; (value = consul_next_parameter(call, name, &position)) != NULL;) {
+        if (accepted == NULL || (*value != '\0' && strcasecmp(value, accepted) != 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Responds if it returns false. */
+static bool check_parameters(const struct consul_call *call, const struct consul_route *route) {
+    const char *datacenter = call->agent->options.consul.datacenter;
+    struct error error;
+    for (size_t i = 0; i < sizeof refused_parameters / sizeof *refused_parameters; i++) {
+        const char *name = refused_parameters[i].name;
+        if ((is_for_store(route) || !refused_parameters[i].is_for_store) &&
+            has_other_value(call, name, refused_parameters[i].accepted)) {
+            consul_refuse(call, refused_parameters[i].status, name, refused_parameters[i].message);
+            return false;
+        }
+    }
+    if (has_other_value(call, "dc", datacenter)) {
+        error_set(&error, "No path to datacenter: this cluster is %s, which --consul-datacenter can change",
+                  datacenter);
+        consul_refuse(call, 500, "dc", error.text);
+        return false;
+    }
+    if (call->request->has_escaped_nul) {
+        consul_fail(call->request, 400, "the URL must not contain a NUL byte");
+        return false;
+    }
+    if (*call->name == '\0' && call->name[-1] == '/' && !is_for_store(route)) {
+        error_set(&error, "a name is expected after /v1/%s", route->path);
+        consul_fail(call->request, 400, error.text);
+        return false;
+    }
+    return true;
+}
+
+/* Never 404, which clients take for the absence of a key, a service or a check. */
+static void refuse_path(const struct consul_call *call) {
+    for (size_t i = 0; i < sizeof refused_paths / sizeof *refused_paths; i++) {
+        const size_t length = strlen(refused_paths[i].path);
+        if (strncmp(call->path, refused_paths[i].path, length) == 0 &&
+            (call->path[length] == '/' || call->path[length] == '\0')) {
+            consul_refuse(call, 501, refused_paths[i].path, refused_paths[i].message);
+            return;
+        }
+    }
+    consul_refuse(call, 501, "unknown route",
+                  "selkie's Consul-compatible API does not have this route: docs/consul-api.md lists what it has");
+}
+
+/* ---- Access ---- */
+
+/* A browser adds none of these by itself, unlike a password. */
+static bool has_consul_token(const struct consul_call *call) {
+    const char *token = call->agent->http_tokens.consul, *parameter = consul_parameter(call, "token");
+    const char *authorization = http_request_field(call->request, HTTP_AUTHORIZATION);
+    return http_token_equals(token, http_request_field(call->request, HTTP_X_CONSUL_TOKEN)) ||
+           (parameter != NULL && http_token_equals(token, parameter)) ||
+           (strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0 && http_token_matches(token, authorization));
+}
+
+/* A wrong token counts as none: clients may still send the one that they had for Consul. */
+static bool check_access(const struct consul_call *call, enum consul_access access, struct error *error) {
+    const struct agent *agent = call->agent;
+    const char *word = consul_access_names[access];
+    if (has_consul_token(call)) {
+        return true;
+    }
+    const bool is_loopback =
+        access_is_at_loopback(agent->consul_listeners, agent->consul_listener_count, call->request);
+    if (!consul_settings_allow(&agent->options.consul, is_loopback, access, call->name)) {
+        return error_set(error, "Permission denied: this needs the token of --consul-token, or --consul-anonymous %s%s",
+                         word, strchr(word, ':') != NULL ? "PREFIX" : "");
+    }
+    if (access_is_cross_site(call->request)) {
+        return error_set(error, "Permission denied: requests from the pages of other sites are refused");
+    }
+    return access_has_address_as_host(call->request) ||
+           error_set(error,
+                     "Permission denied: without the token, the host in the URL must be an IP address or localhost");
+}
+
+/* ---- Routing ---- */
+
+static bool has_path(const struct consul_route *route, const char *path) {
+    const size_t length = strlen(route->path);
+    return strncmp(path, route->path, length) == 0 && (route->path[length - 1] == '/' || path[length] == '\0');
+}
+
+static bool has_method(const struct consul_route *route, const char *method) {
+    return strcmp(route->method, strcmp(method, "HEAD") == 0 ? "GET" : method) == 0;
+}
+
+/* Returns a route with another method only if none has this one. */
+static const struct consul_route *find_consul_route(const char *path, const char *method) {
+    const struct consul_route *found = NULL;
+    for (size_t i = 0; i < sizeof consul_routes / sizeof *consul_routes; i++) {
+        if (has_path(&consul_routes[i], path) && (found == NULL || has_method(&consul_routes[i], method))) {
+            found = &consul_routes[i];
+        }
+    }
+    return found;
+}
+
+static void dispatch(const struct consul_call *call, const struct consul_route *route) {
+    struct http_request *request = call->request;
+    struct error error;
+    if (!has_method(route, request->method)) {
+        request->allow = is_for_store(route) ? "GET, PUT, DELETE" : route->method;
+        error_set(&error, "method %s is not allowed: use %s", request->method, request->allow);
+        consul_fail(request, 405, error.text);
+    } else if (!check_access(call, route->access, &error)) {
+        call->agent->consul.denied_requests++;
+        consul_fail(request, 403, error.text);
+    } else if (!check_parameters(call, route)) {
+        return;
+    } else if (route->read != NULL) {
+        consul_read(call, route->read);
+    } else {
+        route->handle(call);
+    }
+}
+
+void consul_handle(void *context, struct http_request *request) {
+    struct agent *agent = context;
+    agent->consul.requests++;
+    request->fields = "X-Content-Type-Options: nosniff\r\nCross-Origin-Resource-Policy: same-origin\r\n";
+    if (!reserve_is_enough(agent, NEEDS_LITTLE)) {
+        http_refuse(request, 503, "out of memory: try again later");
+        return;
+    }
+    const char *path = request->path + (strncmp(request->path, "/v1/", strlen("/v1/")) == 0 ? strlen("/v1/") : 0);
+    const struct consul_route *route = find_consul_route(path, request->method);
+    struct consul_call call;
+    consul_call_init(&call, agent, path, route != NULL ? path + strlen(route->path) : path, request->query);
+    call.request = request;
+    if (route != NULL) {
+        dispatch(&call, route);
+    } else {
+        refuse_path(&call);
+    }
+    consul_call_free(&call);
+}

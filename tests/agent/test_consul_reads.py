@@ -1,0 +1,190 @@
+"""The reads of the Consul-compatible API: their answers, blocking, and status 503."""
+
+import resource
+import signal
+import socket
+import unittest
+import uuid
+
+import _consul_api
+from _agents import until
+from _consul_api import ask, metric, receive, send, until_waiting
+
+WEB = {"ID": "web/1", "Name": "Web", "Port": 80, "Tags": ["rule=Host(`a`)", 'q"\\\u00e4'], "Meta": {"v": "1"}}
+
+
+def statuses(checks):
+    return {check["CheckID"]: check["Status"] for check in checks}
+
+
+class Answers(_consul_api.Case):
+    def test_an_instance_is_described_alike_on_all_agents(self):
+        owner, other = self.cluster(["--tag", "rack=a:1"], [])
+        self.put(owner, "agent/service/register", {**WEB, "Check": {"TTL": "1h", "Notes": "note"}})
+        self.put(owner, "agent/check/warn/service:web/1?note=slow")
+        remote = self.until(other, "health/service/wEB", lambda got: got and got[0]["Checks"][1]["Status"] == "warning")
+        (entry,) = remote.json
+        node = {"ID": str(uuid.UUID(entry["Node"]["ID"])), "Node": "m0", "Address": "127.0.0.1", "Datacenter": "dc1"}
+        node["TaggedAddresses"] = {"lan": "127.0.0.1", "wan": "127.0.0.1"}
+        service = {"ID": "web/1", "Service": "Web", "Tags": WEB["Tags"], "Address": "127.0.0.1", "Port": 80}
+        service |= {"Meta": {"v": "1"}, "Weights": {"Passing": 1, "Warning": 1}, "EnableTagOverride": False}
+        self.assertEqual((entry["Node"], entry["Service"]), ({**node, "Meta": {"rack": "a:1"}}, service))
+        self.assertEqual(statuses(entry["Checks"]), {"serfHealth": "passing", "service:web/1": "warning"})
+        check = entry["Checks"][1]
+        self.assertEqual((check["Output"], check["Type"], check["ServiceTags"]), ("", "ttl", WEB["Tags"]))
+
+        local = self.until(owner, "health/service/wEB", lambda got: got[0]["Checks"][1]["Output"] == "slow")
+        self.assertEqual(local.index, remote.index)
+        self.assertEqual(ask(owner, "agent/services").json, {"web/1": {**service, "Address": ""}})
+        self.assertEqual(ask(owner, "agent/checks").json, {"service:web/1": {**check, "Output": "slow", "Notes": "note"}})
+        prefixed = {f"Service{'Name' if name == 'Service' else name}": value for name, value in service.items()}
+        for path, expected in {
+            "catalog/services": {"Web": sorted(WEB["Tags"])},
+            "catalog/service/web": [{**node, "NodeMeta": {"rack": "a:1"}, **prefixed}],
+            "catalog/node/m0": {"Node": entry["Node"], "Services": {"web/1": service}},
+            "catalog/node/absent": None,
+            "catalog/nodes?node-meta=rack:a:1": [entry["Node"]],
+            "catalog/services?node-meta=rack:a": {},
+            "catalog/datacenters": ["dc1"],
+            "health/service/web?tag=rule%3Dhost(`a`)&tag=&stale&near=_agent&passing=false": [entry],
+            "health/service/web?tag=rule%3Dhost(`a`)&tag=other": [],
+            "health/service/web?passing": [],
+            "health/service/absent": [],
+            "health/checks/web": [check],
+            "health/node/m0": entry["Checks"],
+            "health/state/warning": [check],
+            "health/state/critical": [],
+            "status/leader": other.address,
+            "status/peers": [other.address],
+        }.items():
+            self.assertEqual(ask(other, path).json, expected, path)
+        self.assertEqual(ask(owner, "agent/self").json["Config"]["NodeID"], node["ID"])
+
+    def test_drains_maintenance_failures_and_departures(self):
+        reader, owner, leaver = self.cluster([], ["--service", "db:5432"], ["--service", "cache:1"])
+
+        def until_checks(expected):
+            return self.until(reader, "health/service/db", lambda got: got and statuses(got[0]["Checks"]) == expected)
+
+        usual = {"serfHealth": "passing", "service:db:5432": "passing"}
+        until_checks(usual)
+        self.put(owner, "agent/service/maintenance/db:5432?enable=true&reason=upgrade")
+        until_checks({**usual, "_service_maintenance:db:5432": "critical"})
+        self.assertEqual(ask(reader, "health/service/db?passing").json, [])
+        self.assertEqual(ask(owner, "agent/checks").json["_service_maintenance:db:5432"]["Notes"], "upgrade")
+        self.put(owner, "agent/service/maintenance/db:5432?enable=false")
+        self.put(owner, "agent/maintenance?enable=true&reason=kernel")
+        self.until(reader, "health/state/critical", lambda got: "kernel" in [check["Notes"] for check in got])
+        self.assertEqual(ask(reader, "health/service/db?passing").json, [])
+        self.put(owner, "agent/maintenance?enable=false")
+        until_checks(usual)
+        owner.signal(signal.SIGKILL)
+        until_checks({**usual, "serfHealth": "critical"})
+        self.assertEqual(ask(reader, "health/service/db?passing").json, [])
+        leaver.signal(signal.SIGTERM)
+        self.until(reader, "catalog/services", lambda got: list(got) == ["db"])
+        members = {member["Name"]: member["Status"] for member in ask(reader, "agent/members").json}
+        self.assertEqual(members, {"m0": 1, "m1": 4, "m2": 3})
+
+    def test_long_lists_are_complete_and_sorted(self):
+        owner, other = self.cluster([], [])
+        names = [f"web-{number:03}" for number in range(150)]
+        for name in reversed(names):
+            self.put(owner, "agent/service/register", {**WEB, "ID": name, "Check": {"TTL": "1h"}})
+        answer = self.until(other, "health/service/web", lambda got: len(got) == len(names))
+        self.assertGreater(len(answer.text), 64000)
+        self.assertEqual([entry["Service"]["ID"] for entry in answer.json], names)
+        paths = ("catalog/node/m0", "health/state/any", "catalog/service/web", "health/node/m0")
+        node, checks, entries, node_checks = [receive(sent).json for sent in [send(other, path) for path in paths]]
+        self.assertEqual([len(node["Services"]), len(checks), len(entries), len(node_checks)], [150, 152, 150, 151])
+
+
+class Blocking(_consul_api.Case):
+    def test_an_index_blocks_on_another_agent_until_its_answer_changes(self):
+        one, other = self.cluster([], [])
+        self.put(one, "agent/service/register", {**WEB, "Check": {"TTL": "1h", "Status": "passing"}})
+        index = self.until(other, "health/service/web?passing", len).index
+        self.assertEqual(index >> 26, 1)
+        path = f"health/service/web?passing&index={index}"
+        self.assertEqual(ask(one, path + "&wait=50ms").index, index)
+        waiters = [send(one, path) for _ in range(150)]
+        until_waiting(one, 150)
+        self.put(one, "agent/check/pass/service:web/1?note=other")
+        self.put(one, "agent/service/register", {"Name": "db"})
+        self.put(one, "kv/a", "b")
+        self.assertEqual(ask(one, path + "&wait=200ms").index, index)
+        self.assertEqual(metric(one, "waiting_reads"), 150)
+        self.put(one, "agent/check/fail/service:web/1")
+        ((text, next_index),) = {(answer.text, answer.index) for answer in map(receive, waiters)}
+        self.assertEqual((text, next_index >> 26), ("[]", 2))
+        self.assertEqual(ask(other, path).index, next_index)
+        self.assertEqual(ask(other, f"health/service/web?passing&index={(2**20 - 1) << 26}").index >> 26, 1)
+
+    def test_a_missing_key_has_an_index_and_other_keys_end_no_wait(self):
+        one, other = self.cluster([], [])
+        missing = ask(one, "kv/a?wait=1h")
+        self.assertEqual((missing.status, missing.headers["X-Consul-KnownLeader"]), (404, "true"))
+        waiter = send(other, f"kv/a?raw&index={missing.index}")
+        until_waiting(other, 1)
+        self.put(other, "kv/ab", "unrelated")
+        self.put(one, "kv/a", "")
+        self.assertEqual(receive(waiter)[::2], (200, ""))
+
+    def test_waiters_are_limited_and_closed_connections_free_their_slots(self):
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        if hard != resource.RLIM_INFINITY and hard < 4096:
+            self.skipTest("needs 4,096 open files")
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (1024, hard))  # the agent has to raise it
+        agent, _ = self.cluster([], [])
+        resource.setrlimit(resource.RLIMIT_NOFILE, (4096, hard))
+        path = f"catalog/nodes?index={ask(agent, 'catalog/nodes').index}"
+        waiters = [send(agent, path) for _ in range(1024)]
+        until_waiting(agent, 1024)
+        self.assertEqual([ask(agent, path).status, ask(agent, "catalog/nodes").status], [429, 200])
+        for waiter in waiters[1:]:
+            waiter.close()
+        until_waiting(agent, 1)
+        agent.signal(signal.SIGTERM)
+        self.assertIn(receive(waiters[0]).status, (200, 503))
+        self.assertEqual(agent.exit_code(), 0)
+
+    def test_absurd_parameters_get_status_400(self):
+        agent, _ = self.cluster([], [])
+        for query in (
+            *(f"index={index}" for index in (-1, "1e3", "x", 2**46, 2**64 + 1, "%201")),
+            *(f"index=1&wait={wait}" for wait in ("-1s", "5", "s", "1x", "1e3s", "0x1s", "nans", "9" * 400 + "h")),
+            "tag=a%00b",
+        ):
+            self.assertEqual(ask(agent, f"health/service/web?{query}").status, 400, query)
+        for path in ("health/service/", "health/service/a%00", "health/state/failing"):
+            self.assertEqual(ask(agent, path).status, 400, path)
+        self.assertEqual(ask(agent, "health/service/a%2500?index=1&wait=1h0m0.5s").status, 200)
+
+
+class Unavailable(_consul_api.Case):
+    def test_an_agent_that_has_not_joined_serves_no_catalog(self):
+        silent = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        silent.bind(("127.0.0.1", 0))
+        agent = self.start("m0", *_consul_api.EVERYTHING, "--join", f"127.0.0.1:{silent.getsockname()[1]}")
+        for path in ("catalog/services?stale", "health/service/web?index=5", "kv/a", "kv/?keys"):
+            self.assertEqual(ask(agent, path).status, 503, path)
+        for path in ("agent/self", "agent/services", "agent/checks", "agent/members", "status/leader"):
+            self.assertEqual(ask(agent, path).status, 200, path)
+        self.assertEqual(metric(agent, "unavailable_total"), 4)
+
+    def test_losing_all_other_members_ends_waits_with_an_error(self):
+        agent, *others = self.cluster([], [], [])
+        waiter = send(agent, f"health/service/web?index={ask(agent, 'health/service/web').index}")
+        until_waiting(agent, 1)
+        for other in others:
+            other.signal(signal.SIGSTOP)
+        self.assertEqual(receive(waiter).status, 503)
+        self.assertEqual([ask(agent, path).status for path in ("catalog/nodes", "kv/a")], [503, 404])
+        for other in others:
+            other.signal(signal.SIGCONT)
+        until(lambda: ask(agent, "catalog/nodes").status == 200, agent)
+
+
+if __name__ == "__main__":
+    unittest.main()
