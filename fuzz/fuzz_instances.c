@@ -1,12 +1,12 @@
 /* Fuzzes the words of instances and checks. Each line of the input is read as a registration, as a `service` line, as a
- * `check` line and as a selector. The canonical words of an instance are read as the same instance, and nothing that is
+ * `check` line, as a selector and as a list of named checks. The canonical words of an instance are read as the same instance, and nothing that is
  * accepted can add a line to an HTTP request. */
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "agent/checks/target.h"
+#include "agent/checks/named_check.h"
 #include "agent/services/filter.h"
 #include "agent/settings/options.h"
 #include "fuzz/input.h"
@@ -42,6 +42,26 @@ static void use_target(const char *text, const struct instance_spec *spec) {
     char *name = target_public_name(&target);
     FUZZ_MUST(strchr(name, '?') == NULL);
     free(name);
+}
+
+static void put_header(char **lines, const char *name, const char *value) {
+    (void)lines;
+    FUZZ_MUST(strpbrk(name, ": \r\n") == NULL && strpbrk(value, "\r\n") == NULL);
+}
+
+static void try_named_checks(const char *line) {
+    json_t *list = json_loads(line, JSON_ALLOW_NUL, NULL);
+    struct target target;
+    struct error error;
+    bool is_valid = named_checks_validate(list, &error);
+    for (size_t i = 0; is_valid && i < json_array_size(list); i++) {
+        FUZZ_MUST(named_check_read(&target, json_array_get(list, i), &error) && target.kind != TARGET_PROGRAM);
+        FUZZ_MUST(target.host[0] == '\0' || named_checks_name_host(list));
+        FUZZ_MUST(!target.uses_tls || named_checks_use_tls(list));
+        FUZZ_MUST(strcspn(target.path, " \r\n") >= target.path_length && check_status_name(target.initial_state));
+        target_put_headers(&target, NULL, put_header);
+    }
+    json_decref(list);
 }
 
 static void use_settings(const struct agent_options *options) {
@@ -91,6 +111,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
         source = strcmp(line, "---") == 0 ? SOURCE_FLAGS : source;
         try_registration(line);
+        try_named_checks(line);
         try_selector(line, services);
         (void)service_settings_add(&options.services, line, source, &error);
         (void)check_list_add(&options.checks, line, &error);

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 
 GOOD = (
@@ -28,7 +29,19 @@ WRONG_OPTIONS = (
     *("check-host=a check-host=a", "check-host=" + "a" * 262, "check-status=300-200", "check-every=1ms"),
     *("check-every=x", "check-every=1s check-every=1s", "check-failures=0", "check-failures=1 check-failures=1"),
 )
-WRONG_CHECKS = ("tcp x=1", "tcp every=1s x", "tcp host=a", "tcp:", "tcp:a b", "every=x tcp", "http://a@b", "https://a")
+WRONG_CHECKS = ("tcp x=1", "tcp every=1s x", "tcp host=a", "tcp:", "tcp:a b", "every=x tcp", "http://a@b", "ttl:1ms")
+NEW_CHECKS = ("ttl:1s", "https://a successes=2 method=HEAD verify-tls=no warning-status=429", "http://a method=PUT")
+HTTP = {"http": "https://a/", "every_s": 1, "timeout_s": 1, "failures": 1, "verify_tls": False, "method": "GET"}
+HEADERS: tuple[object, ...] = (
+    *({"Host": ["a"], "Accept": ["b"]}, {"a b": []}, {"Content-Length": []}, {"a": ["\n"]}, {"a": [1]}, 1),
+)
+NAMED: tuple[dict[str, object], ...] = (
+    *({**HTTP, "headers": headers} for headers in HEADERS),
+    *({"ttl_s": 1, "initial_status": status} for status in ("passing", "warning", "critical", "x")),
+    *({"tcp": target} for target in (":1", "1", 1, "224.0.0.1:1", "[::ffff:169.254.0.1]:1", "[fe80::1]:1")),
+    *({"http": "a"}, {"http": 1}, {"ttl_s": 0}, {"x": 1}, {"ttl_s": 1, "status": "200"}),
+    {"ttl_s": 1, "id": "a", "notes": "b", "remove_after_s": 1},
+)
 
 
 def instances() -> Iterator[tuple[str, bytes]]:
@@ -36,6 +49,8 @@ def instances() -> Iterator[tuple[str, bytes]]:
         ("good", GOOD),
         ("wrong-options", tuple(f"web:80 {words}" for words in WRONG_OPTIONS)),
         ("wrong-checks", (*(f"web={words}" for words in WRONG_CHECKS), "db=true")),
+        ("new-checks", ("web:80", *(f"web={words}" for words in NEW_CHECKS))),
+        ("named-checks", ("{}", *(json.dumps([check] * count) for check in NAMED for count in (1, 2)))),
         ("wrong-identities", ("-:1", "web:x:1", "web:0.0.0.0:1", "web:0", "web:1", "web:1 strict")),
         ("selectors", ("web", "web:80", "web:81", "web:10.0.0.1:80", "starting", "passing")),
         ("tags", ("service=api", "api=tcp")),

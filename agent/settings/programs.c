@@ -1,5 +1,6 @@
 #include "agent/settings/programs.h"
 
+#include "agent/checks/curl.h"
 #include "agent/checks/target.h"
 #include "agent/programs/invocation.h"
 
@@ -67,6 +68,32 @@ static bool check_list(const struct program_list *list, struct origins *origins,
     return true;
 }
 
+static bool has_https_service(const struct agent_options *options) {
+    struct instance_spec spec;
+    bool has_one = false;
+    for (size_t cursor = 0; !has_one && service_settings_next(options, &cursor, &spec);) {
+        has_one = spec.uses_https;
+    }
+    return has_one;
+}
+
+static bool check_curl(const struct agent_options *options, const struct agent_options *running,
+                       struct origins *origins, struct error *error) {
+    const char *mistake = has_https_service(options) ? curl_check() : NULL;
+    struct error problem;
+    if (mistake == NULL) {
+        return true;
+    }
+    error_set(&problem, "%s", mistake);
+    origins_locate_value(origins, "service", "check-https", &problem);
+    if (running == NULL || !has_https_service(running)) {
+        *error = problem;
+        return false;
+    }
+    origins_add_notice(origins, SELKIE_LOG_WARNING, &problem);
+    return true;
+}
+
 bool programs_check(const struct agent_options *options, const struct agent_options *running, struct origins *origins,
                     struct error *error) {
     bool is_running = running != NULL;
@@ -77,7 +104,7 @@ bool programs_check(const struct agent_options *options, const struct agent_opti
                                           is_running ? running->checks.texts : "", program_of_check, false},
                                          {"join", "seed program", options->seed_commands.texts,
                                           is_running ? running->seed_commands.texts : "", program_of_seed, false}};
-    bool good = true;
+    bool good = check_curl(options, running, origins, error);
     for (size_t i = 0; good && i < sizeof lists / sizeof *lists; i++) {
         good = check_list(&lists[i], origins, error);
     }
