@@ -1,7 +1,8 @@
 # How a test is registered, for all folders that have some, and to which sets it belongs.
 
 # scripts/test runs each of these, except `manual`.
-set(selkie_sets check test network containers upgrades packages install docs sanitizers clang fuzz swarm large manual)
+set(selkie_sets check test network consul containers upgrades packages install docs sanitizers
+    clang fuzz swarm large manual)
 
 # The programs that the tests of a set run, so that a phase builds nothing else.
 add_custom_target(set_check)

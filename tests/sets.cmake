@@ -5,7 +5,7 @@
 # many times what the test takes. Tests with longer timeouts start first.
 
 # Tests that mostly wait for timers and sockets. Many of them run at a time, beside the compilers and the other tests.
-selkie_waiting_tests(".*/(agent|api|examples|mosquitto|network|python|serf|thread|uv)/.*")
+selkie_waiting_tests(".*/(agent|api|consul|examples|mosquitto|network|python|serf|thread|uv)/.*")
 
 # ---- tools, and checks before a release ----
 
@@ -17,6 +17,7 @@ selkie_test_set(manual 3600
 # ---- make slow ----
 
 selkie_test_set(network 1800 release/network/slow_.*)
+selkie_test_set(consul 1800 release/consul/.*)
 selkie_test_set(containers 1800 "release/(discovery|systemd)/.*")
 selkie_test_set(upgrades 1800 release/upgrade/with_.*)
 selkie_test_set(packages 3600 "release/(packages|static)/.*")

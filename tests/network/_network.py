@@ -101,6 +101,7 @@ class Network:
         """Start an agent on a host."""
         name = name or f"member-{len(self.agents.all) + 1}"
         access = ("--key", self.key) if self.is_encrypted else ("--trusted-network",)
+        access = () if "--credential" in flags else access
         flags = (*access, "--name", name, "--log-format", "json", *flags)
         member = self.agents.start(*flags, name=name, namespace=namespace, **options)
         member.namespace = namespace
