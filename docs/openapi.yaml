@@ -109,6 +109,26 @@ paths:
                   services: {type: array, items: {$ref: '#/components/schemas/Instance'}}
                   lost: {type: array, items: {$ref: '#/components/schemas/LostInstance'}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/targets:
+    get:
+      summary: List the service instances for Prometheus's http_sd_configs
+      parameters:
+        - {name: name, in: query, schema: {type: string}}
+        - {name: tag, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  required: [targets, labels]
+                  properties:
+                    targets: {type: array, items: {type: string}}
+                    labels: {$ref: '#/components/schemas/Strings'}
+        default: {$ref: '#/components/responses/Error'}
   /v1/register:
     post:
       summary: Add, replace or renew a registration
@@ -802,6 +822,9 @@ components:
         tags: {type: array, items: {type: string}}
         weight: {type: integer}
         strict: {type: boolean}
+        endpoint: {type: string}
+        warning: {type: boolean}
+        in_dns: {type: boolean}
     Instance:
       allOf: [{$ref: '#/components/schemas/Service'}]
       type: object
@@ -813,6 +836,18 @@ components:
         maintenance: {type: [string, 'null']}
         origin: {type: [string, 'null'], enum: [settings, registration, tags, null]}
         reason: {type: [string, 'null']}
+        meta: {$ref: '#/components/schemas/Strings'}
+        drain_reason: {type: [string, 'null']}
+        checks:
+          type: array
+          items:
+            type: object
+            required: [id, name, type, status]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              type: {type: string}
+              status: {type: string, enum: [passing, warning, starting, critical]}
     LostInstance:
       type: object
       required: [name, id, address, member, member_address, state, cause, since]

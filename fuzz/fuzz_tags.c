@@ -33,11 +33,17 @@ static void read_services(const char *list, const unsigned char *data, size_t si
     struct instance_cursor cursor = {0, 0}, copy_cursor = {0, 0};
     struct instance instance, copy;
     instance_builder_init(&builder, instance_list_maintenance(list));
+    builder.digest = instance_list_digest(list);
     while (instance_list_next(list, &cursor, &instance) && instance_builder_add(&builder, &instance)) {
         must_lie_in(instance.name, data, size);
         must_lie_in(instance.tags, data, size);
         FUZZ_MUST(service_is_name(instance.name) && instance_tags_are_valid(instance.tags) && instance.weight > 0);
-        FUZZ_MUST(instance_list_next(instance_builder_finish(&builder), &copy_cursor, &copy));
+        const char *built = instance_builder_finish(&builder);
+        if (built == NULL) { /* the trailer does not fit */
+            break;
+        }
+        FUZZ_MUST(instance_list_next(built, &copy_cursor, &copy));
+        FUZZ_MUST(instance_list_digest(built) == builder.digest);
         FUZZ_MUST(instance_compare(&instance, &copy) == 0 && instance.flags == copy.flags);
         FUZZ_MUST(instance.weight == copy.weight && strcmp(instance.tags, copy.tags) == 0);
     }

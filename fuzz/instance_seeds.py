@@ -58,3 +58,13 @@ def instances() -> Iterator[tuple[str, bytes]]:
         ("too-many", tuple(f"s:{port} check-path=/{'a' * 500}" for port in range(1, 70))),
     ):
         yield name, "\n".join(lines).encode()
+
+
+def records() -> Iterator[tuple[str, bytes]]:
+    """For fuzz_records.c."""
+    whole = b"\1\1\1\1\1\7P\0\0\0\3\0a/1\0Web\0h\0\xc3\xa4\0t\0k\0v\0lan\0x\0\7\0c\0n\0ttl\0\x09"
+    yield "whole", whole
+    yield "truncated", whole[:-3]
+    yield "not-utf8", whole.replace(b"\xa4", b"x")
+    yield "wrong-host", whole.replace(b"h", b" ")
+    yield "later-version", b"\2" + whole[1:]

@@ -769,6 +769,7 @@ def signed_data() -> Seeds:
 def tags() -> Seeds:
     yield "data", b"\1web-1\0role=web\0zone=\0\0\1"
     yield "services", b"\1web-1\0\0\3db\0\2\x15\x38web\0\1\x1f\x90\0more"
+    yield "marks", b"\1web-1\0\0\3\0\1\x15\0\3r\0web\0\0P\0\0\0Q\0!\4\1\1\2\3\4"
     yield "wrong-services", b"\1web-1\0\0\3web\0\1\x1f\x90db\0\2\x15\x38\0"
     candidate = b"\1web-1\0role=web\0\0" + bytes([CAN_LEAD | 3])
     yield "candidate", candidate + b"\0" + (7).to_bytes(8, "little")
@@ -928,6 +929,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("seed_sources", seed_sources),
         ("consul_definitions", consul_definition_seeds.definitions),
         ("instances", instance_seeds.instances),
+        ("records", instance_seeds.records),
         *agent_seeds.CORPORA,
     ):
         for name, data in seeds():

@@ -345,17 +345,17 @@ bool instance_builder_add(struct instance_builder *builder, const struct instanc
 }
 
 const char *instance_builder_finish(struct instance_builder *builder) {
-    struct selkie_writer header = {builder->bytes, SECTION_HEADER_SIZE, false};
+    struct selkie_writer header = {builder->bytes, SECTION_HEADER_SIZE, false}, end = builder->writer;
     if (builder->digest != 0 || builder->marks_size > 0) {
         builder->bytes[SECTION_HEADER_SIZE] |= HAS_TRAILER;
-        selkie_put_u8(&builder->writer, TRAILER_START);
-        selkie_put(&builder->writer, builder->marks, builder->marks_size);
-        selkie_put_u8(&builder->writer, builder->marks_size);
-        if (!selkie_put_u32(&builder->writer, builder->digest)) {
+        selkie_put_u8(&end, TRAILER_START);
+        selkie_put(&end, builder->marks, builder->marks_size);
+        selkie_put_u8(&end, builder->marks_size);
+        if (!selkie_put_u32(&end, builder->digest)) {
             return NULL;
         }
     }
     selkie_put_u8(&header, SECTION_INSTANCES);
-    selkie_put_u16(&header, (uint16_t)(sizeof builder->bytes - SECTION_HEADER_SIZE - builder->writer.left));
+    selkie_put_u16(&header, (uint16_t)(sizeof builder->bytes - SECTION_HEADER_SIZE - end.left));
     return (const char *)builder->bytes;
 }

@@ -5,7 +5,7 @@
  * size, so one pointer is enough to read or copy a list.
  *
  * The full form is validated while it is read: an invalid entry ends it. Version 0.3 takes the trailer, which says what
- * the member has in the store (P31.90), for such an entry. */
+ * the member has in the store (P31.52), for such an entry. */
 #ifndef SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 #define SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 

@@ -68,9 +68,22 @@ static const struct {
               {"selkie/jobs/af63dc4c8601ec8c/last", false, true}, /* the job "a" */
               {"selkie/jobs/af63dc4c8601ec8c/run/1", true, true},
               {"selkie/jobs/af63df4c8601f1a5/last", false, false},
+              {"selkie/services/web/1", true, true},
+              {"selkie/services/web/1", false, false},
+              {"selkie/services/db/1", true, false},
               {"selkie/lost/web", false, true},
               {"selkie/lost/web/10.0.0.9:7946/web:80", false, true},
               {"selkie/lost/web2/10.0.0.9:7946/web2:80", false, false}};
+
+static void the_right_to_all_keys_publishes_no_instance(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "store:*"), LIMIT);
+    assert_int_equal(try_reserved(1, "selkie/services/db/1", true), SELKIE_NODE_E_NOT_ALLOWED);
+    certified_disable_own_checks(1);
+    assert_int_equal(try_reserved(1, "selkie/services/db/1", true), 0);
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_status(0).entries, 0);
+}
 
 static void a_member_writes_only_what_its_rights_cover(void **state) {
     (void)state;
@@ -402,6 +415,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(records_reach_all_members_and_files_with_their_author),
         STORES_TEST(a_member_writes_only_what_its_rights_cover),
+        STORES_TEST(the_right_to_all_keys_publishes_no_instance),
         STORES_TEST(a_relay_cannot_change_a_signed_field),
         STORES_TEST(a_relay_cannot_give_a_value_an_end),
         STORES_TEST(a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time),

@@ -326,6 +326,30 @@ static void unknown_sections_are_skipped_and_known_ones_survive_changes(void **s
     assert_string_equal(seen_by(0, 0), "web 172.17.0.2:80 passing");
 }
 
+/* Rules: P31.52 */
+static void marks_and_the_digest_survive_other_changes(void **state) {
+    (void)state;
+    form(2, 12);
+    struct selkie_node_instance instance = instance_at("web", "0.0.0.0:81");
+    instance.has_record = 1;
+    assert_int_equal(selkie_node_set_record_digest(node_of(0), 0x04030201), 0);
+    assert_int_equal(selkie_node_set_instance(node_of(0), &instance), 0);
+    set(0, "web", "0.0.0.0:80", SELKIE_HEALTH_PASSING);
+    set(0, "web", "0.0.0.0:82", SELKIE_HEALTH_PASSING);
+    assert_int_equal(selkie_node_set_maintenance(node_of(0), "r"), 0);
+    network_run(&network, SELKIE_S(2));
+    const struct selkie_node_member member = find(1, 0);
+    static const char expected[] = "\1\x19\0\3r\0web\0\0P\0\0\0Q\0\0\0R\0!\4\1\1\2\3\4";
+    assert_int_equal(selkie_node_services_size(&member), sizeof expected - 1);
+    assert_memory_equal(member.services, expected, sizeof expected - 1);
+    assert_int_equal(selkie_node_record_digest(&member), 0x04030201);
+    unsigned count = 0;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&member, &cursor, &instance); count++) {
+        assert_int_equal(instance.has_record, selkie_inet_port(&instance.address) == 81);
+    }
+    assert_int_equal(count, 3);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(all_members_see_each_instance_with_its_properties),
@@ -338,6 +362,7 @@ int main(void) {
         NETWORK_TEST(a_full_member_can_still_fail_drain_and_begin_maintenance),
         NETWORK_TEST(invalid_instances_are_refused),
         NETWORK_TEST(the_format_of_instances_is_stable),
+        NETWORK_TEST(marks_and_the_digest_survive_other_changes),
         NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
