@@ -145,8 +145,13 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
     if (update->time > KV_TIME_AHEAD_MAX + kv_wall_clock(node)) { /* P43.5 */
         return refuse_update(node, link, update, "has a time that no clock has");
     }
-    return kv_rights_allow(certificate->rights, signature->author, update) ||
-           trust_check_right(node, certificate, RIGHT_STORE, kv_terminate_key(key, update));
+    if (kv_rights_allow(certificate->rights, signature->author, update)) {
+        return true;
+    }
+    if (trust_check_right(node, certificate, RIGHT_STORE, kv_terminate_key(key, update))) {
+        return refuse_update(node, link, update, "describes an instance without the right to its service");
+    }
+    return false;
 }
 
 /* P43.16, P43.18. Members collect a tombstone at different times, so refusing one is routine unless it ends a value. */
