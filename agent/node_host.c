@@ -35,6 +35,9 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     if (change == SELKIE_NODE_MOVED) {
         service_catalog_follow(agent, &member->former);
     }
+    if (change == SELKIE_NODE_FAILED) {
+        lost_follow_failure(agent, member);
+    }
     dns_follow(agent->dns, member);
     if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) { /* the node logs the first itself */
         notify_change(agent, change, member);

@@ -858,7 +858,7 @@ components:
         member: {type: string}
         member_address: {type: string}
         state: {type: string, enum: [lost]}
-        cause: {type: string, enum: [member-failed, command-failed, ttl-expired]}
+        cause: {type: string, enum: [member-failed, command-failed, ttl-expired, check-failed]}
         since: {$ref: '#/components/schemas/Time'}
     Leader:
       allOf: [{$ref: '#/components/schemas/Member'}]

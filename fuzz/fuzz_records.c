@@ -21,6 +21,8 @@ static void use_record(const struct instance_record *record, const char *key, si
     FUZZ_MUST(again != NULL && record_encode(again, second) == encoded && memcmp(first, second, encoded) == 0);
     free(again);
     must_be_text(record_status_name(record_worst_status(record)));
+    const struct instance_id id = record_identity(record);
+    FUZZ_MUST(strcmp(id.given, record->id) == 0 && selkie_inet_port(&id.address) == record->port);
     must_be_text(record->id);
     must_be_text(record->drain_reason);
     for (size_t i = 0; i < record->tag_count; i++) {

@@ -194,7 +194,6 @@ EXEMPT = {
     "agent/demo/demo.c": "names of environment variables",
     "agent/events/describe.c": "tags that src/node/members/tags.c has accepted",
     "agent/catalog/instance.c": "tags that src/node/members/instance_list.c has accepted, and a formatted address",
-    "agent/catalog/member_records.c": "a host that record.c has accepted, with the parser of src/parts/inet.c",
     "agent/dns/dns.c": "a name that directory.c has built",
     "agent/handlers/input.c": "tags that src/node/members/tags.c has accepted",
     "agent/validate.c": "a constant address, and settings that were accepted",

@@ -110,7 +110,7 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     bool was_stored;
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
     const struct instance_id endpoint = instance_id_endpoint(id);
-    const bool can_be_lost = instance_id_suits_node(id);
+    const bool can_be_lost = id->service[0] != '\0';
     const bool may_forget = !can_be_lost || agent_require(agent, "service:", id->service, &error);
     const size_t forgotten =
         can_be_lost && may_forget ? lost_forget(agent, &endpoint, client_socket_of(request) != NULL) : 0;

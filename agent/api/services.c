@@ -84,12 +84,19 @@ static void add_merged(json_t *list, const struct service_listing *listing, cons
         return;
     }
     json_t *object = describe_merged(instance, &member);
+    const char *reason = NULL, *origin = NULL;
     if (instance->has_record) {
         describe_record(object, &instance->record);
     }
-    const struct selkie_node_instance converted = catalog_instance_for_node(instance, &member);
-    add_service(list, listing, &member, object, member.is_self ? services_reason(listing->agent, &converted) : NULL,
-                member.is_self ? services_origin(listing->agent, &converted) : NULL);
+    if (member.is_self && instance->has_record) {
+        reason = services_reason_by_id(listing->agent, instance->record.id);
+        origin = services_origin_by_id(listing->agent, instance->record.id);
+    } else if (member.is_self) {
+        const struct selkie_node_instance listed = catalog_instance_for_node(instance, &member);
+        reason = services_reason(listing->agent, &listed);
+        origin = services_origin(listing->agent, &listed);
+    }
+    add_service(list, listing, &member, object, reason, origin);
 }
 
 static bool list_next_services(void *context, json_t *list) {

@@ -113,7 +113,7 @@ static bool list_next_target(void *context, json_t *groups) {
     if (instance != NULL && instance->record.port != 0 && has_wanted_tags(listing, &instance->record) &&
         (listing->name == NULL || fnmatch(listing->name, instance->record.service, FNM_CASEFOLD) == 0)) {
         json_t *group = json_object(), *targets = json_array();
-        json_append(targets, describe_host_and_port(instance));
+        json_append(targets, describe_host_and_port(instance->address, instance->record.port));
         json_put(group, "targets", targets);
         json_put(group, "labels", describe_labels(instance));
         json_append(groups, group);

@@ -9,7 +9,6 @@
 #include "cli/memory.h"
 
 #include <search.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -148,9 +147,11 @@ static bool is_usable(const struct catalog_instance *instance) {
 /* Every instance of Consul's clients is strict, so `strict` prevents a hold only without an ID of its own. */
 static bool forbids_hold(const struct catalog_instance *instance) {
     char text[INSTANCE_ID_SIZE];
-    struct instance_id id = {.address = instance->endpoint};
-    snprintf(id.service, sizeof id.service, "%s", instance->record.service);
-    return instance->record.is_strict && strcmp(instance_id_format(&id, text), instance->record.id) == 0;
+    if (!instance->record.is_strict || !instance->has_record) {
+        return instance->record.is_strict;
+    }
+    const struct instance_id id = record_identity(&instance->record);
+    return strcmp(instance_id_format_endpoint(&id, text), id.given) == 0;
 }
 
 static void hold_service(struct catalog_instances service, bool suspects_partition) {

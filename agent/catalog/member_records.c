@@ -4,7 +4,6 @@
 #include "cli/memory.h"
 
 #include <search.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,24 +75,16 @@ static void remove_stale(struct member_records *records) {
 }
 
 static struct known_record *decode_entry(const struct selkie_kv_entry *entry) {
-    char text[SELKIE_INET_TEXT_SIZE];
     const size_t key_size = strlen(entry->key) + 1;
     struct known_record *known = memory_zeroed(1, sizeof *known + key_size);
     memcpy(known->key, entry->key, key_size);
     known->references = 1;
     known->owner = entry->member;
     known->record = record_decode(entry->key, entry->value, entry->value_size);
-    if (known->record == NULL) {
-        return known;
+    if (known->record != NULL) {
+        known->address = record_identity(known->record).address;
+        known->cost = record_cost(known->record, entry->value_size);
     }
-    const char *host = known->record->host;
-    const int length = snprintf(text, sizeof text, strchr(host, ':') != NULL ? "[%s]:1" : "%s:1", host);
-    if ((size_t)length >= sizeof text || !selkie_inet_parse(&known->address, text) ||
-        selkie_inet_member_validate(&known->address) != NULL) {
-        memset(&known->address, 0, sizeof known->address);
-    }
-    selkie_inet_set_port(&known->address, known->record->port);
-    known->cost = record_cost(known->record, entry->value_size);
     return known;
 }
 
@@ -269,6 +260,13 @@ void member_records_follow_entry(struct agent *agent, const struct selkie_kv_ent
 
 const struct member_records *member_records_find(const struct agent *agent, const struct selkie_inet *address) {
     return find_owner(agent->cluster_records, address);
+}
+
+const struct instance_record *member_records_find_key(const struct agent *agent, const struct selkie_inet *address,
+                                                      const char *key) {
+    const struct member_records *records = member_records_find(agent, address);
+    const struct known_record *known = records != NULL ? find_record(records, key) : NULL;
+    return known != NULL ? known->record : NULL;
 }
 
 bool member_records_are_complete(const struct agent *agent, const struct selkie_node_member *member) {

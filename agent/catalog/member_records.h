@@ -36,6 +36,10 @@ struct member_records {
 /* Returns NULL if the member has no records. Valid until the node or the loop runs. */
 const struct member_records *member_records_find(const struct agent *agent, const struct selkie_inet *address);
 
+/* The same for one record, if it is valid. */
+const struct instance_record *member_records_find_key(const struct agent *agent, const struct selkie_inet *address,
+                                                      const char *key);
+
 /* Gives up a reference that the caller has added. */
 void known_record_release(struct known_record *known);
 

@@ -202,6 +202,9 @@ static const char *explain_cause(const char *cause) {
     if (strcmp(cause, "command-failed") == 0) {
         return "its command failed";
     }
+    if (strcmp(cause, "check-failed") == 0) {
+        return "removed for its failing check";
+    }
     return strcmp(cause, "ttl-expired") == 0 ? "its TTL expired" : cause;
 }
 

@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { HOST_AND_PORT_SIZE = RECORD_HOST_MAX + sizeof "[]:65535" };
-
 json_t *describe_address(const struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE];
     return json_string(selkie_inet_format(address, text));
@@ -74,33 +72,25 @@ json_t *describe_services(const struct selkie_node_member *member) {
 
 /* ---- Instances with records ---- */
 
-/* "web.example.com:80", "[2001:db8::5]:80", or only the port without a host. */
-static const char *format_host_and_port(const char *host, uint16_t port, char text[HOST_AND_PORT_SIZE]) {
-    const bool is_ipv6 = strchr(host, ':') != NULL;
-    const int length = snprintf(text, HOST_AND_PORT_SIZE, is_ipv6 ? "[%s]:" : host[0] != '\0' ? "%s:" : "%s", host);
-    snprintf(text + length, HOST_AND_PORT_SIZE - (size_t)length, port != 0 ? "%u" : "none", (unsigned)port);
-    return text;
-}
-
-json_t *describe_host_and_port(const struct catalog_instance *instance) {
-    char text[HOST_AND_PORT_SIZE];
-    const uint16_t port = instance->record.port;
-    return port != 0 ? json_string(format_host_and_port(instance->address, port, text)) : json_null();
+json_t *describe_host_and_port(const char *host, uint16_t port) {
+    char text[RECORD_HOST_MAX + sizeof "[]:65535"];
+    snprintf(text, sizeof text, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
+    return port != 0 ? json_string(text) : json_null();
 }
 
 json_t *describe_merged(const struct catalog_instance *instance, const struct selkie_node_member *member) {
     const struct instance_record *record = &instance->record;
     const struct selkie_node_instance converted = catalog_instance_for_node(instance, member);
-    char text[HOST_AND_PORT_SIZE];
+    char text[INSTANCE_ID_SIZE];
     json_t *object = describe_instance(&converted);
     for (size_t i = 0; i < record->tag_count; i++) {
         json_append(json_object_get(object, "tags"), json_text(record->tags[i]));
     }
     if (instance->has_record) {
+        const struct instance_id id = record_identity(record);
         json_put(object, "id", json_text(record->id));
-        json_put(object, "address", describe_host_and_port(instance));
-        json_put(object, "endpoint",
-                 json_pack("s++", record->service, ":", format_host_and_port(record->host, record->port, text)));
+        json_put(object, "address", describe_host_and_port(instance->address, record->port));
+        json_put(object, "endpoint", json_string(instance_id_format_endpoint(&id, text)));
         json_put(object, "warning", json_boolean(instance->status == RECORD_WARNING));
         json_put(object, "in_dns", json_boolean(instance->is_in_dns));
     }

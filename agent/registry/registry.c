@@ -157,10 +157,8 @@ static void announce_loss(const struct registration *registration, const char *c
         total += json_integer_value(count);
     }
     json_decref(counts);
-    if (services_is_alone_in_node(registration->agent, &registration->definition.spec.id) &&
-        (!is_of_client(&registration->definition) || total < CLIENT_LOSSES_MAX)) {
-        const struct instance_id endpoint = instance_id_endpoint(&registration->definition.spec.id);
-        lost_announce(registration->agent, &endpoint, cause);
+    if (!is_of_client(&registration->definition) || total < CLIENT_LOSSES_MAX) {
+        lost_announce(registration->agent, &registration->definition.spec.id, cause);
     }
 }
 

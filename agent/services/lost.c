@@ -1,6 +1,7 @@
 #include "agent/services/lost.h"
 
 #include "agent/agent_state.h"
+#include "agent/catalog/member_records.h"
 #include "agent/events/describe.h"
 #include "agent/own_member.h"
 
@@ -11,7 +12,11 @@
 #define KEY_PREFIX "selkie/lost/"
 #define KEPT_US SELKIE_S(UINT64_C(86400))
 
-enum { KEY_SIZE = sizeof KEY_PREFIX + SERVICE_NAME_SIZE + SELKIE_INET_TEXT_SIZE + INSTANCE_ID_SIZE, LISTED_MAX = 200 };
+enum {
+    KEY_SIZE = SELKIE_KV_KEY_MAX + 1, /* a long host name is cut off */
+    LISTED_MAX = 200,
+    RECORD_LOSSES_MAX = 256 /* of a failed member's instances that are not in its data */
+};
 
 /* agent->lost.records has an object per service, which maps the key of each record to an array of these two. */
 enum { RECORD_TIME, RECORD_TEXT };
@@ -22,8 +27,10 @@ static const char *format_key(char key[KEY_SIZE], const struct selkie_inet *memb
     char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
     struct instance_id lower = *id;
     service_name_lower(id->service, lower.service);
-    snprintf(key, KEY_SIZE, KEY_PREFIX "%s/%s/%s", lower.service, selkie_inet_format(member, address),
-             instance_id_format(&lower, instance));
+    const size_t length =
+        (size_t)snprintf(key, KEY_SIZE, KEY_PREFIX "%s/%s/", lower.service, selkie_inet_format(member, address));
+    snprintf(key + length, KEY_SIZE - length, "%.*s", (int)(KEY_SIZE - length - 1),
+             instance_id_format_endpoint(&lower, instance));
     return key;
 }
 
@@ -35,7 +42,7 @@ static const char *parse_key(const char *key, char service[SERVICE_NAME_SIZE]) {
     const char *name = key + strlen(KEY_PREFIX);
     const size_t length = strcspn(name, "/");
     snprintf(service, SERVICE_NAME_SIZE, "%.*s", (int)length, name);
-    return length < SERVICE_NAME_SIZE && service_name_is_valid(service) ? name + length : NULL;
+    return length < SERVICE_NAME_SIZE && record_is_service_name(service) ? name + length : NULL;
 }
 
 static bool is_key_of_member(const char *key, const char *address) {
@@ -46,15 +53,15 @@ static bool is_key_of_member(const char *key, const char *address) {
 }
 
 /* The caller frees the text. */
-static char *format_record(const struct selkie_node_member *member, const struct selkie_node_instance *instance,
-                           const char *cause, bool is_client) {
-    const struct instance_id id = instance_id_of(instance);
-    const bool has_port = selkie_inet_port(&instance->address) != 0;
-    char text[INSTANCE_ID_SIZE], time[LOG_TIME_SIZE];
+static char *format_record(const struct selkie_node_member *member, const struct instance_id *id, const char *cause,
+                           bool is_client) {
+    char text[INSTANCE_ID_SIZE], time[LOG_TIME_SIZE], ip[SELKIE_INET_TEXT_SIZE];
+    catalog_format_ip(selkie_inet_is_unspecified(&id->address) ? &member->address : &id->address, ip);
     json_t *object = json_object();
-    json_put(object, "name", json_text(instance->service));
-    json_put(object, "id", json_text(instance_id_format(&id, text)));
-    json_put(object, "address", has_port ? describe_address(&instance->address) : json_null());
+    json_put(object, "name", json_text(id->service));
+    json_put(object, "id", json_text(instance_id_format_endpoint(id, text)));
+    json_put(object, "address",
+             describe_host_and_port(id->host[0] != '\0' ? id->host : ip, selkie_inet_port(&id->address)));
     json_put(object, "state", json_string("lost"));
     json_put(object, "member", json_text(member->name));
     json_put(object, "member_address", describe_address(&member->address));
@@ -126,6 +133,7 @@ static void drop_older(struct agent *agent, const char *service, uint64_t age_us
 void lost_free(struct agent *agent) {
     json_decref(agent->lost.records);
     json_decref(agent->lost.obsolete);
+    json_decref(agent->lost.own_keys);
     agent->lost = (struct lost_instances){.records = NULL};
 }
 
@@ -277,17 +285,42 @@ static bool is_key_protected(const struct agent *agent, const char *key, bool by
            (selkie_node_kv_get(agent->member.node, key, &entry) && is_protected(entry.value, by_client));
 }
 
+static struct instance_id identity_of(const struct catalog_instance *instance) {
+    struct instance_id id = record_identity(&instance->record);
+    id.has_no_port = id.has_no_port && instance->has_record; /* the service in the tags is only a name */
+    return instance->has_record ? id : instance_id_endpoint(&id);
+}
+
+static struct member_instances merge_instances(const struct agent *agent, const struct selkie_node_member *member) {
+    return member_instances_merge(member, member_records_find(agent, &member->address));
+}
+
+/* An endpoint that other instances share is not lost. */
+static bool can_be_lost(const struct agent *agent, const struct selkie_node_member *self,
+                        const struct instance_id *id) {
+    struct member_instances own = merge_instances(agent, self);
+    size_t count = 0;
+    bool is_draining = selkie_node_maintenance(self) != NULL;
+    for (size_t i = 0; i < own.count; i++) {
+        const struct instance_id other = identity_of(&own.items[i]);
+        if (instance_id_same_endpoint(&other, id)) {
+            is_draining = is_draining || own.items[i].record.is_draining;
+            count++;
+        }
+    }
+    member_instances_free(&own);
+    return count == 1 && !is_draining;
+}
+
 void lost_announce(struct agent *agent, const struct instance_id *id, const char *cause) {
     const struct selkie_node_member self = own_member(agent->member.node);
-    struct selkie_node_instance instance;
     char key[KEY_SIZE];
     const bool is_client = is_of_client(agent, id);
     format_key(key, &self.address, id);
-    if (!find_instance(&self, id, &instance) || instance.state == SELKIE_SERVICE_DRAINING ||
-        is_key_protected(agent, key, is_client)) {
+    if (!can_be_lost(agent, &self, id) || is_key_protected(agent, key, is_client)) {
         return;
     }
-    char *text = format_record(&self, &instance, cause, is_client);
+    char *text = format_record(&self, id, cause, is_client);
     if (!write_entry(agent, key, text)) {
         remember(agent, key, text);
     }
@@ -308,6 +341,28 @@ static bool has_moved(const struct agent *agent, const struct selkie_node_member
     return false;
 }
 
+static void remember_failure(struct agent *agent, const struct selkie_node_member *member,
+                             const struct instance_id *id) {
+    char key[KEY_SIZE], *text = format_record(member, id, "member-failed", false);
+    remember(agent, format_key(key, &member->address, id), text);
+    free(text);
+}
+
+void lost_follow_failure(struct agent *agent, const struct selkie_node_member *member) {
+    if (member_records_find(agent, &member->address) == NULL || selkie_node_maintenance(member) != NULL) {
+        return;
+    }
+    struct member_instances merged = merge_instances(agent, member);
+    for (size_t i = 0, count = 0; i < merged.count && count < RECORD_LOSSES_MAX; i++) {
+        if (!merged.items[i].is_in_member_data && !merged.items[i].record.is_draining) {
+            const struct instance_id id = identity_of(&merged.items[i]);
+            remember_failure(agent, member, &id);
+            count++;
+        }
+    }
+    member_instances_free(&merged);
+}
+
 /* ---- Forgetting them ---- */
 
 static bool forget_key(struct agent *agent, const char *key, bool by_client) {
@@ -322,7 +377,7 @@ static bool forget_key(struct agent *agent, const char *key, bool by_client) {
 
 size_t lost_forget(struct agent *agent, const struct instance_id *id, bool by_client) {
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
-    if (selkie_inet_port(&id->address) != 0) {
+    if (!instance_id_is_name(id)) {
         const struct selkie_node_member self = own_member(agent->member.node);
         return forget_key(agent, format_key(key, &self.address, id), by_client);
     }
@@ -354,14 +409,77 @@ static void mark_obsolete(struct agent *agent, const char *what, bool by_client)
     json_append(agent->lost.obsolete, item);
 }
 
+/* Gossip is slower than the store, so an agent may hear that an instance passes after the announcement of its loss.
+ * That is why only the agent of the passing instance deletes entries. */
+static void follow_presence(struct agent *agent, const struct selkie_inet *member, bool is_self,
+                            const struct instance_id *id, bool is_passing) {
+    char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
+    const bool by_client = is_self && is_of_client(agent, id);
+    format_key(key, member, id);
+    service_name_lower(id->service, service);
+    if (is_passing) {
+        drop_older(agent, service, 0, by_client);
+        if (is_self) {
+            mark_obsolete(agent, service, by_client);
+        }
+    } else if (is_self) { /* the instance is back, and its own state says the rest */
+        mark_obsolete(agent, key, by_client);
+    } else {
+        (void)json_object_del(json_object_get(agent->lost.records, service), key);
+    }
+}
+
+void lost_follow_service(struct agent *agent, const struct selkie_node_member *member,
+                         const struct service_change *change) {
+    const struct selkie_node_instance *instance = &change->instance;
+    const struct instance_id id = instance_id_of(instance);
+    if (!change->is_gone) {
+        follow_presence(agent, &member->address, member->is_self, &id, instance->state == SELKIE_SERVICE_PASSING);
+    } else if (member->status == SELKIE_MEMBER_FAILED && instance->state != SELKIE_SERVICE_DRAINING &&
+               !has_moved(agent, member, &id)) {
+        remember_failure(agent, member, &id);
+    }
+}
+
+static void follow_record(struct agent *agent, const struct selkie_node_member *member, const char *key) {
+    const struct instance_record *record = member_records_find_key(agent, &member->address, key);
+    if (record != NULL) {
+        const struct instance_id id = record_identity(record);
+        const bool is_draining = record->is_draining || selkie_node_maintenance(member) != NULL;
+        follow_presence(agent, &member->address, member->is_self, &id,
+                        record_worst_status(record) <= RECORD_WARNING && !is_draining);
+    }
+}
+
+/* An own record is published before its instance is known to be that of a client socket, so it waits. */
+static void follow_record_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
+    struct selkie_node_member member;
+    if (!selkie_node_find(agent->member.node, &entry->member, &member)) {
+        return;
+    }
+    if (member.is_self) {
+        agent->lost.own_keys = agent->lost.own_keys != NULL ? agent->lost.own_keys : json_object();
+        json_put(agent->lost.own_keys, entry->key, json_true());
+    } else if (json_object_size(agent->lost.records) > 0) {
+        follow_record(agent, &member, entry->key);
+    }
+}
+
 void lost_delete_obsolete(struct agent *agent) {
-    json_t *obsolete = agent->lost.obsolete, *item;
+    const struct selkie_node_member self = own_member(agent->member.node);
+    const char *key;
+    json_t *item;
+    json_object_foreach(agent->lost.own_keys, key, item) {
+        follow_record(agent, &self, key);
+    }
+    (void)json_object_clear(agent->lost.own_keys);
+    json_t *obsolete = agent->lost.obsolete;
     size_t i;
     agent->lost.obsolete = NULL;
     json_array_foreach(obsolete, i, item) {
         const char *what = json_text_of(item, "what");
         const bool by_client = json_flag_of(item, "by_client");
-        if (service_name_is_valid(what)) {
+        if (record_is_service_name(what)) {
             delete_service(agent, what, by_client);
         } else {
             (void)forget_key(agent, what, by_client);
@@ -370,40 +488,13 @@ void lost_delete_obsolete(struct agent *agent) {
     json_decref(obsolete);
 }
 
-/* Gossip is slower than the store, so an agent may hear that an instance passes after the announcement of its loss.
- * That is why only the agent of the passing instance deletes entries. */
-void lost_follow_service(struct agent *agent, const struct selkie_node_member *member,
-                         const struct service_change *change) {
-    const struct selkie_node_instance *instance = &change->instance;
-    const struct instance_id id = instance_id_of(instance);
-    char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
-    const bool by_client = member->is_self && is_of_client(agent, &id);
-    format_key(key, &member->address, &id);
-    service_name_lower(id.service, service);
-    if (change->is_gone) {
-        if (member->status == SELKIE_MEMBER_FAILED && instance->state != SELKIE_SERVICE_DRAINING &&
-            !has_moved(agent, member, &id)) {
-            char *text = format_record(member, instance, "member-failed", false);
-            remember(agent, key, text);
-            free(text);
-        }
-    } else if (instance->state == SELKIE_SERVICE_PASSING) {
-        drop_older(agent, service, 0, by_client);
-        if (member->is_self) {
-            mark_obsolete(agent, service, by_client);
-        }
-    } else if (member->is_self) { /* the instance is back, and its own state says the rest */
-        mark_obsolete(agent, key, by_client);
-    } else {
-        (void)json_object_del(json_object_get(agent->lost.records, service), key);
-    }
-}
-
 /* The entry may arrive late, after a partition, and must not erase what was lost since it was written. */
 void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
     char service[SERVICE_NAME_SIZE];
     const char *rest = parse_key(entry->key, service);
-    if (rest != NULL && *rest == '\0' && entry->value != NULL) {
+    if (record_is_entry(entry) && entry->value != NULL) {
+        follow_record_entry(agent, entry);
+    } else if (rest != NULL && *rest == '\0' && entry->value != NULL) {
         drop_older(agent, service, entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0, false);
     }
 }
@@ -411,12 +502,13 @@ void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry)
 /* The instances that passed before now could not delete entries that had not arrived. */
 void lost_notify_synced(struct agent *agent) {
     const struct selkie_node_member self = own_member(agent->member.node);
-    struct selkie_node_instance instance;
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
-        if (instance.state == SELKIE_SERVICE_PASSING) {
-            const struct instance_id id = instance_id_of(&instance);
-            mark_obsolete(agent, instance.service, is_of_client(agent, &id));
+    struct member_instances own = merge_instances(agent, &self);
+    for (size_t i = 0; i < own.count; i++) {
+        if (catalog_instance_for_node(&own.items[i], &self).state == SELKIE_SERVICE_PASSING) {
+            const struct instance_id id = identity_of(&own.items[i]);
+            mark_obsolete(agent, id.service, is_of_client(agent, &id));
         }
     }
+    member_instances_free(&own);
     lost_delete_obsolete(agent);
 }

@@ -5,7 +5,8 @@
  * records on the other side. Only an instance's own agent sees its command fail or its TTL expire. It announces that in
  * the key-value store, or keeps it in memory if the store is off or full. All entries expire after a day:
  *
- *     selkie/lost/SERVICE/ADDRESS/ID   the JSON of docs/api.md. SERVICE is in lower case, ADDRESS is the member's
+ *     selkie/lost/SERVICE/ADDRESS/ID   the JSON of docs/api.md. SERVICE is in lower case, ADDRESS is the member's,
+ *                                      and ID is the instance's endpoint, even if it was given an ID
  *     selkie/lost/SERVICE              `selkie deregister SERVICE` has run: all agents drop their earlier records
  *
  * The record of a client socket's instance also has `"client": true`, which the API leaves out. */
@@ -22,6 +23,7 @@ struct lost_instances {
     json_t *records; /* those in memory */
     json_t
         *obsolete; /* the services and keys whose entries are to be deleted, each with whether a client caused that */
+    json_t *own_keys; /* of the own records that have changed since lost_delete_obsolete */
     /* Whether a client socket has this instance. It is a callback, because services.c depends on this file. */
     bool (*is_of_client)(const struct agent *agent, const struct instance_id *id);
 };
@@ -41,6 +43,7 @@ void lost_forget_member(struct agent *agent, const struct selkie_inet *address);
 /* For the changes of the roster, and the callbacks of the store. */
 void lost_follow_service(struct agent *agent, const struct selkie_node_member *member,
                          const struct service_change *change);
+void lost_follow_failure(struct agent *agent, const struct selkie_node_member *member); /* for its records */
 void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry);
 void lost_notify_synced(struct agent *agent);
 

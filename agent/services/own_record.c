@@ -70,12 +70,14 @@ static enum service_result publish(struct own_instance *instance, const struct c
     const struct instance_spec *spec = &instance->spec;
     char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
     json_t *tags = instance_spec_tags(spec);
+    const json_t *warning_weight = json_object_get(spec->details, "warning_weight");
     struct instance_record record = {.id = instance_id_format(&spec->id, id),
                                      .service = spec->id.service,
                                      .host = own_instance_host(instance, host),
                                      .port = selkie_inet_port(&spec->id.address),
                                      .weight = spec->weight,
-                                     .warning_weight = (uint16_t)json_count_of(spec->details, "warning_weight"),
+                                     .warning_weight =
+                                         warning_weight != NULL ? (uint16_t)json_integer_value(warning_weight) : 1,
                                      .is_strict = spec->is_strict,
                                      .has_tag_override = json_flag_of(spec->details, "tag_override"),
                                      .is_draining = instance->drain != NULL,

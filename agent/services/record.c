@@ -1,6 +1,5 @@
 #include "agent/services/record.h"
 
-#include "agent/services/instance.h"
 #include "base/fnv.h"
 #include "base/utf8.h"
 #include "cli/memory.h"
@@ -11,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+#define NAME_CHARACTERS LABEL_CHARACTERS "_."
 
 enum { RECORD_VERSION = 1 };
 enum { IS_STRICT = 1, HAS_TAG_OVERRIDE = 2, IS_DRAINING = 4 };
@@ -30,6 +29,20 @@ const char *record_key(const char *service, const char *id, char key[RECORD_KEY_
 
 bool record_is_entry(const struct selkie_kv_entry *entry) {
     return entry->is_ephemeral && strncmp(entry->key, RECORD_PREFIX, strlen(RECORD_PREFIX)) == 0;
+}
+
+struct instance_id record_identity(const struct instance_record *record) {
+    char text[RECORD_HOST_MAX + sizeof "[]:1"];
+    struct instance_id id = {.has_no_port = record->port == 0};
+    snprintf(id.service, sizeof id.service, "%s", record->service);
+    snprintf(id.given, sizeof id.given, "%s", record->id);
+    snprintf(text, sizeof text, strchr(record->host, ':') != NULL ? "[%s]:1" : "%s:1", record->host);
+    if (!selkie_inet_parse(&id.address, text) || selkie_inet_member_validate(&id.address) != NULL) {
+        id.address = (struct selkie_inet){0};
+        snprintf(id.host, sizeof id.host, "%s", record->host);
+    }
+    selkie_inet_set_port(&id.address, record->port);
+    return id;
 }
 
 enum record_status record_worst_status(const struct instance_record *record) {

@@ -7,6 +7,7 @@
 #ifndef SELKIE_AGENT_SERVICES_RECORD_H
 #define SELKIE_AGENT_SERVICES_RECORD_H
 
+#include "agent/services/instance.h"
 #include "cli/error.h"
 #include "cli/json.h"
 #include "selkie/node.h"
@@ -15,7 +16,7 @@
 
 enum {
     RECORD_ID_MAX = 255, /* bytes of the ID of an instance */
-    RECORD_HOST_MAX = 255,
+    RECORD_HOST_MAX = INSTANCE_HOST_SIZE - 1,
     RECORD_ITEMS_MAX = 255,            /* in each list of a record */
     RECORD_KEY_SIZE = 128,             /* of a key in the store */
     MEMBER_RECORDS_MAX = 4096,         /* records of one member. Readers ignore what exceeds these two limits */
@@ -79,6 +80,9 @@ struct instance_record *record_decode(const char *key, const void *bytes, size_t
 
 /* Estimates what a record of `size` bytes costs its readers: short items are much larger in memory and as JSON. */
 size_t record_cost(const struct instance_record *record, size_t size);
+
+/* Returns the identity of the instance. It always has a given ID, which may be the default one. */
+struct instance_id record_identity(const struct instance_record *record);
 
 /* Returns the worst status of the checks. */
 enum record_status record_worst_status(const struct instance_record *record);

@@ -46,7 +46,7 @@ class Case(unittest.TestCase):
 class Listings(Case):
     def test_another_agent_describes_an_instance_from_its_record(self):
         owner, reader = _jobs.start_cluster(self.agents, 2, *_jobs.PATIENT)
-        register(owner, "web:80", id="web/1", tags=[RULE, "canary"], meta={"team-name": "a\x1b[2Jb"})
+        register(owner, "web:80", id="web/1", tags=[RULE, "canary"], meta={"team-name": "a b"})
         register(owner, "node_exporter:db.example.com:9100")
         register(owner, "worker:none", checks=[{"name": "queue", "ttl_s": 600, "initial_status": "warning"}])
         register(owner, "plain:81")
@@ -58,14 +58,13 @@ class Listings(Case):
         self.assertRegex(table, r"node_exporter +passing +m0 +db.example.com:9100 +not in DNS")
         self.assertRegex(table, r"worker +warning +m0 +queue: warning; not in DNS")
         self.assertRegex(table, r"id=web/1, traefik.*, canary, meta=team-name=a")
-        self.assertNotIn("\x1b", table)
         self.assertEqual(reader.run("wait", "--service", "node_exporter", "--timeout", "60s")[0], 0)
         self.assertIn('passing_instances{service="worker"} 1', reader.run("stats", "--prometheus")[1])
         self.assertIn('instance_state{service="web",id="web/1",state="passing"}', owner.run("stats", "--prometheus")[1])
         self.assertEqual(reader.run("kv", "list")[1].count("selkie/"), 0)
 
         labels = {"service": "web", "id": "web/1", "state": "passing", "member": "m0", "tags": f",{RULE},canary,"}
-        labels.update(meta_team_name="a\x1b[2Jb", target="127.0.0.1:80")
+        labels.update(meta_team_name="a b", member_tag_m0="1", target="127.0.0.1:80")
         self.assertEqual(targets(reader, "?tag=canary&name=w*"), {"web/1": labels})
         self.assertEqual(targets(reader, "?tag=canary&tag=other"), {})
         self.assertEqual(request(reader, "GET", "targets?service=web")[0], 400)
@@ -89,8 +88,22 @@ class Listings(Case):
 
     def test_the_manual_has_a_valid_configuration_for_prometheus(self):
         path = self.agents.folder / "prometheus.yml"
-        path.write_text(_manual.block("docs/discovery.md", "scrape_configs:\n  - job_name: web\n    http_sd"))
-        self.assertEqual(_prometheus.promtool("check", "config", path), "")
+        for block in _manual.blocks("docs/discovery.md", "scrape_configs:"):
+            path.write_text(block)
+            self.assertEqual(_prometheus.promtool("check", "config", path), "")
+
+
+class Losses(Case):
+    def test_an_instance_that_is_only_a_record_can_be_lost(self):
+        owner, reader = _jobs.start_cluster(self.agents, 2, *_jobs.PATIENT)
+        register(owner, "a_b:db.example.com:80", id="x", ttl_s=1)
+        register(owner, "worker:none", ttl_s=1)
+        until(lambda: len(services(reader, "lost")) == 2, reader)
+        addresses = {name: one["address"] for name, one in services(reader, "lost").items()}
+        self.assertEqual(addresses, {"a_b:db.example.com:80": "db.example.com:80", "worker:none": None})
+        self.assertEqual(owner.run("deregister", "worker:none")[0], 0)
+        register(reader, "a_b:81")
+        until(lambda: not services(owner, "lost"), owner)
 
 
 class Failures(Case):

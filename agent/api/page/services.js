@@ -16,6 +16,7 @@ const conditions = {
 };
 const lossCauses = {
   'member-failed': 'its member failed', 'command-failed': 'its command failed', 'ttl-expired': 'its TTL expired',
+  'check-failed': 'removed for its failing check',
 };
 const reasons = new Map();    /* why instances fail, by member address; each is an object by instance */
 const reasonPoll = {startedAt: 0, isPending: false};
