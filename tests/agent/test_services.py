@@ -154,7 +154,7 @@ class Services(unittest.TestCase):
     def test_invalid_services_are_refused(self):
         for text, complaint in (
             ("web", "has no port: NAME:PORT is expected"),
-            ("my_web:80", '"my_web" is not a service name'),
+            ("my/web:80", '"my/web" is not a service name'),
             ("a" * 64 + ":80", "is not a service name"),
             ("web:0", '"0" is not a port: 1 to 65535 is expected'),
             ("web:65536", '"65536" is not a port'),
