@@ -21,7 +21,10 @@ static bool set_in_node(struct agent *agent, const char *reason, struct error *e
         return error_set(error, "the reason has %zu bytes: at most %d are expected", strlen(reason),
                          SELKIE_NODE_REASON_MAX);
     }
-    int failed = selkie_node_set_maintenance(agent->member.node, reason);
+    int failed;
+    do {
+        failed = selkie_node_set_maintenance(agent->member.node, reason);
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && services_make_room(agent));
     if (failed == SELKIE_NODE_E_INVALID) {
         return error_set(error, "the reason must be one line of UTF-8 text, without control characters");
     }

@@ -153,6 +153,18 @@ paths:
                 check_every_s: {type: number}
                 check_timeout_s: {type: number}
                 check_grace_s: {type: number}
+                id: {type: string}
+                meta: {type: object, additionalProperties: {type: string}}
+                check_successes: {type: integer}
+                check_https: {type: boolean}
+                check_verify_tls: {type: boolean}
+                check_warning_status: {type: string}
+                check_ttl_s: {type: number, minimum: 1}
+                remove_after_s: {type: number, minimum: 1}
+                checks: {type: array, items: {type: object}}
+                warning_weight: {type: integer}
+                tag_override: {type: boolean}
+                tagged_addresses: {type: object}
                 ttl_s: {type: number, minimum: 1}
                 attached: {type: boolean}
                 resumed: {type: boolean}
@@ -170,16 +182,48 @@ paths:
                 type: object
                 properties: {event: {type: string, enum: [registered, deregistered]}, id: {type: string}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/report:
+    post:
+      summary: Set the status of TTL checks
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [service, status]
+              properties:
+                service: {type: string}
+                status: {type: string, enum: [passing, warning, failing, critical]}
+                check: {type: string}
+                output: {type: string}
+      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
   /v1/drain:
     post:
       summary: Take local instances out of rotation
-      requestBody: {$ref: '#/components/requestBodies/Service'}
-      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [service], properties: {service: {type: string}, confirm: {type: boolean}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {records: {type: boolean}}}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/undrain:
     post:
       summary: Put local instances back into rotation
-      requestBody: {$ref: '#/components/requestBodies/Service'}
-      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [service], properties: {service: {type: string}, confirm: {type: boolean}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {records: {type: boolean}}}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/deregister:
     post:
       summary: Remove registered instances

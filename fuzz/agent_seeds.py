@@ -147,16 +147,20 @@ BODIES = {
     "raise-term": ("", '{"term": 0}', '{"term": 5}', *('{"election": %s}' % name for name in ("1", '"-"', '"db"'))),
     "transfer": ("{}", '{"address": 1}', '{"address": "10.0.0.2:7946"}'),
     "supervise": ("{}", '{"supervisor": 1, "exiting": 1}', '{"supervisor": 1, "term": 2, "exiting": true}'),
-    "drain": ("{}", '{"service": "none"}', ""),
+    "drain": ("{}", '{"service": "none"}', "", *('{"service": "a", "confirm": %s}' % text for text in ("1", "true"))),
+    "report": ("", "{}", *('{"service": "id=a", "status": "%s"}' % status for status in ("passing", "x"))),
     "register": (
         '{"service": "web:10.0.0.9:80", "tags": ["a", "b"], "weight": 2, "strict": true, "ttl_s": 60}',
         *['{"service": "db:1", "attached": true, "resumed": true, "strict": false}'] * 2,
+        '{"service": "a_b:db:none", "id": "a", "tags": ["a,b"], "meta": {"a": "b"}, "checks": [{"ttl_s": 5}],'
+        ' "warning_weight": 1, "tag_override": true, "tagged_addresses": {"lan": {"address": "a", "port": 1}}}',
         *("", "{}", '{"service": "web"}', '{"services": 1}'),
         *(
             '{"service": "web:80", %s}' % field
             for field in ('"tags": 1', '"tags": [1]', '"weight": "1"', '"strict": 1', '"check": "/bin/true"')
             + ('"check_every_s": 1', '"check_grace_s": -1', '"ttl_s": 0', '"attached": 1')
-            + ('"attached": true, "ttl_s": 5',)
+            + ('"attached": true, "ttl_s": 5', '"meta": 1', '"meta": {"a": 1}', '"tagged_addresses": {"a": 1}')
+            + ('"warning_weight": -1', '"tag_override": 1')
         ),
     ),
     "deregister": ("", "{}", '{"service": "-"}', '{"service": "web"}'),

@@ -23,6 +23,9 @@ static void try_registration(const char *line) {
     char *words_again = instance_spec_format(&again);
     FUZZ_MUST(strcmp(words, words_again) == 0 && strpbrk(words, "\r\n") == NULL);
     free(words_again);
+    FUZZ_MUST(json_equal(spec.details, again.details) || spec.details == again.details);
+    instance_spec_free(&again);
+    instance_spec_free(&spec);
     free(words);
 }
 
@@ -34,7 +37,7 @@ static void use_target(const char *text, const struct instance_spec *spec) {
     check_options_inherit(&target.options, &spec->check_options);
     FUZZ_MUST(!check_options_accept(&target.options, 199));
     (void)check_options_accept(&target.options, 200);
-    if (target_mistake(&target) == NULL && target.kind != TARGET_PROGRAM) {
+    if (target_mistake(&target) == NULL && target.kind != TARGET_PROGRAM && target.kind != TARGET_TTL) {
         target_resolve(&target, &instance);
         FUZZ_MUST(target.host[0] != '\0' && strpbrk(target.host, " \r\n") == NULL);
         FUZZ_MUST(strcspn(target.path, " \r\n") >= target.path_length && strpbrk(target.options.host, " \r\n") == NULL);
@@ -73,7 +76,7 @@ static void use_settings(const struct agent_options *options) {
                                                      .address = spec.id.address,
                                                      .has_own_address = !selkie_inet_is_unspecified(&spec.id.address)};
         const struct instance_id id = instance_id_of(&in_node);
-        FUZZ_MUST(service_settings_have(options, &id) && instance_is_same(&in_node, &in_node));
+        FUZZ_MUST(service_settings_have(options, &spec.id) && instance_is_same(&in_node, &in_node));
         for (const char *check = NULL; (check = check_list_next(&options->checks, &id, check)) != NULL;) {
             use_target(check_target(check), &spec);
         }
@@ -88,9 +91,9 @@ static void try_selector(const char *line, const json_t *services) {
         filter.name = NULL;
     }
     (void)service_filter_matches(&filter, json_array_get(services, 0));
-    if (instance_id_read(&selector, line, &error)) {
+    if (instance_id_read_selector(&selector, line, &error)) {
         json_t *selected = service_select(services, &selector);
-        FUZZ_MUST(json_array_size(selected) == 0 || strncasecmp(line, "web", 3) == 0);
+        FUZZ_MUST(json_array_size(selected) == 0 || strncasecmp(line, "web", 3) == 0 || selector.given[0] != '\0');
         json_decref(selected);
     }
 }

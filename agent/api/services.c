@@ -1,11 +1,9 @@
-/* Routes about services: listing and draining. */
-#include "agent/api/clients.h"
+/* Routes that list services. */
 #include "agent/api/join_waits.h"
 #include "agent/api/requests.h"
 #include "agent/catalog/member_records.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
-#include "agent/registry/registry.h"
 #include "agent/services/filter.h"
 #include "agent/services/lost.h"
 #include "cli/memory.h"
@@ -168,37 +166,4 @@ void get_services(struct agent *agent, struct http_request *request) {
     } else {
         list_services(agent, request);
     }
-}
-
-/* ---- Draining ---- */
-
-static void drain(struct agent *agent, struct http_request *request, bool is_draining) {
-    static const char *const fields[] = {"service", NULL};
-    struct error error;
-    json_t *body = read_object(request, fields);
-    if (body == NULL) {
-        return;
-    }
-    const char *name = json_string_value(json_object_get(body, "service"));
-    if (name == NULL) {
-        respond_error(request, 400,
-                      "\"service\" is expected: a service of this member, as NAME, NAME:PORT or NAME:ADDRESS:PORT");
-    } else if (clients_admit_drain(request, name)) {
-        if (services_drain(agent, name, is_draining, &error)) {
-            registry_save_drains(agent);
-            clients_record_change(agent, requester_of(request), name);
-            respond(request, 200, json_object());
-        } else {
-            respond_error(request, 400, error.text);
-        }
-    }
-    json_decref(body);
-}
-
-void post_drain(struct agent *agent, struct http_request *request) {
-    drain(agent, request, true);
-}
-
-void post_undrain(struct agent *agent, struct http_request *request) {
-    drain(agent, request, false);
 }

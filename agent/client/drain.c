@@ -140,15 +140,28 @@ static bool check_selection(const struct drain_options *options, const struct ar
     return options->all || options->reason[0] == '\0' || error_set(error, "--reason needs --all");
 }
 
+/* Sets *with_records to a word that selects instances with records, if there is one. */
 static int post_each(const struct drain_options *options, const struct arguments *arguments, const char *target,
-                     struct error *error) {
+                     const char **with_records, struct error *error) {
     int code = EXIT_SUCCESS;
     for (size_t i = 0; i < arguments->word_count && code == EXIT_SUCCESS; i++) {
         json_t *body = json_object();
         json_put(body, "service", json_text(arguments->words[i].text));
-        code = client_post(&options->common, target, body, error);
+        json_t *answer = client_request(&options->common, "POST", target, body, &code, error);
+        code = answer != NULL ? EXIT_SUCCESS : code;
+        *with_records = json_flag_of(answer, "records") ? arguments->words[i].text : *with_records;
+        json_decref(answer);
     }
     return code;
+}
+
+/* One confirmation covers all records of the member. */
+static int wait_until_known(const struct drain_options *options, const char *with_records, uint64_t deadline_us,
+                            struct error *error) {
+    const int code = rotation_wait_until_known(&options->common, deadline_us, error);
+    return code == EXIT_SUCCESS && with_records != NULL
+               ? rotation_wait_for_records(&options->common, with_records, deadline_us, error)
+               : code;
 }
 
 static int drain(void *values, const struct arguments *arguments, struct error *error) {
@@ -165,9 +178,10 @@ static int drain(void *values, const struct arguments *arguments, struct error *
     if (before == NULL) {
         return code;
     }
-    code = post_each(options, arguments, "/v1/drain", error);
+    const char *with_records = NULL;
+    code = post_each(options, arguments, "/v1/drain", &with_records, error);
     if (code == EXIT_SUCCESS) {
-        code = rotation_wait_until_known(&options->common, deadline_us, error);
+        code = wait_until_known(options, with_records, deadline_us, error);
         rotation_warn_if_not_stored(&options->common, deadline_us);
     }
     rotation_warn_of_last(&options->common, before);
@@ -184,14 +198,15 @@ static int undrain(void *values, const struct arguments *arguments, struct error
     if (options->all) {
         return maintenance_end(&options->common, deadline_us, error);
     }
-    int code = post_each(options, arguments, "/v1/undrain", error);
+    const char *with_records = NULL;
+    int code = post_each(options, arguments, "/v1/undrain", &with_records, error);
     if (code == EXIT_SUCCESS) {
         maintenance_warn_if_on(&options->common);
     }
     for (size_t i = 0; i < arguments->word_count && code == EXIT_SUCCESS; i++) {
         code = rotation_wait_until_healthy(&options->common, arguments->words[i].text, deadline_us, error);
     }
-    return code == EXIT_SUCCESS ? rotation_wait_until_known(&options->common, deadline_us, error) : code;
+    return code == EXIT_SUCCESS ? wait_until_known(options, with_records, deadline_us, error) : code;
 }
 
 const struct command drain_command = {

@@ -124,8 +124,10 @@ static void drain(const struct service_wrapper *wrapper) {
     json_t *body = json_object();
     json_put(body, "service", json_text(wrapper->id));
     json_t *answer = client_request(&wrapper->options, "POST", "/v1/drain", body, &code, &error);
-    if (answer == NULL ||
-        rotation_wait_until_known(&wrapper->options, selkie_clock_us() + PROPAGATION_US, &error) != EXIT_SUCCESS) {
+    const uint64_t deadline_us = selkie_clock_us() + PROPAGATION_US;
+    if (answer == NULL || rotation_wait_until_known(&wrapper->options, deadline_us, &error) != EXIT_SUCCESS ||
+        (json_flag_of(answer, "records") &&
+         rotation_wait_for_records(&wrapper->options, wrapper->id, deadline_us, &error) != EXIT_SUCCESS)) {
         fprintf(stderr, "selkie register: warning: draining %s: %s\n", wrapper->id, error.text);
     }
     json_decref(answer);

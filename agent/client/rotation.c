@@ -218,3 +218,18 @@ int rotation_wait_until_known(const struct client_options *options, uint64_t dea
     } while (code != EXIT_SUCCESS && may_retry && client_pause_before(deadline_us, POLL_MS));
     return code;
 }
+
+int rotation_wait_for_records(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                              struct error *error) {
+    do {
+        json_t *body = json_object();
+        json_put(body, "service", json_text(instances));
+        json_put(body, "confirm", json_true());
+        if (client_post(options, "/v1/drain", body, error) == EXIT_SUCCESS) {
+            error->text[0] = '\0'; /* from an earlier attempt */
+            return EXIT_SUCCESS;
+        }
+    } while (client_pause_before(deadline_us, POLL_MS));
+    error_prefix(error, "done, but ");
+    return EXIT_FAILURE;
+}

@@ -23,4 +23,8 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
 /* Waits until all members have the latest state of this member. An isolated agent must find its cluster first. */
 int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error);
 
+/* Waits until all members have the records of the selected instances, which member data does not show. */
+int rotation_wait_for_records(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                              struct error *error);
+
 #endif

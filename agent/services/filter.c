@@ -71,11 +71,10 @@ static bool has_id(const json_t *service, const struct instance_id *selector) {
 static bool has_name_and_address(const json_t *service, const struct instance_id *selector) {
     struct instance_id id = {.service = ""};
     struct error ignored;
-    char text[INSTANCE_ID_SIZE];
     const char *name = json_text_of(service, "name"), *address = json_text_of(service, "address");
+    const char *endpoint = json_text_of(service, "endpoint");
     snprintf(id.service, sizeof id.service, "%s", name);
-    snprintf(text, sizeof text, "%s:%s", name, address);
-    const bool has_port = selkie_inet_parse(&id.address, address) || instance_id_read(&id, text, &ignored);
+    const bool has_port = selkie_inet_parse(&id.address, address) || instance_id_read(&id, endpoint, &ignored);
     return selector->given[0] == '\0' &&
            (instance_id_is_name(selector) ? strcasecmp(selector->service, name) == 0
                                           : has_port && instance_id_selects(selector, &id));

@@ -42,10 +42,8 @@ static void on_checked(void *context) {
     if (agent->services.is_running) {
         notify_own_data(agent);
     }
-    json_t *saved = is_record_stale ? checks_save(&instance->checks) : NULL;
-    if (saved != NULL) {
-        agent->services.state_changed(agent);
-        json_decref(saved);
+    if (instance->has_record) {
+        own_instances_defer(agent);
     }
 }
 
@@ -186,7 +184,8 @@ void own_instance_use_checks(struct own_instance *instance, uint64_t delay_ms) {
     json_decref(instance->saved_checks);
     instance->saved_checks = NULL;
     instance->has_stale_checks = false;
-    on_checked(instance); /* a failing check may be gone */
+    instance->published_version = UINT64_MAX; /* the record may have been lost with a credential */
+    on_checked(instance);                     /* a failing check may be gone */
 }
 
 bool own_instance_recheck(struct own_instance *instance, struct error *error) {

@@ -241,12 +241,14 @@ static bool must_be_in_node(const struct own_instance *instance) {
     return instance_id_is_name(&instance->spec.id);
 }
 
-/* Takes the latest instance out of member data. Returns false if it cannot. */
-static bool leave_out_last(struct agent *agent) {
+/* Takes the latest instance out of member data. Returns false if it cannot. A client displaces no instance of the
+ * operator. */
+static bool leave_out_last(struct agent *agent, bool is_for_client) {
     struct own_instance *last = NULL;
     struct error ignored;
     OWN_INSTANCES_EACH (each, agent) {
-        last = each->is_in_node && !must_be_in_node(each) ? each : last;
+        const bool yields = !must_be_in_node(each) && (!is_for_client || each->origin == ORIGIN_CLIENT);
+        last = each->is_in_node && yields ? each : last;
     }
     if (last == NULL || own_instance_publish_record(last, &ignored) != SERVICE_OK) {
         return false;
@@ -257,11 +259,11 @@ static bool leave_out_last(struct agent *agent) {
 }
 
 /* Publishing a record tries again to add the digest of the records to member data. */
-static void make_room_for_digest(struct agent *agent) {
+static void make_room_for_digest(struct agent *agent, bool is_for_client) {
     struct selkie_node_member self;
     do {
         self = own_member(agent->member.node);
-    } while (selkie_node_record_digest(&self) != agent->own_records.digest && leave_out_last(agent));
+    } while (selkie_node_record_digest(&self) != agent->own_records.digest && leave_out_last(agent, is_for_client));
 }
 
 static bool needs_record(const struct own_instance *instance) {
@@ -342,7 +344,7 @@ enum service_result own_instance_offer(struct own_instance *instance, const stru
     }
     withdraw_record(&before, instance);
     instance_spec_free(&before.spec);
-    make_room_for_digest(instance->agent);
+    make_room_for_digest(instance->agent, instance->origin == ORIGIN_CLIENT);
     return SERVICE_OK;
 }
 
@@ -358,7 +360,7 @@ bool own_instance_withdraw(struct own_instance *instance, struct error *error) {
         instance->agent->services.has_freed_room = true;
     }
     withdraw_record(instance, NULL);
-    instance->is_offered = instance->has_record = false;
+    instance->is_offered = instance->has_record = instance->is_record_pending = false;
     return true;
 }
 
@@ -389,8 +391,8 @@ void own_instances_fill_node(struct agent *agent) {
 
 bool services_make_room(struct agent *agent) {
     OWN_INSTANCES_EACH (each, agent) {
-        if (is_left_out(each)) {
-            return leave_out_last(agent);
+        if (is_left_out(each) && each->origin != ORIGIN_CLIENT) {
+            return leave_out_last(agent, false);
         }
     }
     return false;

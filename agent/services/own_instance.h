@@ -20,7 +20,8 @@ struct own_instance {
     enum selkie_health health;
     bool is_offered; /* false only during a change, which may be rolled back */
     bool is_in_node, has_record;
-    char *drain; /* the reason; NULL: not drained. Read it with own_instance_drain_reason */
+    bool is_record_pending; /* the store has had no room for it since the agent started */
+    char *drain;            /* the reason; NULL: not drained. Read it with own_instance_drain_reason */
     struct checks checks;
     bool has_stale_checks;      /* `checks` does not follow the description yet */
     json_t *saved_checks;       /* from the previous run, until `checks` has them */
@@ -86,6 +87,10 @@ void own_checks_init_host(struct agent *agent);
 const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]);
 
 enum service_result own_instance_publish_record(struct own_instance *instance, struct error *error);
+
+/* Calls `state_changed` soon, once for many changes. It also retries pending records. */
+void own_instances_defer(struct agent *agent);
+void own_instances_cancel_deferred(struct agent *agent);
 
 /* ---- states.c ---- */
 

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { RETRY_MS = 2000 };
+
 const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]) {
     const struct instance_id *id = &instance->spec.id;
     return selkie_inet_is_unspecified(&id->address) ? id->host : address_text_format_ip(&id->address, text);
@@ -64,7 +66,56 @@ static void free_lists(const struct instance_record *record) {
     free((void *)record->checks);
 }
 
+/* ---- Deferred work ---- */
+
+static void on_deferred(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    struct error ignored;
+    agent->services.state_changed(agent);
+    OWN_INSTANCES_EACH (each, agent) {
+        if (each->is_record_pending && !agent->is_leaving) {
+            (void)own_instance_publish_record(each, &ignored);
+        }
+        if (each->is_record_pending && !agent->is_leaving) {
+            (void)uv_timer_start(timer, on_deferred, RETRY_MS, 0);
+        }
+    }
+}
+
+void own_instances_defer(struct agent *agent) {
+    struct services *services = &agent->services;
+    if (services->timer == NULL) {
+        services->timer = memory_zeroed(1, sizeof *services->timer);
+        (void)uv_timer_init(&agent->loop, services->timer);
+        services->timer->data = agent;
+    }
+    (void)uv_timer_start(services->timer, on_deferred, 0, 0);
+}
+
+static void free_timer(uv_handle_t *timer) {
+    free(timer);
+}
+
+void own_instances_cancel_deferred(struct agent *agent) {
+    if (agent->services.timer != NULL) {
+        uv_close((uv_handle_t *)agent->services.timer, free_timer);
+        agent->services.timer = NULL;
+    }
+}
+
 /* ---- Publishing ---- */
+
+/* A store that others have filled must not keep the agent from starting, or its instances out of member data. The first
+ * call of own_instance_use_checks starts the retries. */
+static void postpone_record(struct own_instance *instance, struct error *problem) {
+    char id[INSTANCE_ID_SIZE];
+    if (!instance->is_record_pending) {
+        log_write(&instance->agent->options.log, SELKIE_LOG_ERROR, "%s: %s. Retrying",
+                  instance_id_format(&instance->spec.id, id), problem->text);
+    }
+    problem->text[0] = '\0';
+    instance->has_record = instance->is_record_pending = true;
+}
 
 static enum service_result publish(struct own_instance *instance, const struct checks *checks, struct error *error) {
     const struct instance_spec *spec = &instance->spec;
@@ -88,7 +139,12 @@ static enum service_result publish(struct own_instance *instance, const struct c
     const int failed = record_publish(instance->agent, &record, error);
     free_lists(&record);
     json_decref(tags);
+    if (failed == SELKIE_NODE_E_KV_FULL && (instance->is_record_pending || !instance->agent->services.is_running)) {
+        postpone_record(instance, error);
+        return SERVICE_OK;
+    }
     instance->has_record |= failed == 0;
+    instance->is_record_pending &= failed != 0;
     return service_result_of(failed);
 }
 

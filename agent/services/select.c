@@ -165,10 +165,16 @@ enum service_result services_drain_selected(struct agent *agent, const struct in
     return result;
 }
 
-bool services_drain(struct agent *agent, const char *instances, bool is_draining, struct error *error) {
-    struct instance_id selector;
-    return services_read_selector(agent, instances, &selector, error) &&
-           services_drain_selected(agent, &selector, is_draining ? "" : NULL, error) == SERVICE_OK;
+bool services_have_record(const struct agent *agent, const struct instance_id *selector) {
+    struct selection selection;
+    struct error ignored;
+    bool has_record = false;
+    (void)select_instances(&selection, agent, selector, &ignored);
+    for (size_t i = 0; i < selection.count; i++) {
+        has_record = has_record || selection.instances[i]->has_record;
+    }
+    selection_free(&selection);
+    return has_record;
 }
 
 void services_recheck_all(struct agent *agent) {

@@ -252,6 +252,7 @@ void services_stop(struct agent *agent) {
     LIST_EACH_SAFE (instance, &agent->services.instances, struct own_instance, link) {
         own_instance_free(instance);
     }
+    own_instances_cancel_deferred(agent);
     json_decref(agent->services.held_states);
     agent->services.held_states = NULL;
 }

@@ -18,6 +18,7 @@ struct services {
     bool is_running;                     /* the agent has started, so checks run and changes are delivered */
     const struct agent_options *options; /* the agent's, or during a reload those that it applies */
     bool has_freed_room;                 /* in member data, for instances that did not fit */
+    uv_timer_t *timer;                   /* for work that own_instances_defer has put off; NULL: not used yet */
     json_t *held_states;                 /* see states.h */
     /* Callbacks of the registry, which depends on this module: */
     void (*state_changed)(struct agent *agent); /* states_describe may have a new result */
@@ -75,11 +76,11 @@ bool services_deregister(struct agent *agent, const struct instance_id *id, stru
 bool services_read_selector(const struct agent *agent, const char *text, struct instance_id *selector,
                             struct error *error);
 
-/* Drains or undrains the instances that the text selects. An instance with checks
- * returns as starting, because its server has probably been restarted since the last check. */
-bool services_drain(struct agent *agent, const char *instances, bool is_draining, struct error *error);
+/* Returns true if a selected instance has a record. */
+bool services_have_record(const struct agent *agent, const struct instance_id *selector);
 
-/* The same with a reason, which may be "". NULL ends the drain. */
+/* Drains the selected instances with a reason, which may be "". NULL ends the drain. An instance with checks then returns
+ * as starting, because its server has probably been restarted since the last check. */
 enum service_result services_drain_selected(struct agent *agent, const struct instance_id *selector, const char *reason,
                                             struct error *error);
 

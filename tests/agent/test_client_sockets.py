@@ -73,7 +73,7 @@ class Rights(Case):
 
     def test_every_other_change_is_refused(self):
         agent = self.serve(other="store-read")
-        allowed = {"register", "drain", "undrain", "deregister"}
+        allowed = {"register", "report", "drain", "undrain", "deregister"}
         for method, path in ROUTES:
             for client in (self.other,) if path in allowed else (self.web, self.other):
                 if method != "GET" and path != "monitor":
@@ -293,7 +293,7 @@ class Conflicts(Case):
         self.assertIn(f"evicting web:1 of the client socket {self.web.socket}", agent.text())
 
     def test_a_change_that_fails_evicts_nothing(self):
-        agent = self.serve("--config", self.configure())
+        agent = self.serve("--config", self.configure(), "--kv", "off")
         self.register(self.web, "web:1")
         request(agent, "POST", "drain", {"service": "web:1"})
         self.configure("service web:1\nservice web:2\nservice zz:1")

@@ -114,7 +114,7 @@ class Instances(unittest.TestCase):
 
         config = self.agents.folder / "agent.conf"
         write(range(1, 41))
-        agent = self.agents.start("--config", config)
+        agent = self.agents.start("--config", config, "--kv", "off")
         self.assertEqual(agent.run("drain", "web:10.0.0.1:80"), (0, "", ""))
         before = states(agent)
         self.assertEqual(len(before), 40)

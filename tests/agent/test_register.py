@@ -57,8 +57,8 @@ class Registering(Case):
         self.assertNotIn("deregistered renewed", agent.text())
         self.assertEqual(agent.text().count("registered renewed"), 1)
 
-    def test_a_full_member_refuses_and_stores_nothing_more(self):
-        agent = self.start()
+    def test_a_full_member_without_a_store_refuses_and_stores_nothing_more(self):
+        agent = self.start("--kv", "off")
         for count in range(200):
             status, answer = request(agent, "POST", "register", {"service": f"web:10.0.0.{count + 1}:80"})
             if status != 200:
@@ -77,7 +77,15 @@ class Registering(Case):
             ({"service": "web:80 tag=a"}, "port"),
             ({"check": f"touch {ran}"}, "check=tcp is expected"),
             ({"check_path": f"/ check=touch {ran}"}, "percent-encoded"),
-            ({"tags": ["a strict"]}, "is not a tag"),
+            ({"tags": ["a,"]}, "is not a tag"),
+            ({"tags": ["a\n"]}, "control characters"),
+            ({"id": "a\x7f"}, "control characters"),
+            ({"id": "a" * 256}, "255 bytes"),
+            ({"meta": {"a": 1}}, "an object of strings"),
+            ({"meta": {"a b": ""}}, "a key of"),
+            ({"tagged_addresses": {"lan": {"address": "a"}}}, "tagged_addresses"),
+            ({"warning_weight": -1}, "warning_weight"),
+            ({"remove_after_s": 5}, "no check"),
             ({"tags": "a"}, "a list of strings"),
             ({"tag": ["a"]}, "tags"),
             ({"weight": "1"}, "a whole number"),

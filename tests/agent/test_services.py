@@ -168,7 +168,7 @@ class Services(unittest.TestCase):
 
     def test_the_number_of_services_is_limited(self):
         many = ",".join(f"{'long-name' * 6}-{i}:80" for i in range(20))
-        code, out, err = _selkie.run("agent", "--bind", "127.0.0.1:0", "--service", many)
+        code, out, err = _selkie.run("agent", "--bind", "127.0.0.1:0", "--kv", "off", "--service", many)
         self.assertEqual((code, out, err.count("\n")), (1, "", 1), err)
         self.assertIn("the limit is 1,000", err)
 

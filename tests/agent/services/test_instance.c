@@ -15,12 +15,15 @@ static void assert_canonical(const char *words, const char *expected) {
     char *canonical = instance_spec_format(&spec);
     assert_string_equal(canonical, expected);
     free(canonical);
+    instance_spec_free(&spec);
 }
 
 static void the_canonical_words_are_read_as_the_same_instance(void **state) {
     static const char *const cases[][2] = {
         {"web:8080", "web:8080"},
         {" Db:172.17.0.2:5432\tstrict ", "Db:172.17.0.2:5432 strict=yes"},
+        {"node_exporter:db-1.example:none id=a check-ttl=5s", "node_exporter:db-1.example:none id=a check-ttl=5s"},
+        {"web:[fd00::2]:none", "web:[fd00::2]:none"},
         {"db:[fd00:0::2]:5432 strict=no", "db:[fd00::2]:5432"},
         {"web:1 tag=a weight=65535 tag=b,A,c check=TCP check-port=2",
          "web:1 tag=a,b,c weight=65535 check=tcp check-port=2"},
@@ -36,19 +39,44 @@ static void the_canonical_words_are_read_as_the_same_instance(void **state) {
     }
 }
 
+static void quoted_values_of_the_settings_stay_as_they_are(void **state) {
+    struct instance_spec spec, again;
+    struct error error;
+    char *line = instance_words_normalize("web : 80 tag=a,b tag='Host(\"x\") , b:1 # =' meta=k=\"it's\" weight=\"2\"");
+    (void)state;
+    assert_true(instance_spec_read(&spec, line, &error));
+    char *canonical = instance_spec_format(&spec);
+    assert_true(instance_spec_read(&again, canonical, &error));
+    char *details = json_dumps(again.details, JSON_COMPACT);
+    assert_string_equal(details, "{\"tags\":[\"a\",\"b\",\"Host(\\\"x\\\") , b:1 # =\"],\"meta\":{\"k\":\"it's\"}}");
+    assert_string_equal(again.tags, "a,b");
+    assert_int_equal(again.weight, 2);
+    free(details);
+    free(canonical);
+    free(line);
+    instance_spec_free(&again);
+    instance_spec_free(&spec);
+}
+
 static void mistakes_are_explained(void **state) {
     static const char *const cases[][2] = {
         {"", "has no port"},
         {"web tag=a", "\"web\" has no port"},
-        {"my_web:80", "\"my_web\" is not a service name"},
+        {"my/web:80", "\"my/web\" is not a service name"},
         {"web:10.0.0.5", "\"10.0.0.5\" is not a port"},
-        {"web:db-1:80", "\"db-1\" is not an IP address"},
+        {"web:10.0.0.256:80", "\"10.0.0.256\" is not a host name or an IP address"},
         {"web:fd00::2:80", "such as 172.17.0.2 or [2001:db8::5]"},
         {"web:0.0.0.0:80", "leave the address out"},
         {"web:10.0.0.5:0", "\"0\" is not a port"},
         {"web:80 tags=a", "did you mean tag?"},
         {"web:80 tag", "tag needs a value"},
-        {"web:80 tag=a.b", "tag: \"a.b\" is not a tag"},
+        {"web:80 tag=a\x7f", "without control characters"},
+        {"web:80 id=a id=b", "id: it is given twice"},
+        {"web:80 meta=a", "KEY=VALUE is expected"},
+        {"web:80 meta=a=1 meta=a=2", "a is given twice"},
+        {"web:none check=tcp", "no port to check"},
+        {"web:80 check=tcp check-https", "needs both"},
+        {"web:80 check-ttl=10ms", "at least 1s"},
         {"web:80 tag=a,", "tag: \"\" is not a tag"},
         {"web:80 weight=0", "weight: "},
         {"web:80 weight=65536", "weight: "},
@@ -79,7 +107,7 @@ static void mistakes_are_explained(void **state) {
 
 static void a_value_cannot_add_words_or_headers(void **state) {
     static const char *const cases[][2] = {
-        {"tag", "a strict"}, {"check-path", "/ strict"}, {"check-path", "/\r\nX: y"}, {"check-host", "a\r\nX: y"}};
+        {"tag", "a\nstrict"}, {"check-path", "/ strict"}, {"check-path", "/\r\nX: y"}, {"check-host", "a\r\nX: y"}};
     struct instance_spec spec;
     struct error error;
     (void)state;
@@ -105,6 +133,7 @@ static void only_the_listed_statuses_are_accepted(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_canonical_words_are_read_as_the_same_instance),
+        cmocka_unit_test(quoted_values_of_the_settings_stay_as_they_are),
         cmocka_unit_test(mistakes_are_explained),
         cmocka_unit_test(a_value_cannot_add_words_or_headers),
         cmocka_unit_test(only_the_listed_statuses_are_accepted),

@@ -1,0 +1,65 @@
+/* Routes that drain and undrain instances. */
+#include "agent/api/clients.h"
+#include "agent/api/requests.h"
+#include "agent/kv/waits.h"
+#include "agent/registry/registry.h"
+
+/* Client sockets leave most of the slots for waiting requests to the operator. */
+enum { CLIENT_WAITS_MAX = 64 };
+
+static void confirm_records(struct agent *agent, struct http_request *request, const char *instances) {
+    if (client_socket_of(request) != NULL && list_length(&agent->kv.waits) >= CLIENT_WAITS_MAX) {
+        respond_error(request, 503, "too many requests are waiting for the store: try again later");
+    } else if (kv_require_store(agent, request) && kv_require_wait_slot(agent, request)) {
+        clients_record_change(agent, requester_of(request), instances);
+        kv_respond_when_confirmed(agent, request, json_object(), 0, selkie_node_kv_is_synced(agent->member.node));
+    }
+}
+
+static void change_drain(struct agent *agent, struct http_request *request, const char *instances, bool is_draining) {
+    struct instance_id selector;
+    struct error error;
+    if (!services_read_selector(agent, instances, &selector, &error) ||
+        services_drain_selected(agent, &selector, is_draining ? "" : NULL, &error) != SERVICE_OK) {
+        respond_error(request, 400, error.text);
+        return;
+    }
+    registry_save_drains(agent);
+    clients_record_change(agent, requester_of(request), instances);
+    json_t *object = json_object();
+    if (services_have_record(agent, &selector)) {
+        json_put(object, "records", json_true());
+    }
+    respond(request, 200, object);
+}
+
+static void drain(struct agent *agent, struct http_request *request, bool is_draining) {
+    static const char *const fields[] = {"service", "confirm", NULL};
+    json_t *body = read_object(request, fields);
+    if (body == NULL) {
+        return;
+    }
+    const char *name = json_string_value(json_object_get(body, "service"));
+    const json_t *confirm = json_object_get(body, "confirm");
+    if (name == NULL) {
+        respond_error(request, 400,
+                      "\"service\" is expected: a service of this member, as NAME, NAME:PORT, NAME:HOST:PORT or id=ID");
+    } else if (confirm != NULL && !json_is_boolean(confirm)) {
+        respond_error(request, 400, "\"confirm\": true or false is expected");
+    } else if (clients_admit_drain(request, name)) {
+        if (json_is_true(confirm)) {
+            confirm_records(agent, request, name);
+        } else {
+            change_drain(agent, request, name, is_draining);
+        }
+    }
+    json_decref(body);
+}
+
+void post_drain(struct agent *agent, struct http_request *request) {
+    drain(agent, request, true);
+}
+
+void post_undrain(struct agent *agent, struct http_request *request) {
+    drain(agent, request, false);
+}
