@@ -46,7 +46,7 @@ class Access(_consul_api.Case):
     def test_nothing_outside_the_anonymous_prefix_is_revealed(self):
         agent = self.start_with_store("--consul-anonymous", "kv:app/", "--consul-anonymous", "kv-write:inbox/")
         self.assertEqual(ask(agent, "kv/app%2Fkey?raw").text, "shown")
-        for path in ("?recurse", "?keys", "app?recurse", "secret/key", "/secret/key", "%2e%2e/kv/secret/key", "inbox/a"):
+        for path in ("?recurse", "?keys", "app?recurse", "secret/key", "/secret/key", "%2e%2e/secret/key", "inbox/a"):
             self.assertEqual(ask(agent, f"kv/{path}").status, 403, path)
         for path in ("app/../secret/key", "app%2F..%2Fsecret%2Fkey", "app/%2e%2e/?recurse", "app/..?keys&separator=/"):
             self.assertEqual(ask(agent, f"kv/{path}")[::2], (404, ""), path)
@@ -87,7 +87,7 @@ class Access(_consul_api.Case):
         for method, path, status, text in 2 * (
             ("PUT", "session/create", 501, "selkie run --leader"),
             ("PUT", "txn", 501, "selkie run --leader"),
-            *(("PUT", f"kv/a?{query}", 501, "selkie run --leader") for query in ("cas=0", "acquire", "flags=0&flags=1")),
+            *(("PUT", f"kv/a?{rest}", 501, "selkie run --leader") for rest in ("cas=0", "acquire", "flags=0&flags=1")),
             ("PUT", "catalog/register", 501, "agent/service/register"),
             ("GET", "acl/tokens", 501, "--consul-token"),
             ("GET", "agent/metrics", 501, "docs/consul-api.md"),

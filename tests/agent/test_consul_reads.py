@@ -36,7 +36,8 @@ class Answers(_consul_api.Case):
         local = self.until(owner, "health/service/wEB", lambda got: got[0]["Checks"][1]["Output"] == "slow")
         self.assertEqual(local.index, remote.index)
         self.assertEqual(ask(owner, "agent/services").json, {"web/1": {**service, "Address": ""}})
-        self.assertEqual(ask(owner, "agent/checks").json, {"service:web/1": {**check, "Output": "slow", "Notes": "note"}})
+        own_check = {**check, "Output": "slow", "Notes": "note"}
+        self.assertEqual(ask(owner, "agent/checks").json, {"service:web/1": own_check})
         prefixed = {f"Service{'Name' if name == 'Service' else name}": value for name, value in service.items()}
         for path, expected in {
             "catalog/services": {"Web": sorted(WEB["Tags"])},
