@@ -31,8 +31,9 @@ void answer_update_hash(struct consul_answer *answer) {
 static void hash_all_bytes(struct consul_answer *answer) {
     answer_update_hash(answer);
     const size_t rest = answer->size - answer->hashed_size;
-    const uint64_t word = rest > 0 ? small_number(answer->bytes + answer->hashed_size, rest) : 0;
-    hash_word(&answer->hash, word | (uint64_t)rest << 56);
+    if (rest > 0) {
+        hash_word(&answer->hash, small_number(answer->bytes + answer->hashed_size, rest) | (uint64_t)rest << 56);
+    }
     answer->hashed_size = answer->size;
 }
 
@@ -51,8 +52,14 @@ uint64_t answer_finish_hash(struct consul_answer *answer) {
 void answer_init(struct consul_answer *answer, const char *path) {
     *answer = (struct consul_answer){.status = 200, .type = "application/json", .hash = sip_start(0, 0)};
     answer_raw(answer, path);
+    answer_replace_bytes(answer, NULL, 0);
+}
+
+void answer_replace_bytes(struct consul_answer *answer, const void *bytes, size_t size) {
     hash_all_bytes(answer);
-    answer->size = answer->hashed_size = 0;
+    answer->size = 0;
+    answer_bytes(answer, bytes, size);
+    answer->hashed_size = answer->size;
 }
 
 /* An answer that does not fit is refused, and must leave the emergency reserve to the agent. */

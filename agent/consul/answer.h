@@ -48,6 +48,9 @@ void answer_number(struct consul_answer *answer, const char *before, uint64_t nu
 /* Like answer_string, for a text that differs between agents, or whose changes must not end a wait. */
 void answer_unhashed_string(struct consul_answer *answer, const char *before, const char *text);
 
+/* Replaces all bytes so far. The hash stays that of the replaced bytes. */
+void answer_replace_bytes(struct consul_answer *answer, const void *bytes, size_t size);
+
 /* Call this before each element of an array or object. It appends a comma, except before the first. */
 void answer_separate(struct consul_answer *answer);
 

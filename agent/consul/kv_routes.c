@@ -46,13 +46,14 @@ static bool step_entry(const struct consul_call *call, void *cursor, struct cons
     (void)cursor;
     if (!selkie_node_kv_get(call->agent->member.node, call->name, &entry) || !is_visible(&entry)) {
         answer->status = 404;
-    } else if (consul_flag(call, "raw")) {
+        return false;
+    }
+    answer_raw(answer, "[");
+    append_entry(answer, &entry);
+    answer_raw(answer, "]");
+    if (consul_flag(call, "raw")) { /* a key has the same index in both forms */
         answer->type = "application/octet-stream";
-        answer_bytes(answer, entry.value, entry.value_size);
-    } else {
-        answer_raw(answer, "[");
-        append_entry(answer, &entry);
-        answer_raw(answer, "]");
+        answer_replace_bytes(answer, entry.value, entry.value_size);
     }
     return false;
 }

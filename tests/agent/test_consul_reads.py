@@ -130,6 +130,7 @@ class Blocking(_consul_api.Case):
         self.put(other, "kv/ab", "unrelated")
         self.put(one, "kv/a", "")
         self.assertEqual(receive(waiter)[::2], (200, ""))
+        self.assertEqual(ask(other, "kv/a?raw").index, ask(one, "kv/a").index)
 
     def test_waiters_are_limited_and_closed_connections_free_their_slots(self):
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
