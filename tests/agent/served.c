@@ -93,6 +93,7 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     served->now = SELKIE_S(1000);
     served->clock = &served->now;
     agent->options.log.level = SELKIE_LOG_ERROR;
+    agent->options.check_every_us = SELKIE_S(10);
     agent->options.kv = (struct kv_settings){.is_on = true, .size = kv_size};
     demand(uv_loop_init(&agent->loop) == 0 && selkie_uv_init(&agent->loop, &agent->member) == 0, "the loop");
     agent->member.data = agent; /* the first field of *served */
