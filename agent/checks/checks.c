@@ -436,6 +436,10 @@ static char *make_id(struct replacement *replacement, const char *given) {
     return memory_copy(id);
 }
 
+static bool is_named_https(const struct check *check) {
+    return check->object != NULL && check->target.uses_tls;
+}
+
 static json_t *copy_object(const json_t *object) {
     json_t *copy = json_deep_copy(object);
     if (copy == NULL) {
@@ -460,11 +464,12 @@ static void add_check(struct replacement *replacement, const char *text, const j
         check->checks = checks;
         check->text = text != NULL ? memory_copy(text) : NULL;
         check->object = text == NULL ? copy_object(object) : NULL;
-        checks->host->named_count += text == NULL;
     }
     list_append(&checks->list, &check->link);
     read_target(check, replacement->set);
     if (!is_kept) {
+        checks->host->named_count += text == NULL;
+        checks->host->named_https_count += is_named_https(check);
         start_check(check, old, replacement->delay_ms);
     } else if (check->phase == CHECK_WAITING) { /* the interval may have changed */
         schedule_next_run(check);
@@ -481,6 +486,7 @@ static void close_checks(struct list *list) {
     for (struct check *check; (check = LIST_POP(list, struct check, link)) != NULL;) {
         check->checks->version++;
         check->checks->host->named_count -= check->object != NULL;
+        check->checks->host->named_https_count -= is_named_https(check);
         check->checks = NULL;
         abort_run(check);
         uv_close((uv_handle_t *)&check->timer, on_closed);
@@ -507,15 +513,18 @@ void checks_replace(struct checks *checks, const struct check_set *set, uint64_t
 
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named,
                   struct error *error) {
-    size_t count = host->named_count + json_array_size(named);
+    const size_t new_https_count = named_checks_count_https(named);
+    size_t count = host->named_count + json_array_size(named), https_count = host->named_https_count + new_https_count;
     for (const struct check *check = NULL; checks != NULL && (check = checks_next(checks, check)) != NULL;) {
         count -= check->object != NULL;
+        https_count -= is_named_https(check);
     }
-    if (count > NAMED_CHECKS_MAX) {
-        return error_set(error, "an agent runs at most %d named checks, and this would make %zu", NAMED_CHECKS_MAX,
-                         count);
+    if (count > NAMED_CHECKS_MAX || https_count > NAMED_HTTPS_MAX) {
+        return error_set(error,
+                         "an agent runs at most %d named checks, %d of them over HTTPS: this would make %zu and %zu",
+                         NAMED_CHECKS_MAX, NAMED_HTTPS_MAX, count, https_count);
     }
-    const char *problem = named_checks_use_tls(named) ? curl_check() : NULL;
+    const char *problem = new_https_count > 0 ? curl_check() : NULL;
     return problem == NULL || error_set(error, "%s", problem);
 }
 

@@ -279,15 +279,14 @@ bool named_checks_validate(json_t *list, struct error *error) {
     return true;
 }
 
-static bool has_target(const json_t *list, bool (*matches)(const struct target *target)) {
+static size_t count_targets(const json_t *list, bool (*matches)(const struct target *target)) {
     struct target target;
     struct error ignored;
+    size_t count = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (named_check_read(&target, json_array_get(list, i), &ignored) && matches(&target)) {
-            return true;
-        }
+        count += named_check_read(&target, json_array_get(list, i), &ignored) && matches(&target);
     }
-    return false;
+    return count;
 }
 
 static bool has_host(const struct target *target) {
@@ -299,9 +298,9 @@ static bool uses_tls(const struct target *target) {
 }
 
 bool named_checks_name_host(const json_t *list) {
-    return has_target(list, has_host);
+    return count_targets(list, has_host) > 0;
 }
 
-bool named_checks_use_tls(const json_t *list) {
-    return has_target(list, uses_tls);
+size_t named_checks_count_https(const json_t *list) {
+    return count_targets(list, uses_tls);
 }

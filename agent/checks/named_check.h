@@ -7,7 +7,8 @@
 #include "agent/checks/target.h"
 #include "cli/json.h"
 
-enum { NAMED_CHECKS_MAX = 1024, CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
+enum { NAMED_CHECKS_MAX = 1024, NAMED_HTTPS_MAX = 128 /* if their servers hang, each keeps a curl running */ };
+enum { CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
 
 /* Validates a list, which may be NULL or null. The result does not depend on the machine; see checks_admit. */
 bool named_checks_validate(json_t *list, struct error *error);
@@ -16,7 +17,7 @@ bool named_checks_validate(json_t *list, struct error *error);
  * connect to the instance. */
 bool named_checks_name_host(const json_t *list);
 
-bool named_checks_use_tls(const json_t *list);
+size_t named_checks_count_https(const json_t *list);
 
 /* Reads one object. The target points into it. */
 bool named_check_read(struct target *target, json_t *object, struct error *error);

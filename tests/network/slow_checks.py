@@ -232,6 +232,15 @@ class Https(Case):
         self.agent.signal(signal.SIGTERM)  # while curl runs
         self.assertEqual(self.agent.exit_code(), 0)
 
+    def test_the_number_of_curl_processes_is_bounded(self):
+        check = {"http": "https://:1/", "every_s": 600}
+        self.start()
+        for _ in range(2):
+            self.register("a", *[check] * 100)
+        self.assertIn("128 of them over HTTPS", self.register("b", *[check] * 29, status=400))
+        self.register("a", check)
+        self.register("b", *[check] * 29)
+
     def test_without_curl_an_https_check_is_refused(self):
         (self.folder / "nsenter").symlink_to(shutil.which("nsenter"))
         self.start(PATH=str(self.folder))
