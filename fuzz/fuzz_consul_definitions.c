@@ -7,8 +7,8 @@
 
 static void must_explain(const json_t *result, const struct error *error) {
     FUZZ_MUST(result != NULL || (error->text[0] != '\0' && strpbrk(error->text, "\n\x1b") == NULL));
-    const char *refusal = result == NULL ? consul_find_refusal(error) : NULL;
-    FUZZ_MUST(refusal == NULL || refusal[0] != '\0');
+    const struct consul_field *refused = result == NULL ? consul_find_refusal(error) : NULL;
+    FUZZ_MUST(refused == NULL || refused->type == CONSUL_REFUSED);
 }
 
 static void must_have_one_kind(const json_t *check) {

@@ -177,6 +177,7 @@ EXEMPT = {
     "src/uv/lookup.c": "names that hosts.c has read",
     "agent/checks/curl.c": "headers that named_check.c has accepted, and the status that curl prints",
     "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",
+    "agent/consul/registration.c:is_default_check_id": "IDs that named_check.c has accepted",
     "agent/api/jobs.c": "bodies that respond.c and record.c parse",
     "agent/jobs/catalog.c": "values that jansson and record.c parse",
     "agent/services/lost.c:has_member_left": "a key that format_key has built",

@@ -91,7 +91,11 @@ static json_t *convert_value(const struct consul_field *field, json_t *value, st
 }
 
 static bool refuse_unknown_field(const char *name, const struct consul_field *fields, struct error *error) {
-    struct suggestion suggestion = suggestion_for(name);
+    char lower[64] = "";
+    for (size_t i = 0; name[i] != '\0' && i + 1 < sizeof lower; i++) {
+        lower[i] = (char)tolower((unsigned char)name[i]);
+    }
+    struct suggestion suggestion = suggestion_for(lower);
     for (; fields->name != NULL; fields++) {
         suggestion_add(&suggestion, fields->name);
     }

@@ -14,10 +14,10 @@ static json_t *translate_body(const struct consul_call *call, json_t *(*translat
     struct error error;
     json_t *body = consul_parse_json(call->request->body, call->request->body_size, &error);
     json_t *translated = body != NULL ? translate(body, &error) : NULL;
-    const char *refusal = translated == NULL ? consul_find_refusal(&error) : NULL;
+    const struct consul_field *refused = translated == NULL ? consul_find_refusal(&error) : NULL;
     json_decref(body);
-    if (refusal != NULL) {
-        consul_refuse(call, 400, refusal, refusal);
+    if (refused != NULL) {
+        consul_refuse(call, 400, refused->name, refused->refusal);
     } else if (translated == NULL) {
         consul_fail(call->request, 400, error.text);
     }

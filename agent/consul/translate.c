@@ -1,6 +1,5 @@
 #include "agent/consul/translate.h"
 
-#include "agent/consul/fields.h"
 #include "base/minmax.h"
 
 #include <ctype.h>
@@ -164,16 +163,17 @@ json_t *consul_parse_json(const char *text, size_t size, struct error *error) {
     return value;
 }
 
-const char *consul_find_refusal(const struct error *error) {
+const struct consul_field *consul_find_refusal(const struct error *error) {
+    static const struct consul_field missing_service = {"service_id", CONSUL_REFUSED, NO_NODE_CHECKS};
     static const struct consul_field *const tables[] = {service_fields, check_fields};
     for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
         for (const struct consul_field *field = tables[i]; field->name != NULL; field++) {
             if (field->refusal != NULL && strstr(error->text, field->refusal) != NULL) {
-                return field->refusal;
+                return field;
             }
         }
     }
-    return strstr(error->text, NO_NODE_CHECKS) != NULL ? NO_NODE_CHECKS : NULL;
+    return strstr(error->text, NO_NODE_CHECKS) != NULL ? &missing_service : NULL;
 }
 
 /* ---- Checks ---- */

@@ -3,8 +3,7 @@
 #ifndef SELKIE_AGENT_CONSUL_TRANSLATE_H
 #define SELKIE_AGENT_CONSUL_TRANSLATE_H
 
-#include "cli/error.h"
-#include "cli/json.h"
+#include "agent/consul/fields.h"
 
 /* Parses JSON. An error never quotes the text, which may hold a token. */
 json_t *consul_parse_json(const char *text, size_t size, struct error *error);
@@ -22,8 +21,8 @@ json_t *consul_translate_update(json_t *update, struct error *error);
  * from text_file_read. */
 json_t *consul_translate_file(const char *text, struct error *error);
 
-/* If an error is about a feature that selkie lacks, returns a static message with the reason. Otherwise NULL. */
-const char *consul_find_refusal(const struct error *error);
+/* If an error is about a feature that selkie lacks, returns the first field with that refusal. Otherwise NULL. */
+const struct consul_field *consul_find_refusal(const struct error *error);
 
 /* Returns the index of the object with this "id" in a list of definitions or checks, or else the size of the list. */
 size_t consul_index_of_id(const json_t *list, const char *id);

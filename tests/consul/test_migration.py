@@ -1,0 +1,146 @@
+"""The migration from Consul and back, and the README's Traefik, as the manual has them. Clients that cannot move."""
+
+import json
+import os
+import pathlib
+import shutil
+import signal
+import unittest
+
+import _lab
+import _manual
+import slow_manual
+
+os.environ["CHECKPOINT_DISABLE"] = "1"  # no update checks
+os.environ["PATH"] = f"{_lab.CONDA}:{os.environ['PATH']}"
+TRAEFIK_OFFLINE = "--global.checknewversion=false --global.sendanonymoususage=false"
+CONSUL = "exec consul agent -data-dir consul -config-dir /etc/consul.d -hcl disable_update_check=true -bind {} {}"
+SELKIE = "exec selkie agent --config /etc/selkie/agent.conf --snapshot $PWD/snapshot --kv-file $PWD/kv"
+
+
+def write(block):
+    path = pathlib.Path(block.path)
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(block)
+
+
+def stop(process):
+    os.killpg(process.pid, signal.SIGTERM)
+    process.wait()
+
+
+class FromConsul(unittest.TestCase):
+    setUp, hosts = slow_manual.Manual.setUp, slow_manual.Manual.hosts
+
+    @_lab.needs("traefik")
+    def test_traefik_of_the_readme_follows_health(self):
+        first, second = self.hosts("host1", "host2")
+        readme = _manual.block("README.md", "selkie agent --key cluster.key --consul-api")
+        agent, traefik, register, curl = readme.commands
+        first.start(agent)
+        second.start_agent("join host1")
+        first.start(f"{traefik} {TRAEFIK_OFFLINE}")
+        server = second.start("echo the shop >index.html; exec python3 -m http.server 8080")
+        second.run(register)
+        second.until(f"{curl} -s", "^the shop$")
+        stop(server)
+        second.until(f"{curl} -s", "404 page not found")
+
+    def start_consul(self, first, second):
+        write(_manual.file("docs/from-consul.md", "/etc/consul.d/web.json"))
+        agents = [
+            first.start(CONSUL.format("10.0.0.5", "-server -bootstrap")),
+            second.start(CONSUL.format("10.0.0.6", "-retry-join host1 -retry-interval 1s")),
+        ]
+        second.until("dig @127.0.0.1 -p 8600 +short web.service.consul | sort", "^10.0.0.5\n10.0.0.6$")
+        return agents
+
+    def move_services_and_dns(self, hosts):
+        write(_manual.file("docs/from-consul.md", "/etc/selkie/agent.conf"))
+        shutil.copy(self.network.key, "/var/lib/selkie/cluster.key")
+        compare = _manual.block("docs/from-consul.md", "diff ")
+        for host in hosts:
+            host.agent = host.start(SELKIE)
+        for host in hosts:
+            host.until("selkie wait --members 2 --synced", "")
+        self.assertFalse(hosts[0].attempt(compare), "the comparison overlooks a missing service")
+        for host in hosts:
+            host.run(_manual.block("docs/from-consul.md", "selkie register"))
+        hosts[0].until(compare, r"\A\Z")
+        write(_manual.file("docs/from-consul.md", "/etc/dnsmasq.d/consul.conf"))
+        pathlib.Path("/etc/resolv.conf").unlink(missing_ok=True)  # in the overlay
+        pathlib.Path("/etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
+        hosts[0].start("exec dnsmasq --no-daemon --no-resolv --conf-file=/etc/dnsmasq.d/consul.conf")
+
+    def assert_resolves(self, host):
+        addresses = 2 * ["10.0.0.5"] + 2 * ["10.0.0.6"]
+        host.until(_manual.block("docs/from-consul.md", "dig "), lambda output: sorted(output.split()) == addresses)
+
+    def move_store(self, first, second):
+        copy = _manual.block("docs/from-consul.md", "(umask 077; consul kv export >")
+        first.run(r"consul kv put app/color blue; consul kv put app/; printf '\0\377' | consul kv put app/bytes -")
+        first.run(copy, "imported 3 entries")
+        first.run("consul kv put -flags 16210313421097356768 semaphore/.lock x")
+        self.assertFalse(first.attempt(copy))
+        self.assertIn("key semaphore/.lock: selkie does not store Consul's flags", first.output)
+        first.run(_manual.block("docs/from-consul.md", "jq -r"), "^semaphore/.lock\nimported 3 entries")
+        second.run(_manual.block("docs/from-consul.md", "export CONSUL_HTTP_ADDR"), "^blue$")
+        second.run("diff <(consul kv export app/) <(consul kv export -http-addr 127.0.0.1:8510 app/)")
+
+    def restart_selkie(self, hosts, extra):
+        settings = _manual.file("docs/from-consul.md", "/etc/selkie/agent.conf")
+        pathlib.Path(settings.path).write_text(settings + extra)
+        for host in hosts:
+            stop(host.agent)
+            host.agent = host.start(SELKIE)
+            host.until("selkie wait --members 2 --synced", "")
+
+    @_lab.needs("consul")
+    def test_the_migration_and_the_way_back(self):
+        hosts = first, second = self.hosts("host1", "host2")
+        for host in hosts:
+            host.start(slow_manual.WEB_SERVER.format(8080))
+        consul_agents = self.start_consul(first, second)
+        self.move_services_and_dns(hosts)
+        self.assert_resolves(first)
+        self.move_store(first, second)
+
+        for agent in reversed(consul_agents):
+            stop(agent)
+        self.restart_selkie(hosts, _manual.block("docs/from-consul.md", "dns 127.0.0.1:8600"))
+        self.assert_resolves(first)
+        second.run("consul kv get app/color; consul kv put app/color green", "^blue$")
+        first.until("consul kv get app/color", "^green$")
+
+        self.restart_selkie(hosts, "")
+        self.start_consul(first, second)
+        first.run("consul kv get app/color", "^blue$")
+        first.run(_manual.block("docs/from-consul.md", "(umask 077; consul kv export -http-addr"))
+        second.run("consul kv get app/color", "^green$")
+
+
+class Refused(_lab.Lab):
+    @_lab.needs("consul")
+    def test_consul_lock_fails_with_the_reason(self):
+        for flags in ((), ("-n", 2)):
+            output = self.here.run("consul", "lock", *flags, "job", "touch ran", status=1)
+            self.assertIn("selkie run --leader", output)
+        self.assertFalse((self.folder / "ran").exists())
+
+    @_lab.needs("vault")
+    def test_the_consul_storage_of_vault_fails_with_the_reason(self):
+        settings = {
+            "storage": {"consul": {"address": _lab.API}},
+            "listener": {"tcp": {"address": "127.0.0.1:8200", "tls_disable": True}},
+            "api_addr": "http://127.0.0.1:8200",
+            "disable_mlock": True,
+        }
+        self.here.start("vault", "server", "-config", self.write("vault.json", json.dumps(settings)))
+        init = json.dumps({"secret_shares": 1, "secret_threshold": 1})
+        response = _lab.until(lambda: self.here.fetch("127.0.0.1:8200", "/v1/sys/init", "PUT", init))
+        self.assertIn("selkie run --leader", response.text)
+        self.assertEqual(self.here.get("kv/?keys"), [])
+
+
+if __name__ == "__main__":
+    _lab.main()
