@@ -27,6 +27,7 @@ struct cached_member {
     const struct catalog_instance **listed;
     char ip[SELKIE_INET_TEXT_SIZE], address_text[SELKIE_INET_TEXT_SIZE];
     uint64_t failed_ms;
+    uint64_t hidden_ms; /* since when member_is_hidden; 0: it is not */
     bool is_recent;     /* it has failed so recently that its instances can be held */
     bool lacks_records; /* it is live, and its records do not match its digest */
     bool is_changed;
@@ -125,12 +126,22 @@ static void update_cached(struct agent *agent, struct cached_member *cached, con
                                 .is_failed = is_failed};
     cached->lacks_records = !is_failed && !member_records_are_complete(agent, found);
     cached->is_changed = false;
+    cached->hidden_ms = 0;
     list_instances(agent, cached);
 }
 
 static bool find_listed(const struct agent *agent, const struct cached_member *cached,
                         struct selkie_node_member *found) {
     return selkie_node_find(agent->member.node, &cached->member.address, found) && found->status != SELKIE_MEMBER_LEFT;
+}
+
+/* Returns true if a member that the node does not list stays as it was, for now. */
+static bool keep_hidden(const struct agent *agent, struct cached_member *cached) {
+    if (cached->buffer == NULL || !member_is_hidden(agent->member.node, &cached->member.address)) {
+        return false;
+    }
+    cached->hidden_ms = cached->hidden_ms != 0 ? cached->hidden_ms : uv_now(&agent->loop);
+    return uv_now(&agent->loop) - cached->hidden_ms < ARRIVAL_MS;
 }
 
 static bool is_recent_failure(const struct agent *agent, const struct cached_member *cached) {
@@ -270,7 +281,7 @@ static void follow_unreported(struct agent *agent, struct service_catalog *catal
     }
     catalog->reviewed_ms = uv_now(&agent->loop);
     LIST_EACH (cached, &catalog->members, struct cached_member, link) {
-        if (cached->member.is_failed &&
+        if ((cached->member.is_failed || cached->hidden_ms != 0) &&
             (!find_listed(agent, cached, &found) || cached->is_recent != is_recent_failure(agent, cached))) {
             cached->is_changed = catalog->is_changed = true;
         }
@@ -286,7 +297,7 @@ static void refresh_catalog(struct agent *agent, struct service_catalog *catalog
     LIST_EACH_SAFE (cached, &catalog->members, struct cached_member, link) {
         if (cached->is_changed && find_listed(agent, cached, &found)) {
             update_cached(agent, cached, &found);
-        } else if (cached->is_changed) {
+        } else if (cached->is_changed && !keep_hidden(agent, cached)) {
             remove_cached(catalog, cached);
         }
     }

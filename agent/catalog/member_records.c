@@ -138,6 +138,13 @@ static void review_vanished(struct member_records *records, const struct selkie_
     }
 }
 
+bool member_is_hidden(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_node_member listed;
+    struct selkie_member member;
+    return !selkie_node_find(node, address, &listed) && selkie_find(selkie_node_engine(node), address, &member) &&
+           member.state != SELKIE_DOWN;
+}
+
 /* Returns true if it has dropped a record. */
 static bool review_stale(const struct agent *agent, struct member_records *records, bool is_thorough) {
     struct selkie_node_member member;
@@ -146,7 +153,8 @@ static bool review_stale(const struct agent *agent, struct member_records *recor
     const bool has_data = is_known && member.status != SELKIE_MEMBER_FAILED && member.name[0] != '\0';
     if (is_known && (member.status == SELKIE_MEMBER_LEFT || (has_data && matches_digest(records, &member)))) {
         remove_stale(records);
-    } else if (is_thorough && count > records->stored_count) {
+    } else if (is_thorough && count > records->stored_count &&
+               !member_is_hidden(agent->member.node, &records->address)) {
         review_vanished(records, is_known ? &member : NULL, uv_now(&agent->loop));
     }
     return records->count != count;

@@ -113,7 +113,8 @@ static char *format_services(const json_t *member) {
     const json_t *service;
     char *text = memory_copy("");
     json_array_foreach(json_object_get(member, "services"), i, service) {
-        const char *name = json_text_of(service, "id"), *state = service_shown_state(service);
+        const char *name = json_text_of(service, json_object_get(service, "endpoint") != NULL ? "endpoint" : "id");
+        const char *state = service_shown_state(service);
         const char *port = strchr(name, ':') == NULL ? strrchr(json_text_of(service, "address"), ':') : NULL;
         memory_append(&text, ", ", name);
         memory_append(&text, "", port != NULL ? port : "");

@@ -180,6 +180,9 @@ static void notify_feeds(const struct agent *agent) {
 }
 
 void kv_feeds_record(struct agent *agent, const struct selkie_kv_entry *entry) {
+    if (record_is_entry(entry)) { /* as in kv_walk_next */
+        return;
+    }
     LIST_EACH (feed, &agent->kv.feeds, struct kv_feed, link) {
         if (feed->state == KV_FEED_RECORDING && strncmp(entry->key, feed->prefix, strlen(feed->prefix)) == 0) {
             feed->needs_notification = true;

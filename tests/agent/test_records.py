@@ -1,5 +1,6 @@
 """Instance records in a cluster of real agents: listings, DNS, targets for Prometheus, and failures."""
 
+import contextlib
 import signal
 import time
 import unittest
@@ -8,6 +9,7 @@ import _agents
 import _certified
 import _dns
 import _jobs
+import _kv
 import _manual
 import _prometheus
 from _agents import request, until
@@ -38,6 +40,18 @@ def states(agent):
     return {name: labels["state"] for name, labels in (targets(agent) or {}).items()}
 
 
+def assert_always_complete(reader, ids, is_done):
+    """Polls until the catalog is available and `is_done` holds."""
+    deadline = time.monotonic() + _agents.DEADLINE
+    while True:
+        listed = targets(reader)
+        assert listed is None or set(listed) == ids, listed
+        if listed is not None and is_done():
+            return
+        assert time.monotonic() < deadline, listed
+        time.sleep(0.005)
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.agents = self.enterContext(_agents.Agents())
@@ -61,7 +75,7 @@ class Listings(Case):
         self.assertEqual(reader.run("wait", "--service", "node_exporter", "--timeout", "60s")[0], 0)
         self.assertIn('passing_instances{service="worker"} 1', reader.run("stats", "--prometheus")[1])
         self.assertIn('instance_state{service="web",id="web/1",state="passing"}', owner.run("stats", "--prometheus")[1])
-        self.assertEqual(reader.run("kv", "list")[1].count("selkie/"), 0)
+        self.assertIn("web:80, worker:none", reader.run("members")[1])
 
         labels = {"service": "web", "id": "web/1", "state": "passing", "member": "m0", "tags": f",{RULE},canary,"}
         labels.update(meta_team_name="a b", member_tag_m0="1", target="127.0.0.1:80")
@@ -70,6 +84,21 @@ class Listings(Case):
         self.assertEqual(request(reader, "GET", "targets?service=web")[0], 400)
         self.assertEqual(owner.run("deregister", "node_exporter")[0], 0)
         until(lambda: set(states(reader)) == {"web/1", "plain:81"}, reader)
+
+    def test_readers_of_the_store_see_no_records(self):
+        owner, _ = _jobs.start_cluster(self.agents, 2, *_jobs.PATIENT)
+        register(owner, "before:none")
+        _kv.put(owner, "z")
+        self.assertEqual(list(_kv.values(owner)), ["z"])
+        with contextlib.closing(_agents.Connection(owner)) as connection:
+            connection.request("GET", "/v1/kv/watch")
+            stream = connection.getresponse()
+            lines = [stream.readline(), stream.readline()]
+            register(owner, "after:none")
+            _kv.put(owner, "zz")
+            while b'"zz"' not in lines[-1]:
+                lines.append(stream.readline())
+        self.assertNotIn(b"selkie/", b"".join(lines))
 
     def test_dns_serves_the_instances_that_do_not_fit_into_member_data(self):
         owner = self.agents.start(*_jobs.PATIENT)
@@ -111,28 +140,17 @@ class Failures(Case):
         flags = "--service", f"{name}:80 id={name} meta=a=b", "--service", f"{name}_x:81 id={name}_x"
         return self.agents.start(*FAST, "--name", name, *flags, join=reader, bind=bind)
 
-    def assert_always_complete(self, reader, ids, is_done):
-        def poll():
-            listed = targets(reader)
-            self.assertTrue(listed is None or set(listed) == ids, listed)
-            return listed is not None and is_done()
-
-        deadline = time.monotonic() + _agents.DEADLINE
-        while not poll():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.002)
-
     def test_a_failed_member_keeps_its_records_until_it_returns_or_is_marked_as_left(self):
         reader = self.agents.start(*FAST)
         owner = self.start_owner(reader, "a")
         address, ids = owner.address, {"a", "a_x"}
         until(lambda: set(states(reader)) == ids, reader)
         owner.signal(signal.SIGKILL)
-        self.assert_always_complete(reader, ids, lambda: set(states(reader).values()) == {"lost"})
+        assert_always_complete(reader, ids, lambda: set(states(reader).values()) == {"lost"})
         self.assertEqual(set(services(reader, "lost")), {"a:80", "a_x:81"})
 
         owner = self.start_owner(reader, "a", address)
-        self.assert_always_complete(reader, ids, lambda: set(states(reader).values()) == {"passing"})
+        assert_always_complete(reader, ids, lambda: set(states(reader).values()) == {"passing"})
         until(lambda: not services(reader, "lost"), reader)
         owner.signal(signal.SIGKILL)
         until(lambda: reader.members()[address] == "failed", reader)
@@ -155,7 +173,7 @@ class Failures(Case):
             register(seed, f"web_{number}:80", id=str(number), tags=["x" * 1000 + "="])
         for _ in range(3):
             reader = self.agents.start(*_jobs.PATIENT, join=seed)
-            self.assert_always_complete(reader, set(map(str, range(300))), lambda: True)
+            assert_always_complete(reader, set(map(str, range(300))), lambda: True)
         without_store = self.agents.start(*_jobs.PATIENT, "--kv", "off", join=seed)
         until(lambda: "has no store" in str(request(without_store, "GET", "targets")), without_store)
 
@@ -184,6 +202,18 @@ class Failures(Case):
 
 
 class Credentials(_certified.CertifiedCase):
+    def test_a_member_that_restarts_never_lacks_its_instances(self):
+        reader = self.start("reader", "store-read")
+        flags, address = ("--service", "web:80 id=a meta=a=b", "--service", "web:db.example.com:81 id=b"), "127.0.0.1:0"
+        for restarts in range(3):
+            run = "--tag", f"weight={restarts}"
+            web = self.start("web", "service:web,store-read", *flags, *run, join=reader, bind=address)
+            address = web.address
+            until(lambda: restarts > 0 or len(states(reader)) == 2, reader)
+            assert_always_complete(reader, {"a", "b"}, lambda: f"_weight': '{restarts}'" in str(targets(reader)))
+            web.signal(signal.SIGKILL)
+            web.exit_code()
+
     def test_a_record_needs_the_store_and_the_right_to_its_service(self):
         reader = self.start("reader", "store-read")
         web = self.start("web", "service:web,store-read", join=reader)
