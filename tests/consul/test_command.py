@@ -122,7 +122,7 @@ class Balanced(Case):
         self.third.start_agent(*self.flags_of(self.third))
         self.expect(["app/a"], lambda: self.third.get("kv/?keys"))
         self.change_values(key, "defdefd")
-        time.sleep(3)  # a busy loop would make thousands of requests
+        time.sleep(3)  # a busy loop would make hundreds of requests
         self.assertLess(self.requests(), 100)
 
 
