@@ -115,7 +115,8 @@ static const char *or_empty(const char *text) {
 /* Only the agent that runs a check knows its notes and its output. */
 void consul_write_check(struct consul_answer *answer, const char *before, const char *node,
                         const struct instance_record *service, const struct consul_check *check) {
-    static const struct instance_record none = {.id = "", .service = ""};
+    static const char *const no_tags[] = {""};
+    static const struct instance_record none = {.id = "", .service = "", .tags = no_tags};
     service = service != NULL ? service : &none;
     answer_raw(answer, before);
     answer_string(answer, "{\"Node\":", node);
