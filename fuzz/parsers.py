@@ -181,6 +181,7 @@ EXEMPT = {
     "agent/api/jobs.c": "bodies that respond.c and record.c parse",
     "agent/jobs/catalog.c": "values that jansson and record.c parse",
     "agent/services/lost.c:has_member_left": "a key that format_key has built",
+    "agent/api/drain.c": "bodies that respond.c and instance_id.c parse",
     "agent/api/register.c": "bodies that respond.c and definition.c parse",
     "agent/client/client.c": "responses of the local agent",
     "agent/supervisor/executable.c": "PATH, and the name and first line of a program that the user has told us to run",

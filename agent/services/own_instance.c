@@ -228,6 +228,39 @@ static void shrink_entry(const struct agent *agent, const struct instance_id *en
     }
 }
 
+/* ---- The record ---- */
+
+/* A check is reported by its ID alone. A client socket cannot hold an ID against the operator. */
+static bool claim_check_id(const struct own_instance *instance, const char *check_id, struct error *error) {
+    char id[INSTANCE_ID_SIZE];
+    OWN_INSTANCES_EACH (other, instance->agent) {
+        if (other != instance && other->is_offered && checks_find(&other->checks, check_id) != NULL) {
+            return other->origin == ORIGIN_CLIENT && instance->origin != ORIGIN_CLIENT
+                       ? own_instance_withdraw(other, error)
+                       : error_set(error, "the instance %s has a check with the ID %s already",
+                                   instance_id_format(&other->spec.id, id), check_id);
+        }
+    }
+    return true;
+}
+
+/* The running checks change only when a change has succeeded, but its record must list the new ones from the start:
+ * without them, the instance would pass, and the store might have no room for them later. */
+static enum service_result publish_record(struct own_instance *instance, struct error *error) {
+    if (!instance->has_stale_checks) {
+        return own_instance_write_record(instance, &instance->checks, error);
+    }
+    struct checks planned = {.host = instance->checks.host, .context = instance};
+    bool good = true;
+    own_instance_fill_checks(instance, &planned, 0);
+    for (const struct check *check = NULL; good && (check = checks_next(&planned, check)) != NULL;) {
+        good = claim_check_id(instance, check_describe(check).id, error);
+    }
+    const enum service_result result = good ? own_instance_write_record(instance, &planned, error) : SERVICE_INVALID;
+    checks_stop(&planned);
+    return result;
+}
+
 /* ---- Offering ---- */
 
 /* An election reads the health of its service from member data. */
@@ -250,7 +283,7 @@ static bool leave_out_last(struct agent *agent, bool is_for_client) {
         const bool yields = !must_be_in_node(each) && (!is_for_client || each->origin == ORIGIN_CLIENT);
         last = each->is_in_node && yields ? each : last;
     }
-    if (last == NULL || own_instance_publish_record(last, &ignored) != SERVICE_OK) {
+    if (last == NULL || publish_record(last, &ignored) != SERVICE_OK) {
         return false;
     }
     last->is_in_node = false;
@@ -278,9 +311,9 @@ static enum service_result enter(struct own_instance *instance, bool had_entry, 
     const struct agent *agent = instance->agent;
     const struct instance_id *id = &instance->spec.id;
     struct own_instance *other = instance->is_in_node ? find_in_entry(agent, id, instance) : NULL;
-    enum service_result result = needs_record(instance) ? own_instance_publish_record(instance, error) : SERVICE_OK;
+    enum service_result result = needs_record(instance) ? publish_record(instance, error) : SERVICE_OK;
     if (result == SERVICE_OK && other != NULL && !other->has_record) {
-        result = own_instance_publish_record(other, error);
+        result = publish_record(other, error);
     }
     if (result != SERVICE_OK || !instance->is_in_node) {
         return result;
@@ -288,14 +321,14 @@ static enum service_result enter(struct own_instance *instance, bool had_entry, 
     const int failed = update_entry(agent, id, !had_entry && other == NULL);
     if (failed == SELKIE_NODE_E_TOO_LARGE && !must_be_in_node(instance)) {
         instance->is_in_node = false;
-        result = own_instance_publish_record(instance, error);
+        result = publish_record(instance, error);
         if (result == SERVICE_OK || result == SERVICE_STORE_FULL) {
             return result;
         }
     }
     if (failed == 0 && instance->drain == NULL && !instance_id_is_name(id) && is_entry_drained(agent, id)) {
         own_instance_set_drain(instance, "");
-        return instance->has_record ? own_instance_publish_record(instance, error) : SERVICE_OK;
+        return instance->has_record ? publish_record(instance, error) : SERVICE_OK;
     }
     return explain(agent, id, failed, error);
 }
@@ -321,7 +354,7 @@ static void undo_offer(struct own_instance *instance, const struct own_instance 
     instance->has_record = before->has_record;
     instance->has_stale_checks = before->has_stale_checks;
     if (instance->has_record) {
-        (void)own_instance_publish_record(instance, &ignored);
+        (void)publish_record(instance, &ignored);
     }
 }
 
@@ -366,7 +399,7 @@ bool own_instance_withdraw(struct own_instance *instance, struct error *error) {
 
 /* Member data does not wait for the record, so a problem of the store cannot keep a failing instance in DNS. */
 bool own_instance_publish(struct own_instance *instance, struct error *error) {
-    const bool good = !instance->has_record || own_instance_publish_record(instance, error) == SERVICE_OK;
+    const bool good = !instance->has_record || publish_record(instance, error) == SERVICE_OK;
     const int failed = instance->is_in_node ? update_entry(instance->agent, &instance->spec.id, false) : 0;
     return explain(instance->agent, &instance->spec.id, failed, error) == SERVICE_OK && good;
 }

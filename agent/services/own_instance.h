@@ -68,10 +68,12 @@ bool own_instance_publish(struct own_instance *instance, struct error *error);
 /* Moves instances that did not fit into member data, as far as there is room now. */
 void own_instances_fill_node(struct agent *agent);
 
-/* ---- own_checks.c ---- */
+/* ---- own_check_set.c ---- */
 
 /* Makes `checks` those of the description. New checks first run after `delay_ms`. */
 void own_instance_fill_checks(struct own_instance *instance, struct checks *checks, uint64_t delay_ms);
+
+/* ---- own_checks.c ---- */
 
 /* Runs the checks of the description, and publishes the result. */
 void own_instance_use_checks(struct own_instance *instance, uint64_t delay_ms);
@@ -86,7 +88,8 @@ void own_checks_init_host(struct agent *agent);
 /* Returns the host as a record has it. */
 const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]);
 
-enum service_result own_instance_publish_record(struct own_instance *instance, struct error *error);
+/* Publishes the record with these checks. */
+enum service_result own_instance_write_record(struct own_instance *instance, const struct checks *checks, struct error *error);
 
 /* Calls `state_changed` soon, once for many changes. It also retries pending records. */
 void own_instances_defer(struct agent *agent);

@@ -74,7 +74,7 @@ static void on_deferred(uv_timer_t *timer) {
     agent->services.state_changed(agent);
     OWN_INSTANCES_EACH (each, agent) {
         if (each->is_record_pending && !agent->is_leaving) {
-            (void)own_instance_publish_record(each, &ignored);
+            (void)own_instance_write_record(each, &each->checks, &ignored);
         }
         if (each->is_record_pending && !agent->is_leaving) {
             (void)uv_timer_start(timer, on_deferred, RETRY_MS, 0);
@@ -117,7 +117,7 @@ static void postpone_record(struct own_instance *instance, struct error *problem
     instance->has_record = instance->is_record_pending = true;
 }
 
-static enum service_result publish(struct own_instance *instance, const struct checks *checks, struct error *error) {
+enum service_result own_instance_write_record(struct own_instance *instance, const struct checks *checks, struct error *error) {
     const struct instance_spec *spec = &instance->spec;
     char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
     json_t *tags = instance_spec_tags(spec);
@@ -146,35 +146,4 @@ static enum service_result publish(struct own_instance *instance, const struct c
     instance->has_record |= failed == 0;
     instance->is_record_pending &= failed != 0;
     return service_result_of(failed);
-}
-
-/* A check is reported by its ID alone. A client socket cannot hold an ID against the operator. */
-static bool claim_check_id(const struct own_instance *instance, const char *check_id, struct error *error) {
-    char id[INSTANCE_ID_SIZE];
-    OWN_INSTANCES_EACH (other, instance->agent) {
-        if (other != instance && other->is_offered && checks_find(&other->checks, check_id) != NULL) {
-            return other->origin == ORIGIN_CLIENT && instance->origin != ORIGIN_CLIENT
-                       ? own_instance_withdraw(other, error)
-                       : error_set(error, "the instance %s has a check with the ID %s already",
-                                   instance_id_format(&other->spec.id, id), check_id);
-        }
-    }
-    return true;
-}
-
-/* The running checks change only when a change has succeeded, but its record must list the new ones from the start:
- * without them, the instance would pass, and the store might have no room for them later. */
-enum service_result own_instance_publish_record(struct own_instance *instance, struct error *error) {
-    if (!instance->has_stale_checks) {
-        return publish(instance, &instance->checks, error);
-    }
-    struct checks planned = {.host = instance->checks.host, .context = instance};
-    bool good = true;
-    own_instance_fill_checks(instance, &planned, 0);
-    for (const struct check *check = NULL; good && (check = checks_next(&planned, check)) != NULL;) {
-        good = claim_check_id(instance, check_describe(check).id, error);
-    }
-    const enum service_result result = good ? publish(instance, &planned, error) : SERVICE_INVALID;
-    checks_stop(&planned);
-    return result;
 }
