@@ -17,6 +17,7 @@ struct registration {
     struct list_link link;
     struct agent *agent;
     struct definition definition;
+    json_t *entry;               /* for the file, which is written whole at each change */
     bool is_offered;             /* false: it could not be restored, but stays in the file for the next start */
     uint64_t expires_ms;         /* in loop time; only with a TTL */
     struct http_request *stream; /* of an attached registration, until it ends */
@@ -87,9 +88,17 @@ static struct registration *put_registration(struct agent *agent, const struct d
     instance_spec_free(&registration->definition.spec);
     registration->definition = *definition;
     registration->definition.spec = instance_spec_copy(&definition->spec);
+    json_decref(registration->entry);
+    registration->entry = registry_file_entry(definition);
     registration->is_offered = is_offered;
     registration->expires_ms = uv_now(&agent->loop) + definition->ttl_us / 1000;
     return registration;
+}
+
+static void free_registration(struct registration *registration) {
+    instance_spec_free(&registration->definition.spec);
+    json_decref(registration->entry);
+    free(registration);
 }
 
 static void remove_registration(struct registration *registration, const char *why) {
@@ -102,8 +111,7 @@ static void remove_registration(struct registration *registration, const char *w
     if (registration->is_offered && !services_deregister(agent, id, &error) && !agent->is_leaving) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot remove %s: %s", text, error.text);
     }
-    instance_spec_free(&registration->definition.spec);
-    free(registration);
+    free_registration(registration);
     registry_save_drains(agent);
 }
 
@@ -114,18 +122,18 @@ static void save(const struct registry *registry) {
     json_t *entries = json_array();
     LIST_EACH (each, &registry->registrations, const struct registration, link) {
         if (!each->definition.is_attached) {
-            json_append(entries, registry_file_entry(&each->definition));
+            json_append(entries, json_incref(each->entry));
         }
     }
     writer_set(registry->writer, registry_file_format(entries, registry->saved_drains, registry->saved_states));
 }
 
-/* A leaving node keeps its instances, so the file keeps their drains. */
-void registry_save_drains(struct agent *agent) {
+/* A leaving node keeps its instances, so the file keeps their drains. Returns true if the file must be saved. */
+static bool update_drains(struct agent *agent) {
     struct registry *registry = agent->registry;
     char id[INSTANCE_ID_SIZE];
     if (registry == NULL || agent->is_leaving) {
-        return;
+        return false;
     }
     json_t *drains = json_array(), *before = registry->saved_drains;
     LIST_EACH (each, &registry->registrations, const struct registration, link) {
@@ -142,10 +150,15 @@ void registry_save_drains(struct agent *agent) {
                                 !json_equal(states, registry->saved_states);
     json_decref(registry->saved_states);
     registry->saved_states = states;
-    if (has_new_states || (json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before))) {
-        save(registry);
-    }
+    const bool has_new_drains = json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before);
     json_decref(before);
+    return has_new_states || has_new_drains;
+}
+
+void registry_save_drains(struct agent *agent) {
+    if (update_drains(agent)) {
+        save(agent->registry);
+    }
 }
 
 /* Each lost instance is an entry of the store, which a client must not be able to fill. */
@@ -343,14 +356,14 @@ enum service_result registry_add(struct agent *agent, const struct definition *d
     registry_remove_evicted(agent);
     *is_renewal = old != NULL && old->is_offered && is_same_definition(&old->definition, definition);
     struct registration *registration = put_registration(agent, definition, true);
-    registry_save_drains(agent);
+    if (update_drains(agent) || (!definition->is_attached && !*is_renewal)) {
+        save(registry);
+    }
     if (!*is_renewal) {
         log_write(&agent->options.log, SELKIE_LOG_INFO, "registered %s", id);
     }
     if (definition->is_attached) {
         begin_stream(registration, request);
-    } else if (!*is_renewal) {
-        save(registry);
     }
     schedule_expiry(registry);
     return SERVICE_OK;
@@ -496,8 +509,7 @@ void registry_stop(struct agent *agent) {
         if (each->stream != NULL) {
             http_end_lines(each->stream);
         }
-        instance_spec_free(&each->definition.spec);
-        free(each);
+        free_registration(each);
     }
     if (registry->writer != NULL) {
         writer_close(registry->writer);

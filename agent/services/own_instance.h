@@ -89,7 +89,8 @@ void own_checks_init_host(struct agent *agent);
 const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]);
 
 /* Publishes the record with these checks. */
-enum service_result own_instance_write_record(struct own_instance *instance, const struct checks *checks, struct error *error);
+enum service_result own_instance_write_record(struct own_instance *instance, const struct checks *checks,
+                                              struct error *error);
 
 /* Calls `state_changed` soon, once for many changes. It also retries pending records. */
 void own_instances_defer(struct agent *agent);

@@ -117,7 +117,8 @@ static void postpone_record(struct own_instance *instance, struct error *problem
     instance->has_record = instance->is_record_pending = true;
 }
 
-enum service_result own_instance_write_record(struct own_instance *instance, const struct checks *checks, struct error *error) {
+enum service_result own_instance_write_record(struct own_instance *instance, const struct checks *checks,
+                                              struct error *error) {
     const struct instance_spec *spec = &instance->spec;
     char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
     json_t *tags = instance_spec_tags(spec);
