@@ -107,6 +107,19 @@ static bool has_changed(const struct selkie_node_instance *before, const struct 
 
 static const struct selkie_node_member no_services = {.tags = ""};
 
+/* Takes linear time, unlike the search for differences. */
+static bool have_same_services(const struct selkie_node_member *before, const struct selkie_node_member *after) {
+    struct selkie_cursor before_cursor = {0}, after_cursor = {0};
+    struct selkie_node_instance old, new;
+    while (selkie_node_next_instance(before, &before_cursor, &old)) {
+        if (!selkie_node_next_instance(after, &after_cursor, &new) || !instance_is_same(&old, &new) ||
+            has_changed(&old, &new)) {
+            return false;
+        }
+    }
+    return !selkie_node_next_instance(after, &after_cursor, &new);
+}
+
 /* Delivers the differences between two lists of instances of `member`. Removals come first: when a port changes, a
  * consumer that keys by the name of the service must end up with the new instance. */
 static void compare_services(const struct change_context *to, const struct selkie_node_member *before,
@@ -114,6 +127,9 @@ static void compare_services(const struct change_context *to, const struct selki
     struct service_change change = {.is_gone = true};
     struct selkie_node_instance other;
     struct selkie_cursor cursor = {0};
+    if (have_same_services(before, after)) {
+        return;
+    }
     while (selkie_node_next_instance(before, &cursor, &change.instance)) {
         if (!find_instance(after, &change.instance, &other)) {
             to->deliver(to->context, SELKIE_NODE_SERVICES, member, &change);
