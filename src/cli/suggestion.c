@@ -59,7 +59,7 @@ bool suggestion_complete(const struct suggestion *suggestion, const char *dashes
 
 bool suggestion_refuse(const char *what, const char *name, const char *const *names, struct error *error) {
     struct suggestion suggestion = suggestion_for(name);
-    char all[200] = "there are ";
+    char all[sizeof error->text] = "there are ";
     for (size_t i = 0; names[i] != NULL; i++) {
         size_t length = strlen(all);
         suggestion_add(&suggestion, names[i]);

@@ -4,6 +4,7 @@
 #include "agent/api/api.h"
 #include "agent/http/control_socket.h"
 #include "agent/leave.h"
+#include "agent/registry/registry.h"
 #include "agent/reserve.h"
 
 #include <errno.h>
@@ -99,6 +100,11 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     agent->member.data = agent; /* the first field of *served */
     history_init(&agent->history);
     start_node(served);
+    struct error error;
+    registry_take_drains(agent);
+    demand(services_change(agent, &agent->options, &error), "the services");
+    demand(uv_loop_init(&served->check_loop) == 0, "the loop of the checks");
+    agent->services.check_host.loop = &served->check_loop;
     serve(served);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         (void)uv_signal_init(&agent->loop, &agent->signals[i]);
@@ -132,6 +138,8 @@ void served_free(struct served *served) {
     pass_time(served, SELKIE_S(10));
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
     demand(uv_loop_close(&agent->loop) == 0, "a handle is still open");
+    (void)uv_run(&served->check_loop, UV_RUN_NOWAIT); /* all checks are closing by now */
+    demand(uv_loop_close(&served->check_loop) == 0, "a check is still open");
     demand(list_is_empty(&agent->queries) && list_is_empty(&agent->monitors) && agent->leave_request_count == 0,
            "a request is left");
     json_decref(agent->kv.owner_names); /* as the agent does when its loop has ended */

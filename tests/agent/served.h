@@ -9,7 +9,8 @@ enum { SERVED_CLIENTS = 16 };
 
 struct served {
     struct agent agent;
-    uint64_t now; /* of the node */
+    uv_loop_t check_loop; /* it does not run, so that no check connects to an address from a fuzzer's input */
+    uint64_t now;         /* of the node */
     /* A test may give the node a network and its clock, instead of `now`. */
     void (*send)(const struct selkie_inet *to, const void *bytes, size_t size);
     const uint64_t *clock;

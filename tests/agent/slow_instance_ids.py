@@ -203,7 +203,7 @@ class Lifetimes(Case):
         agent = self.start()
         self.register(agent, "web:80", check_ttl_s=600, remove_after_s=1)
         self.succeed(agent, "report", "web", "failing")
-        until(lambda: not instances(agent) and not self.stored(), agent)
+        until(lambda: not instances(agent) and not json.loads(self.file.read_text())["registrations"], agent)
         lost = request(agent, "GET", "services")[1]["lost"]
         self.assertEqual([instance["cause"] for instance in lost], ["check-failed"])
 
