@@ -2,16 +2,17 @@
 
 import json
 from collections.abc import Iterator
+from typing import Any
 
 TTL = {"ttl": "10s"}
 HTTPS = {"HTTP": "https://db.example/x", "Method": "HEAD", "Header": {"A": ["b"]}, "TLSSkipVerify": True}
-GOOD_FIELDS: list[dict[str, object]] = [
+GOOD_FIELDS: list[Any] = [
     {"id": "a/1", "port": "80", "address": "::1", "tags": ["a=b"], "meta": {"k": "v"}, "enable_tag_override": True},
     {"Weights": {"Passing": 2}, "TaggedAddresses": {"lan": {"Address": "10.0.0.1", "Port": 1}}, "token": "t"},
     {"Check": HTTPS, "Checks": [None, {}, {"TCP": ":1", "Interval": 10**8, "Timeout": "0s"}], "Proxy": {"A": {}}},
     {"check": {**TTL, "notes": "n", "status": "passing", "deregister_critical_service_after": "1s"}},
 ]
-WRONG_FIELDS: list[dict[str, object]] = [
+WRONG_FIELDS: list[Any] = [
     *({field: 1.5} for field in ("id", "port", "tags", "meta", "enable_tag_override", "check", "kind", "prot")),
     *({"check": check} for check in ({"args": ["x"]}, {"ttl": 5}, {"ttl": "x"}, {"notes": "n"}, [1])),
     {"checks": 2 * [{"id": "a", **TTL}]},

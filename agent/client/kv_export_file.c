@@ -62,9 +62,8 @@ static bool convert_consul_entry(json_t *entry, struct error *error) {
         return true;
     }
     if (!json_is_number(flags) || json_number_value(flags) != 0) {
-        return error_set(error,
-                         "selkie does not store Consul's flags, and these are not 0: remove the entry if it is a "
-                         "lock, or else set its \"flags\" to 0");
+        return error_set(error, "selkie does not store Consul's flags, so 0 is expected: remove the entry if it is a "
+                                "lock, or else set its \"flags\" to 0");
     }
     if (value != NULL) {
         json_put(entry, "value_base64", json_is_null(value) ? json_string("") : json_incref(value));
