@@ -38,7 +38,8 @@ OTHERS: list[object] = [
 
 def definitions() -> Iterator[tuple[str, bytes]]:
     for number, fields in enumerate(GOOD_FIELDS + WRONG_FIELDS):
-        yield f"service-{number}", json.dumps({"name": "a", **fields}).encode()
+        service: dict[str, Any] = {"name": "a"}
+        yield f"service-{number}", json.dumps(service | fields).encode()
     for number, other in enumerate(OTHERS):
         yield f"other-{number}", json.dumps(other).encode()
     yield "not-json", b' \0# web\nservice {\n}\0service:\n  name: a\0{"a" 1}\0[1, ]\0{"'
