@@ -115,9 +115,6 @@ static const char *or_empty(const char *text) {
 /* Only the agent that runs a check knows its notes and its output. */
 void consul_write_check(struct consul_answer *answer, const char *before, const char *node,
                         const struct instance_record *service, const struct consul_check *check) {
-    static const char *const no_tags[] = {""};
-    static const struct instance_record none = {.id = "", .service = "", .tags = no_tags};
-    service = service != NULL ? service : &none;
     answer_raw(answer, before);
     answer_string(answer, "{\"Node\":", node);
     answer_string(answer, ",\"CheckID\":", check->id);
@@ -126,6 +123,10 @@ void consul_write_check(struct consul_answer *answer, const char *before, const 
     answer_unhashed_string(answer, ",\"Notes\":", or_empty(check->notes));
     answer_unhashed_string(answer, ",\"Output\":", or_empty(check->output));
     answer_string(answer, ",\"Type\":", or_empty(check->type));
+    if (service == NULL) {
+        answer_raw(answer, ",\"ServiceID\":\"\",\"ServiceName\":\"\",\"ServiceTags\":[]}");
+        return;
+    }
     answer_string(answer, ",\"ServiceID\":", service->id);
     answer_string(answer, ",\"ServiceName\":", service->service);
     consul_write_tags(answer, ",\"ServiceTags\":", service->tags, count_repeated_tags(service));
