@@ -4,8 +4,8 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
-TTL = {"ttl": "10s"}
-HTTPS = {"HTTP": "https://db.example/x", "Method": "HEAD", "Header": {"A": ["b"]}, "TLSSkipVerify": True}
+TTL: dict[str, Any] = {"ttl": "10s"}
+HTTPS: dict[str, Any] = {"HTTP": "https://db/x", "Method": "HEAD", "Header": {"A": ["b"]}, "TLSSkipVerify": True}
 GOOD_FIELDS: list[Any] = [
     {"id": "a/1", "port": "80", "address": "::1", "tags": ["a=b"], "meta": {"k": "v"}, "enable_tag_override": True},
     {"Weights": {"Passing": 2}, "TaggedAddresses": {"lan": {"Address": "10.0.0.1", "Port": 1}}, "token": "t"},
@@ -25,7 +25,7 @@ WRONG_FIELDS: list[Any] = [
     {"weights": {"passing": "x"}},
     {"tagged_addresses": {"lan": 1}},
 ]
-OTHERS: list[object] = [
+OTHERS: list[Any] = [
     {"services": [{"name": "a"}], "checks": [{"name": "c", "service_id": "a", **TTL}], "datacenter": "dc1"},
     {"service": {"name": "a"}, "check": {"name": "c", "service_id": "b", **TTL}},
     {"service": {"name": "a"}, "check": {"name": "c", **TTL}},
@@ -38,8 +38,7 @@ OTHERS: list[object] = [
 
 def definitions() -> Iterator[tuple[str, bytes]]:
     for number, fields in enumerate(GOOD_FIELDS + WRONG_FIELDS):
-        service: dict[str, Any] = {"name": "a"}
-        yield f"service-{number}", json.dumps(service | fields).encode()
+        yield f"service-{number}", json.dumps({"name": "a", **fields}).encode()
     for number, other in enumerate(OTHERS):
         yield f"other-{number}", json.dumps(other).encode()
     yield "not-json", b' \0# web\nservice {\n}\0service:\n  name: a\0{"a" 1}\0[1, ]\0{"'
