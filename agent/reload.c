@@ -1,12 +1,12 @@
 #include "agent/reload.h"
 
+#include "agent/base/text_list.h"
 #include "agent/consul/consul.h"
 #include "agent/dependents.h"
 #include "agent/dns/dns.h"
 #include "agent/own_member.h"
 #include "agent/registry/registry.h"
 #include "agent/rights.h"
-#include "agent/serve.h"
 #include "agent/settings/credential.h"
 #include "agent/settings/member.h"
 #include "agent/settings/programs.h"
@@ -214,6 +214,30 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     return good;
 }
 
+/* ---- Access over TCP ---- */
+
+static void abort_pending(struct http_listener *listeners, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        if (listeners[i].has_server) {
+            http_server_abort_pending(&listeners[i].server);
+        }
+    }
+}
+
+/* Every pending request was authorized by the old rules. /metrics and /healthz need no token, but a scrape of a large
+ * cluster may be aborted, too. */
+static void change_access(struct agent *agent, const struct agent_options *options, const struct http_tokens *tokens) {
+    const struct http_tokens *old = &agent->http_tokens;
+    if (strcmp(old->full, tokens->full) != 0 || strcmp(old->view, tokens->view) != 0) {
+        abort_pending(agent->http_listeners, agent->http_listener_count);
+    }
+    if (strcmp(old->consul, tokens->consul) != 0 ||
+        !tag_text_equal(agent->options.consul.anonymous, options->consul.anonymous)) {
+        abort_pending(agent->consul_listeners, agent->consul_listener_count);
+    }
+    agent->http_tokens = *tokens;
+}
+
 /* ---- Reloading ---- */
 
 /* Lists the changed settings that need a restart. */
@@ -255,7 +279,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         waiting = list_waiting(agent, options);
         agent->is_store_waiting = options->kv.is_on && !agent->options.kv.is_on;
         agent_options_keep(options, &agent->options);
-        serve_change_access(agent, options, &http_tokens);
+        change_access(agent, options, &http_tokens);
         agent->options = *options;
         consul_notify_catalog(agent);
         handlers_use_settings(agent);

@@ -3,14 +3,12 @@
 #include "agent/api/api.h"
 #include "agent/api/audit.h"
 #include "agent/base/systemd.h"
-#include "agent/base/text_list.h"
 #include "agent/consul/consul.h"
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
 #include "agent/settings/address_text.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -141,10 +139,10 @@ static bool start_listeners(struct agent *agent, const struct listener_setting *
     return good;
 }
 
-static void for_each_server(struct http_listener *listeners, size_t count, void (*action)(struct http_server *server)) {
+static void stop_listeners(struct http_listener *listeners, size_t count) {
     for (size_t i = 0; i < count; i++) {
         if (listeners[i].has_server) {
-            action(&listeners[i].server);
+            http_server_stop(&listeners[i].server);
         }
     }
 }
@@ -180,20 +178,6 @@ static bool serve_http(struct agent *agent, struct error *error) {
            start_listeners(agent, &consul, agent->consul_listeners, &agent->consul_listener_count, error);
 }
 
-/* Every pending request was authorized by the old rules. /metrics and /healthz need no token, but a scrape of a large
- * cluster may be aborted, too. */
-void serve_change_access(struct agent *agent, const struct agent_options *options, const struct http_tokens *tokens) {
-    const struct http_tokens *old = &agent->http_tokens;
-    if (strcmp(old->full, tokens->full) != 0 || strcmp(old->view, tokens->view) != 0) {
-        for_each_server(agent->http_listeners, agent->http_listener_count, http_server_abort_pending);
-    }
-    if (strcmp(old->consul, tokens->consul) != 0 ||
-        !tag_text_equal(agent->options.consul.anonymous, options->consul.anonymous)) {
-        for_each_server(agent->consul_listeners, agent->consul_listener_count, http_server_abort_pending);
-    }
-    agent->http_tokens = *tokens;
-}
-
 bool serve(struct agent *agent, struct error *error) {
     agent->started_at = (uint64_t)time(NULL);
     history_init(&agent->history);
@@ -213,7 +197,7 @@ void serve_stop(struct agent *agent) {
     http_server_stop(&agent->server);
     serve_close_client_sockets(agent);
     consul_stop(agent);
-    for_each_server(agent->http_listeners, agent->http_listener_count, http_server_stop);
-    for_each_server(agent->consul_listeners, agent->consul_listener_count, http_server_stop);
+    stop_listeners(agent->http_listeners, agent->http_listener_count);
+    stop_listeners(agent->consul_listeners, agent->consul_listener_count);
     dns_stop(agent);
 }

@@ -6,10 +6,6 @@
 
 bool serve(struct agent *agent, struct error *error);
 
-/* Installs the tokens of a reload, and aborts the requests that the previous access rules have admitted. Call it before
- * `options` replace those of the agent. */
-void serve_change_access(struct agent *agent, const struct agent_options *options, const struct http_tokens *tokens);
-
 /* Stops accepting requests. Requests already received still get their responses. */
 void serve_stop(struct agent *agent);
 
