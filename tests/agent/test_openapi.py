@@ -142,7 +142,7 @@ class Responses(unittest.TestCase):
         """Repeats the command until it prints this output: members need time to agree."""
 
         def prints_output():
-            shown = parse_shown(output) if re.search(r"^ *(data: )?\{", output, re.M) else None
+            shown = parse_shown(output) if re.search(r"^ *(data: |\[)?\{", output, re.M) else None
             self.response = self.call(command, len(shown or []))
             if (self.status == "200") == bool(re.match(r' *\{"(error|missing)"', output)):
                 return False
@@ -177,6 +177,9 @@ class Responses(unittest.TestCase):
         for event, shown in (("service", {"service": {}}), ("leader:db", {"election": "db"}), ("log", {"kind": "log"})):
             self.post("/v1/monitor", json.dumps(shown), events=[event], last=1)
         self.expect("api /v1/agent", '{"propagation": {"latest": {}}}')
+        self.post("/v1/register", "{}", service="worker:none", check_ttl_s=60)
+        self.expect("api '/v1/services?name=worker'", '{"services": [{"in_dns": false, "checks": [{"type": "ttl"}]}]}')
+        self.post("/v1/deregister", "{}", service="worker")
 
     @contextlib.contextmanager
     def second_cluster(self):
