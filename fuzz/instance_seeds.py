@@ -42,11 +42,13 @@ HTTP = {"http": "https://a/", "every_s": 1, "timeout_s": 1, "failures": 1, "veri
 HEADERS: tuple[object, ...] = (
     *({"Host": ["a"], "Accept": ["b"]}, {"a b": []}, {"Content-Length": []}, {"a": ["\n"]}, {"a": [1]}, 1),
 )
-NAMED: tuple[dict[str, object], ...] = (
+NAMED: tuple[object, ...] = (
     *({**HTTP, "headers": headers} for headers in HEADERS),
     *({"ttl_s": 1, "initial_status": status} for status in ("passing", "warning", "critical", "x")),
     *({"tcp": target} for target in (":1", "1", 1, "224.0.0.1:1", "[::ffff:169.254.0.1]:1", "[fe80::1]:1")),
-    *({"http": "a"}, {"http": 1}, {"ttl_s": 0}, {"x": 1}, {"ttl_s": 1, "status": "200"}),
+    *({"http": url} for url in ("a", 1, "http://a!", "http://a:x", "http://a/\u00e4")),
+    *({"ttl_s": 1, field: 0} for field in ("ttl_s", "x", "notes")),
+    {"ttl_s": 1, "status": "200"},
     {"ttl_s": 1, "id": "a", "notes": "b", "remove_after_s": 1},
 )
 
