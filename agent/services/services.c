@@ -1,5 +1,6 @@
 #include "agent/services/services.h"
 
+#include "agent/checks/curl.h"
 #include "agent/own_member.h"
 #include "agent/services/conflict.h"
 #include "agent/services/own_instance.h"
@@ -291,6 +292,10 @@ static bool admit_registration(struct agent *agent, const struct own_instance *i
         if (other != NULL) {
             return conflict_refuse(&agent->options.elections, &spec->id, &other->spec.id, error);
         }
+    }
+    const char *problem = spec->uses_https ? curl_check() : NULL;
+    if (problem != NULL) {
+        return error_set(error, "%s", problem);
     }
     return checks_admit(&agent->services.check_host, instance != NULL ? &instance->checks : NULL,
                         json_object_get(spec->details, "checks"), error);

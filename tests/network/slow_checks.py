@@ -245,6 +245,8 @@ class Https(Case):
         (self.folder / "nsenter").symlink_to(shutil.which("nsenter"))
         self.start(PATH=str(self.folder))
         self.assertIn("TCP or TTL", self.register("a", {"http": "https://shop.test/"}, status=400))
+        definition = {"service": "a:1", "check_path": "/", "check_https": True}
+        self.assertEqual(request(self.agent, "POST", "register", definition)[0], 400)
         for flags in ["--service=a:1", "--check=a=https://shop.test/"], ["--service=a:1 check-path=/ check-https"]:
             words = "validate", "--trusted-network", "--bind=127.0.0.1", *flags
             code, _, errors = at(self.host, lambda: _selkie.run(*words, env={**os.environ, "PATH": "/none"}))
