@@ -11,6 +11,10 @@
 
 struct agent;
 
+struct consul_parameter {
+    const char *name, *value;
+};
+
 /* Valid until the handler returns. A handler that responds later keeps `request`. */
 struct consul_call {
     struct agent *agent;
@@ -19,9 +23,7 @@ struct consul_call {
     const char *name; /* the part after the route: "app/color". Access was checked for exactly this key or prefix */
     /* The remaining fields are private. */
     char *text;
-    struct consul_parameter {
-        const char *name, *value;
-    } *parameters;
+    struct consul_parameter *parameters;
     size_t parameter_count;
 };
 
