@@ -51,6 +51,11 @@ static bool is_of_client(const struct definition *definition) {
     return definition->client_socket[0] != '\0';
 }
 
+/* Precedes the ID in advice: `selkie deregister` could take an ID alone for the name of a service. */
+static const char *selector_prefix(const struct definition *definition) {
+    return definition->spec.id.given[0] != '\0' ? "id=" : "";
+}
+
 static struct registration *find_registration(const struct registry *registry, const struct instance_id *id) {
     LIST_EACH (each, &registry->registrations, struct registration, link) {
         if (instance_id_equal(&each->definition.spec.id, id)) {
@@ -341,8 +346,8 @@ enum service_result registry_add(struct agent *agent, const struct definition *d
     instance_id_format(&definition->spec.id, id);
     const bool evicts_old = old != NULL && is_of_client(&old->definition) && !is_of_client(definition);
     if (old != NULL && !evicts_old && (old->definition.is_attached || definition->is_attached)) {
-        error_set(error, "%s is registered already%s: `selkie deregister %s` removes that registration", id,
-                  old->definition.is_attached ? ", for a running command" : "", id);
+        error_set(error, "%s is registered already%s: `selkie deregister %s%s` removes that registration", id,
+                  old->definition.is_attached ? ", for a running command" : "", selector_prefix(definition), id);
         return SERVICE_CONFLICT;
     }
     const enum service_result result = offer(agent, definition, old == NULL || evicts_old, error);
@@ -434,8 +439,8 @@ static void restore_entry(void *context, const struct definition *definition) {
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
-                  "cannot restore the registration %s: %s. It stays stored until `selkie deregister %s`", id,
-                  error.text, id);
+                  "cannot restore the registration %s: %s. It stays stored until `selkie deregister %s%s`", id,
+                  error.text, selector_prefix(definition), id);
     }
     (void)put_registration(agent, definition, is_offered);
 }

@@ -28,15 +28,32 @@ static unsigned find_exact(const struct agent *agent, const struct instance_id *
     return count;
 }
 
+/* A name alone finds the first instance, which is the service in the tags if there is one. */
+static bool find_in_node(const struct agent *agent, const struct instance_id *selector,
+                         struct selkie_node_instance *found) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    struct selkie_cursor cursor = {0};
+    bool is_name = selkie_inet_port(&selector->address) == 0;
+    while (selkie_node_next_instance(&self, &cursor, found)) {
+        const struct instance_id id = instance_id_of(found);
+        if (is_name ? instance_id_selects(selector, &id) : instance_id_equal(selector, &id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool services_read_selector(const struct agent *agent, const char *text, struct instance_id *selector,
                             struct error *error) {
     const bool is_valid = instance_id_read_selector(selector, text, error);
     const struct own_instance *exact = NULL;
     struct instance_id by_id = {.service = ""};
+    struct selkie_node_instance entry;
     struct error ignored;
     char id[INSTANCE_ID_SIZE];
     const unsigned count = is_valid ? find_exact(agent, selector, &exact) : 0;
-    if (selector->given[0] != '\0' || (count > 0 && instance_id_is_name(selector))) {
+    const bool is_name = is_valid && instance_id_is_name(selector);
+    if (selector->given[0] != '\0' || (is_name && (count > 0 || find_in_node(agent, selector, &entry)))) {
         return true;
     }
     const struct own_instance *found =
@@ -225,21 +242,6 @@ enum service_result services_report(struct agent *agent, const struct instance_i
 }
 
 /* ---- Details that the node does not have ---- */
-
-/* A name alone finds the first instance, which is the service in the tags if there is one. */
-static bool find_in_node(const struct agent *agent, const struct instance_id *selector,
-                         struct selkie_node_instance *found) {
-    const struct selkie_node_member self = own_member(agent->member.node);
-    struct selkie_cursor cursor = {0};
-    bool is_name = selkie_inet_port(&selector->address) == 0;
-    while (selkie_node_next_instance(&self, &cursor, found)) {
-        const struct instance_id id = instance_id_of(found);
-        if (is_name ? instance_id_selects(selector, &id) : instance_id_equal(selector, &id)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static const char *reason_of(const struct own_instance *own) {
     const bool is_healthy =

@@ -90,8 +90,8 @@ static void restore_clients(struct agent *agent, const struct agent_options *opt
 
 bool services_has_client(const struct agent *agent, const struct instance_id *id) {
     OWN_INSTANCES_EACH (each, agent) {
-        if (each->origin == ORIGIN_CLIENT && each->is_offered && instance_id_same_endpoint(&each->spec.id, id) &&
-            (id->given[0] == '\0' || instance_id_equal(&each->spec.id, id))) {
+        if (each->origin == ORIGIN_CLIENT && each->is_offered &&
+            (id->given[0] != '\0' ? instance_id_equal : instance_id_same_endpoint)(&each->spec.id, id)) {
             return true;
         }
     }
