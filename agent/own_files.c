@@ -52,6 +52,7 @@ static bool is_used_for(const char *path, const char *file) {
 
 static bool is_used_for_snapshot(const char *path, const char *snapshot) {
     return is_used_for(path, snapshot) || is_file_with_suffix(path, snapshot, REGISTRY_FILE_SUFFIX) ||
+           is_file_with_suffix(path, snapshot, REGISTRY_COPY_SUFFIX) ||
            is_file_with_suffix(path, snapshot, REVOCATIONS_SUFFIX);
 }
 
@@ -135,6 +136,7 @@ static bool check_revocations_file(const struct agent_options *options, struct e
     const char *path = options->revocations_file;
     const bool is_used = is_used_for(path, options->snapshot) || is_used_for(path, options->kv.file) ||
                          is_file_with_suffix(path, options->snapshot, REGISTRY_FILE_SUFFIX) ||
+                         is_file_with_suffix(path, options->snapshot, REGISTRY_COPY_SUFFIX) ||
                          is_same_file(path, options->credential) || is_same_file(path, options->key) ||
                          is_same_file(path, options->socket);
     return !is_used || error_set(error, "--revocations-file %s: the agent needs this path for another setting", path);

@@ -51,11 +51,25 @@ static bool deliver_entry(const json_t *entry, registry_file_on_entry *on_entry,
     return good;
 }
 
+/* `number` counts the entries of the file. */
+static bool deliver_entries(const json_t *entries, size_t *number, registry_file_on_entry *on_entry, void *context,
+                            struct error *error) {
+    bool good = true;
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        ++*number;
+        if (!deliver_entry(json_array_get(entries, i), on_entry, context, error)) {
+            error_prefix(error, "entry %zu: ", *number);
+            good = false;
+        }
+    }
+    return good;
+}
+
 static enum registry_file_state read_contents(const json_t *contents, registry_file_on_entry *on_entry, void *context,
                                               struct error *error) {
     json_int_t version = json_integer_value(json_object_get(contents, "version"));
     const json_t *entries = json_object_get(contents, "registrations");
-    enum registry_file_state state = REGISTRY_FILE_INTACT;
+    size_t number = 0;
     if (version > VERSION) {
         error_set(error, "a later version of selkie wrote it");
         return REGISTRY_FILE_UNUSABLE;
@@ -64,13 +78,10 @@ static enum registry_file_state read_contents(const json_t *contents, registry_f
         error_set(error, "\"version\" and \"registrations\" are expected");
         return REGISTRY_FILE_DAMAGED;
     }
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        if (!deliver_entry(json_array_get(entries, i), on_entry, context, error)) {
-            error_prefix(error, "entry %zu: ", i + 1);
-            state = REGISTRY_FILE_DAMAGED;
-        }
-    }
-    return state;
+    const bool good = deliver_entries(entries, &number, on_entry, context, error);
+    return deliver_entries(json_object_get(contents, "definitions"), &number, on_entry, context, error) && good
+               ? REGISTRY_FILE_INTACT
+               : REGISTRY_FILE_DAMAGED;
 }
 
 static bool starts_with_later_version(FILE *stream) {
@@ -149,6 +160,27 @@ json_t *registry_file_read_field(const char *path, const char *field) {
     return value;
 }
 
+static bool has_list(const char *path, const char *field) {
+    json_t *value = registry_file_read_field(path, field);
+    const bool is_list = json_is_array(value);
+    json_decref(value);
+    return is_list;
+}
+
+/* Whoever removes the file wants no registrations back. */
+bool registry_file_needs_copy(const char *path, const char *copy_path) {
+    return !has_list(path, "definitions") && has_list(path, "registrations") && has_list(copy_path, "definitions");
+}
+
+bool registry_file_read_copy(const char *copy_path, registry_file_on_entry *on_entry, void *context,
+                             struct error *error) {
+    json_t *entries = registry_file_read_field(copy_path, "definitions");
+    size_t number = 0;
+    const bool good = deliver_entries(entries, &number, on_entry, context, error);
+    json_decref(entries);
+    return good;
+}
+
 char *registry_file_set_aside(const char *path, struct error *error) {
     size_t size = strlen(path) + sizeof ".damaged-100";
     char *name = memory_zeroed(size, 1);
@@ -185,10 +217,14 @@ json_t *registry_file_entry(const struct definition *definition) {
     return entry;
 }
 
-char *registry_file_format(json_t *entries, json_t *client_drains, json_t *states) {
+char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, json_t *states) {
     json_t *contents = json_object();
     json_put(contents, "version", json_count(VERSION));
-    json_put(contents, "registrations", entries);
+    json_put(contents, "registrations", basic);
+    if (json_array_size(others) > 0) {
+        json_put(contents, "definitions", json_incref(others));
+    }
+    json_decref(others);
     if (json_array_size(client_drains) > 0) {
         json_put(contents, "client_drains", json_incref(client_drains));
     }

@@ -6,9 +6,12 @@
  * Version 0.3 restores such an entry, and drops the field at its next write. Only the control socket can change the
  * entry after that, which is safe.
  *
- * An entry that version 0.3 would not understand has `definition` instead of `instance`: the body of POST /v1/register
- * as a string, so that no object within it can pass for an entry of a damaged file. Version 0.3 restores the other
- * entries, logs an error, and keeps a copy of the file. The object `states` is described in services/states.h.
+ * Entries that version 0.3 would not understand are in the list `definitions`, and have `definition` instead of
+ * `instance`: the body of POST /v1/register as a string, so that no object within it can pass for an entry of a damaged
+ * file. The object `states` is described in services/states.h.
+ *
+ * Version 0.3 drops both at its next write. So from the first such entry on, each write goes to a copy first. If the
+ * copy has `definitions` and the file has none, the file is from version 0.3, and the copy completes it.
  *
  * The list `client_drains` names the drained instances of client sockets, including attached ones (drains.h).
  *
@@ -19,6 +22,7 @@
 #include "agent/registry/definition.h"
 
 #define REGISTRY_FILE_SUFFIX ".registrations" /* after the path of the snapshot */
+#define REGISTRY_COPY_SUFFIX REGISTRY_FILE_SUFFIX "-0.4"
 
 enum registry_file_state {
     REGISTRY_FILE_INTACT,   /* also if it does not exist */
@@ -32,16 +36,24 @@ typedef void registry_file_on_entry(void *context, const struct definition *defi
 enum registry_file_state registry_file_read(const char *path, registry_file_on_entry *on_entry, void *context,
                                             struct error *error);
 
+/* Returns true if version 0.3 has dropped entries that the copy has. */
+bool registry_file_needs_copy(const char *path, const char *copy_path);
+
+/* Calls `on_entry` for those entries. */
+bool registry_file_read_copy(const char *copy_path, registry_file_on_entry *on_entry, void *context,
+                             struct error *error);
+
 /* Returns a field of the file, which the caller frees, or NULL. */
 json_t *registry_file_read_field(const char *path, const char *field);
 
 /* Renames a damaged file to a name that is not in use. Returns that name, which the caller frees, or NULL. */
 char *registry_file_set_aside(const char *path, struct error *error);
 
-/* Returns an entry, for the list that registry_file_format takes. */
+/* Returns an entry, for the lists that registry_file_format takes. */
 json_t *registry_file_entry(const struct definition *definition);
 
-/* Returns the contents of a file with these entries, and frees their list. The caller frees the text. */
-char *registry_file_format(json_t *entries, json_t *client_drains, json_t *states);
+/* Returns the contents of a file with these entries, and frees their lists. `basic` has those for
+ * which instance_spec_is_basic holds. The caller frees the text. */
+char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, json_t *states);
 
 #endif

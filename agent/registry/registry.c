@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 enum { CLIENT_LOSSES_MAX = 200 };
 
@@ -29,6 +30,8 @@ struct registry {
     uv_timer_t expiry;
     struct writer *writer;  /* NULL: nothing is stored */
     struct error no_writer; /* why */
+    char *copy_path;        /* see file.h; NULL: there is no file */
+    bool needs_copy;        /* version 0.3 wrote the file */
     json_t *held_drains;    /* see drains.h */
     json_t *saved_drains;   /* the `client_drains` of the file; may be NULL */
     json_t *saved_states;   /* its `states`; may be NULL */
@@ -124,13 +127,16 @@ static void save(const struct registry *registry) {
     if (registry->writer == NULL) {
         return;
     }
-    json_t *entries = json_array();
+    json_t *basic = json_array(), *others = json_array();
     LIST_EACH (each, &registry->registrations, const struct registration, link) {
         if (!each->definition.is_attached) {
-            json_append(entries, json_incref(each->entry));
+            json_append(instance_spec_is_basic(&each->definition.spec) ? basic : others, json_incref(each->entry));
         }
     }
-    writer_set(registry->writer, registry_file_format(entries, registry->saved_drains, registry->saved_states));
+    if (json_array_size(others) > 0) {
+        writer_keep_copy(registry->writer, registry->copy_path);
+    }
+    writer_set(registry->writer, registry_file_format(basic, others, registry->saved_drains, registry->saved_states));
 }
 
 /* A leaving node keeps its instances, so the file keeps their drains. Returns true if the file must be saved. */
@@ -445,6 +451,26 @@ static void restore_entry(void *context, const struct definition *definition) {
     (void)put_registration(agent, definition, is_offered);
 }
 
+/* What was registered with version 0.3 is newer. */
+static void restore_from_copy(void *context, const struct definition *definition) {
+    if (find_registration(registry_of(context), &definition->spec.id) == NULL) {
+        restore_entry(context, definition);
+    }
+}
+
+/* The copy must not fall behind the file, or it would bring back what has been deregistered. */
+static void follow_copy(struct agent *agent) {
+    struct registry *registry = agent->registry;
+    struct error error;
+    if (access(registry->copy_path, F_OK) == 0) {
+        writer_keep_copy(registry->writer, registry->copy_path);
+    }
+    if (registry->needs_copy && !registry_file_read_copy(registry->copy_path, restore_from_copy, agent, &error)) {
+        log_write(&agent->options.log, SELKIE_LOG_ERROR, "%s is damaged: %s. Register the missing instances again",
+                  registry->copy_path, error.text);
+    }
+}
+
 /* A file that was not read completely is never overwritten. */
 static void restore_from(struct agent *agent, const char *path) {
     struct registry *registry = agent->registry;
@@ -460,6 +486,7 @@ static void restore_from(struct agent *agent, const char *path) {
         return;
     }
     registry->writer = writer_new(&agent->loop, path, &agent->options.log);
+    follow_copy(agent);
     if (aside != NULL) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
                   "%s is damaged: %s. Register the missing instances again; the file is kept as %s", path, error.text,
@@ -472,18 +499,24 @@ static void restore_from(struct agent *agent, const char *path) {
 void registry_take_drains(struct agent *agent) {
     char path[sizeof agent->options.snapshot + sizeof REGISTRY_FILE_SUFFIX];
     snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);
-    const bool has_file = agent->snapshot_conflict == NULL && agent->options.snapshot[0] != '\0';
-    json_t *drains = has_file ? registry_file_read_field(path, "client_drains") : NULL;
-    json_t *states = has_file ? registry_file_read_field(path, "states") : NULL;
     agent->services.state_changed = registry_save_drains;
     agent->services.failed_too_long = on_failed_too_long;
+    if (agent->snapshot_conflict != NULL || agent->options.snapshot[0] == '\0') {
+        return;
+    }
+    struct registry *registry = registry_of(agent);
+    registry->copy_path = memory_copy(agent->options.snapshot);
+    memory_append(&registry->copy_path, "", REGISTRY_COPY_SUFFIX);
+    registry->needs_copy = registry_file_needs_copy(path, registry->copy_path);
+    json_t *drains = registry_file_read_field(path, "client_drains");
+    json_t *states = registry_file_read_field(registry->needs_copy ? registry->copy_path : path, "states");
     if (states != NULL) {
-        registry_of(agent)->saved_states = json_deep_copy(states);
+        registry->saved_states = json_deep_copy(states);
         states_restore(agent, states);
     }
     if (drains != NULL) {
-        registry_of(agent)->saved_drains = drains;
-        drains_take(agent->registry->held_drains, agent->member.node, drains);
+        registry->saved_drains = drains;
+        drains_take(registry->held_drains, agent->member.node, drains);
     }
 }
 
@@ -519,6 +552,7 @@ void registry_stop(struct agent *agent) {
     if (registry->writer != NULL) {
         writer_close(registry->writer);
     }
+    free(registry->copy_path);
     json_decref(registry->held_drains);
     json_decref(registry->saved_drains);
     json_decref(registry->saved_states);

@@ -18,6 +18,9 @@ struct writer *writer_new(uv_loop_t *loop, const char *path, const struct log *l
 /* Sets the contents, and takes ownership of the text. Changes during a write are combined into the next write. */
 void writer_set(struct writer *writer, char *text);
 
+/* From now on, each write goes to this path first, and fails if that fails. */
+void writer_keep_copy(struct writer *writer, const char *path);
+
 /* Calls `done` once, now or within a few seconds, with the fate of the current contents. */
 void writer_wait(struct writer *writer, writer_done *done, void *context);
 
