@@ -31,11 +31,11 @@ struct check {
     struct list_link link;
     struct checks *checks; /* NULL: the check was removed, and is closing */
     char *id;
-    char *text;             /* the target; NULL: it is a named check */
-    json_t *object;         /* of a named check */
-    char *report;           /* the output of a TTL check's last report; NULL: there is none, or it has expired */
-    struct target target;   /* points into the text or the object. Its options include the defaults */
-    struct target resolved; /* the target of the last run */
+    char *text;              /* the target; NULL: it is a named check */
+    json_t *object;          /* of a named check */
+    char *report;            /* the output of a TTL check's last report; NULL: there is none, or it has expired */
+    struct target target;    /* points into the text or the object. Its options include the defaults */
+    struct target *resolved; /* the target of the current run, or NULL */
     enum check_phase phase;
     struct health health;
     uv_timer_t timer;
@@ -45,7 +45,7 @@ struct check {
     uint64_t failing_ms;     /* when the check started to fail */
     bool is_hindered;        /* the agent could not carry out the last run */
     bool is_closed;          /* the timer */
-    char reason[REASON_SIZE];
+    char *reason;            /* of the last failure or warning, or NULL */
 };
 
 /* ---- Results ---- */
@@ -72,7 +72,7 @@ enum health_state checks_state(const struct checks *checks) {
 const char *checks_reason(const struct checks *checks) {
     enum health_state state = checks_state(checks);
     LIST_EACH (check, &checks->list, const struct check, link) {
-        if (check->health.state == state && state != HEALTH_PASSING && check->reason[0] != '\0') {
+        if (check->health.state == state && state != HEALTH_PASSING && check->reason != NULL) {
             return check->reason;
         }
     }
@@ -86,7 +86,7 @@ static void log_change(const struct check *check) {
     if (checks_state(checks) == HEALTH_FAILING) {
         checks->host->label(checks->context, label);
         log_write(checks->host->log, SELKIE_LOG_WARNING, "the service %s is %sfailing: %s", label,
-                  is_cause ? "" : "still ", is_cause ? check->reason : checks_reason(checks));
+                  is_cause ? "" : "still ", is_cause && check->reason != NULL ? check->reason : checks_reason(checks));
     }
 }
 
@@ -114,8 +114,10 @@ static void log_hindrance(const struct check *check, const char *failure) {
 
 /* "tcp:10.0.0.5:8080: connection refused". The log, clients over TCP and other members see it. */
 static void set_reason(struct check *check, const char *failure) {
-    char *name = target_public_name(&check->resolved);
-    snprintf(check->reason, sizeof check->reason, "%.*s: %s", REASON_SIZE / 2, name, failure);
+    char reason[REASON_SIZE], *name = target_public_name(check->resolved != NULL ? check->resolved : &check->target);
+    snprintf(reason, sizeof reason, "%.*s: %s", REASON_SIZE / 2, name, failure);
+    free(check->reason);
+    check->reason = memory_copy(reason);
     free(name);
 }
 
@@ -160,6 +162,8 @@ static void free_if_done(struct check *check) {
         free(check->text);
         json_decref(check->object);
         free(check->report);
+        free(check->reason);
+        free(check->resolved);
         free(check);
     }
 }
@@ -193,6 +197,8 @@ static enum health_result classify_failure(const struct check *check) {
 static void schedule_next_run(struct check *check) {
     uint64_t now_ms = uv_now(check->checks->host->loop);
     uint64_t next_ms = min_u64(check->began_ms + pause_ms(check), removal_ms(check));
+    free(check->resolved);
+    check->resolved = NULL;
     enter_phase(check, CHECK_WAITING, next_ms > now_ms ? next_ms - now_ms : 0);
 }
 
@@ -218,15 +224,16 @@ static void start_run(struct check *check) {
     const struct check_host *host = checks->host;
     const char *mistake = target_mistake(&check->target);
     check->began_ms = uv_now(host->loop);
-    check->resolved = check->target;
+    check->resolved = memory_resize(check->resolved, 1, sizeof *check->resolved);
+    *check->resolved = check->target;
     if (check->target.kind != TARGET_PROGRAM) {
         const struct target_instance instance = host->locate(checks->context);
-        target_resolve(&check->resolved, &instance);
-        check->resolved.options.timeout_ms = timeout_ms(check);
+        target_resolve(check->resolved, &instance);
+        check->resolved->options.timeout_ms = timeout_ms(check);
         /* A registration of version 0.3 may check its own IP address, even a link-local one. */
-        check->resolved.is_restricted =
+        check->resolved->is_restricted =
             check->object != NULL || (check->target.hides_body && instance.host != NULL && instance.host[0] != '\0');
-        mistake = check->resolved.port == 0 ? "the service has no port: add the tag `port`" : mistake;
+        mistake = check->resolved->port == 0 ? "the service has no port: add the tag `port`" : mistake;
     }
     if (mistake != NULL) {
         record_result(check, RESULT_FAILED, mistake);
@@ -236,7 +243,7 @@ static void start_run(struct check *check) {
     check->attempt =
         check->target.kind == TARGET_PROGRAM
             ? attempt_run(host->loop, check->target.program, host->environment(checks->context), on_run_ended, check)
-            : attempt_connect(host->loop, &check->resolved, on_run_ended, check);
+            : attempt_connect(host->loop, check->resolved, on_run_ended, check);
     enter_phase(check, CHECK_RUNNING, timeout_ms(check));
 }
 
@@ -316,7 +323,8 @@ void checks_restart(struct checks *checks) {
         }
         checks->version++;
         check->health = (struct health){.state = HEALTH_UNKNOWN};
-        check->reason[0] = '\0';
+        free(check->reason);
+        check->reason = NULL;
         check->starting_ms = uv_now(checks->host->loop);
         abort_run(check);
         if (check->attempt != NULL) {
@@ -362,15 +370,14 @@ static void inherit_state(struct check *check, struct check *old) {
     check->starting_ms = old->starting_ms;
     check->failing_ms = old->failing_ms;
     check->report = old->report;
-    old->report = NULL;
-    memcpy(check->reason, old->reason, sizeof check->reason);
+    check->reason = old->reason;
+    old->report = old->reason = NULL;
 }
 
 /* `old` had the same ID, and may be NULL. */
 static void start_check(struct check *check, struct check *old, uint64_t delay_ms) {
     check->starting_ms = check->began_ms = check->failing_ms = uv_now(check->checks->host->loop);
     check->health.state = check->target.initial_state;
-    check->resolved = check->target;
     if (old != NULL && old->object != NULL && check->object != NULL && old->target.kind == check->target.kind) {
         inherit_state(check, old);
     }
@@ -440,16 +447,8 @@ static bool is_named_https(const struct check *check) {
     return check->object != NULL && check->target.uses_tls;
 }
 
-static json_t *copy_object(const json_t *object) {
-    json_t *copy = json_deep_copy(object);
-    if (copy == NULL) {
-        memory_exhausted();
-    }
-    return copy;
-}
-
 /* Adds the check with this target, or else with this object. */
-static void add_check(struct replacement *replacement, const char *text, const json_t *object) {
+static void add_check(struct replacement *replacement, const char *text, json_t *object) {
     struct checks *checks = replacement->checks;
     char *id = make_id(replacement, json_text_of(object, "id"));
     struct check *old = text != NULL ? find_by_text(&replacement->before, text) : find_by_id(&replacement->before, id);
@@ -463,7 +462,7 @@ static void add_check(struct replacement *replacement, const char *text, const j
     } else {
         check->checks = checks;
         check->text = text != NULL ? memory_copy(text) : NULL;
-        check->object = text == NULL ? copy_object(object) : NULL;
+        check->object = json_incref(object);
     }
     list_append(&checks->list, &check->link);
     read_target(check, replacement->set);
@@ -546,7 +545,7 @@ struct check_view check_describe(const struct check *check) {
     static const char *const types[] = {
         [TARGET_PROGRAM] = "script", [TARGET_TCP] = "tcp", [TARGET_HTTP] = "http", [TARGET_TTL] = "ttl"};
     const char *name = json_text_of(check->object, "name");
-    const char *reason = check->health.state != HEALTH_PASSING ? check->reason : "";
+    const char *reason = check->health.state != HEALTH_PASSING && check->reason != NULL ? check->reason : "";
     return (struct check_view){.id = check->id,
                                .name = name[0] != '\0' ? name : check->id,
                                .notes = json_text_of(check->object, "notes"),

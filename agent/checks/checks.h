@@ -36,8 +36,8 @@ struct checks {
 
 /* The checks that an instance should have. */
 struct check_set {
-    const char *const *targets;    /* valid for target_read; ends with NULL */
-    json_t *named;                 /* valid for named_checks_validate, or NULL. Its objects are copied */
+    const char *const *targets; /* valid for target_read; ends with NULL */
+    json_t *named; /* valid for named_checks_validate, or NULL. Its objects are shared, so do not change them */
     struct check_options defaults; /* must have an interval */
     const char *instance_id;       /* a check without an ID is called service:ID, or service:ID:1 and so on */
     bool is_registered;            /* not from the settings: the output never quotes a response */

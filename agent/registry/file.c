@@ -202,9 +202,21 @@ char *registry_file_set_aside(const char *path, struct error *error) {
 
 /* ---- Writing ---- */
 
+static char *format_definition(const struct definition *definition) {
+    json_t *object = definition_describe(definition), *value;
+    const char *name;
+    void *next;
+    json_object_foreach_safe(object, next, name, value) {
+        if (json_is_null(value)) {
+            (void)json_object_del(object, name);
+        }
+    }
+    return json_line(object);
+}
+
 json_t *registry_file_entry(const struct definition *definition) {
     const bool is_basic = instance_spec_is_basic(&definition->spec);
-    char *words = is_basic ? instance_spec_format(&definition->spec) : json_line(definition_describe(definition));
+    char *words = is_basic ? instance_spec_format(&definition->spec) : format_definition(definition);
     json_t *entry = json_object();
     json_put(entry, is_basic ? "instance" : "definition", json_text(words));
     if (definition->ttl_us != 0) {

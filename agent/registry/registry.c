@@ -18,7 +18,7 @@ struct registration {
     struct list_link link;
     struct agent *agent;
     struct definition definition;
-    json_t *entry;               /* for the file, which is written whole at each change */
+    json_t *entry;               /* for the file, which is written whole at each change; NULL: not made yet */
     bool is_offered;             /* false: it could not be restored, but stays in the file for the next start */
     uint64_t expires_ms;         /* in loop time; only with a TTL */
     struct http_request *stream; /* of an attached registration, until it ends */
@@ -97,7 +97,7 @@ static struct registration *put_registration(struct agent *agent, const struct d
     registration->definition = *definition;
     registration->definition.spec = instance_spec_copy(&definition->spec);
     json_decref(registration->entry);
-    registration->entry = registry_file_entry(definition);
+    registration->entry = NULL;
     registration->is_offered = is_offered;
     registration->expires_ms = uv_now(&agent->loop) + definition->ttl_us / 1000;
     return registration;
@@ -128,8 +128,9 @@ static void save(const struct registry *registry) {
         return;
     }
     json_t *basic = json_array(), *others = json_array();
-    LIST_EACH (each, &registry->registrations, const struct registration, link) {
+    LIST_EACH (each, &registry->registrations, struct registration, link) {
         if (!each->definition.is_attached) {
+            each->entry = each->entry != NULL ? each->entry : registry_file_entry(&each->definition);
             json_append(instance_spec_is_basic(&each->definition.spec) ? basic : others, json_incref(each->entry));
         }
     }

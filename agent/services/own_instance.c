@@ -46,12 +46,14 @@ struct own_instance *own_instance_find(const struct agent *agent, const struct i
     return NULL;
 }
 
-static int compare_ids(const void *a, const void *b) {
-    return strcmp((*(struct own_instance *const *)a)->id, (*(struct own_instance *const *)b)->id);
+static int compare_with_id(const void *id, const void *instance) {
+    char text[INSTANCE_ID_SIZE];
+    return strcmp(id, instance_id_format(&(*(struct own_instance *const *)instance)->spec.id, text));
 }
 
-static int compare_with_id(const void *id, const void *instance) {
-    return strcmp(id, (*(struct own_instance *const *)instance)->id);
+static int compare_ids(const void *a, const void *b) {
+    char text[INSTANCE_ID_SIZE];
+    return compare_with_id(instance_id_format(&(*(struct own_instance *const *)a)->spec.id, text), b);
 }
 
 struct own_instance *own_instance_look_up(struct agent *agent, const char *id) {
@@ -60,7 +62,6 @@ struct own_instance *own_instance_look_up(struct agent *agent, const char *id) {
         services->index = memory_zeroed(list_length(&services->instances) + 1, sizeof(struct own_instance *));
         services->index_size = 0;
         OWN_INSTANCES_EACH (each, agent) {
-            instance_id_format(&each->spec.id, each->id);
             services->index[services->index_size++] = each;
         }
         qsort((void *)services->index, services->index_size, sizeof(struct own_instance *), compare_ids);

@@ -15,7 +15,6 @@ struct own_instance {
     struct list_link link;
     struct agent *agent;
     struct instance_spec spec; /* a name alone: the service in the tags */
-    char id[INSTANCE_ID_SIZE]; /* formatted for the index */
     enum instance_origin origin;
     enum selkie_health health;
     bool is_offered; /* false only during a change, which may be rolled back */

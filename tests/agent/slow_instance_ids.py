@@ -203,7 +203,7 @@ class Lifetimes(Case):
         agent = self.start()
         self.register(agent, "web:80", check_ttl_s=600, remove_after_s=1)
         self.succeed(agent, "report", "web", "failing")
-        until(lambda: not instances(agent) and not json.loads(self.file.read_text())["registrations"], agent)
+        until(lambda: not instances(agent) and "web" not in self.file.read_text(), agent)
         lost = request(agent, "GET", "services")[1]["lost"]
         self.assertEqual([instance["cause"] for instance in lost], ["check-failed"])
 
@@ -234,6 +234,34 @@ class Lifetimes(Case):
         self.succeed(agent, "kv", "delete", "--prefix", "fill/")
         self.expect(agent, {"a": "failing", "d": "passing"})
 
+    def test_registrations_outlast_a_rollback_that_rewrites_the_file(self):
+        agent = self.start()
+        self.register(agent, "web:80", id="a")
+        for service in "db:1", "api:2":
+            self.register(agent, service, meta={"version": "0.4"})
+        self.register(agent, "plain:3")
+        self.succeed(agent, "drain", "a")
+        stop(agent)
+        self.assertEqual(self.stored(), ["plain:3"])
+        self.file.write_text('{"version": 1, "registrations": [{"instance": "db:1"}]}')
+        for _ in range(2):
+            agent = self.start()
+            self.assertEqual(instances(agent), {"a": "draining", "db:1": "passing", "api:2": "passing"})
+            self.assertFalse(described(agent, "meta")["db:1"])
+            stop(agent)
+        agent = self.start()
+        self.succeed(agent, "deregister", "a", "api")
+        stop(agent)
+        self.assertEqual(instances(self.start()), {"db:1": "passing"})
+
+    def test_the_log_says_how_to_remove_an_id_that_cannot_be_restored(self):
+        agent = self.start()
+        self.register(agent, "web:80", id="web")
+        stop(agent)
+        agent = self.start("--kv", "off")
+        self.assertIn("`selkie deregister id=web`", agent.text())
+        self.succeed(agent, "deregister", "id=web")
+
     def test_metadata_cannot_pose_as_an_entry_of_a_damaged_file(self):
         agent = self.start()
         self.register(agent, "web:80", id="a", meta={"instance": "db:1"})
@@ -257,6 +285,8 @@ class Clients(Case):
             ({"tagged_addresses": {"lan": {"address": "127.0.0.1", "port": 1}}}, "member's address"),
             ({"checks": [{"id": "x", "ttl_s": 5}]}, "ID of a check"),
             ({"checks": [{"ttl_s": 5}] * 5}, "at most 4"),
+            ({"checks": [{"http": "https://:1/"}] * 2}, "one HTTPS check"),
+            ({"check_https": True, "check_path": "/", "check_every_s": 0.5}, "one HTTPS check"),
             ({"id": "db:5432"}, "colon"),
             ({"id": "theirs"}, "another owner"),
         ):
@@ -269,6 +299,18 @@ class Clients(Case):
                 self.refuse(self.client, route, 403, "another owner", service=selector)
         self.assertEqual(request(self.client, "POST", "report", {"service": "web:2", "status": "passing"})[0], 200)
         self.assertEqual(instances(self.agent), {"theirs": "failing", "mine": "passing"})
+
+    def test_an_id_moves_to_another_port(self):
+        for port in 1, 2:
+            self.register(self.client, f"web:{port}", id="a")
+        self.assertNotIn("evicting", self.agent.text())
+        self.assertEqual(described(self.agent, "endpoint"), {"a": "web:2"})
+
+    def test_an_id_does_not_capture_the_drain_of_a_service_in_the_tags(self):
+        self.succeed(self.agent, "tags", "set", "service=db", "port=5432")
+        self.register(self.client, "web:1", id="db")
+        self.succeed(self.agent, "drain", "db")
+        self.assertEqual(instances(self.agent), {"db": "passing", "db:5432": "draining"})
 
     def test_records_count_against_a_budget(self):
         meta = {"a": "x" * 15000}
@@ -284,7 +326,7 @@ class Clients(Case):
         self.assertEqual(described(self.agent, "name"), {"a": "web", "b": "web"})
         self.register(self.agent, "db:1", id="a", checks=[{"id": "service:b", "ttl_s": 600}])
         self.assertEqual(described(self.agent, "name"), {"a": "db"})
-        self.assertEqual(len(json.loads(self.file.read_text())["registrations"]), 1)
+        self.assertEqual(len(json.loads(self.file.read_text())["definitions"]), 1)
 
 
 if __name__ == "__main__":

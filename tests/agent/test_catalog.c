@@ -201,6 +201,24 @@ static void the_records_of_each_member_are_bounded(void **state) {
     assert_int_equal(count_of("10.0.0.4:1"), 1);
 }
 
+/* A key names no member, so a peer can use the key of another member's record. */
+static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) {
+    (void)state;
+    char key[RECORD_KEY_SIZE];
+    struct selkie_kv_entry entry = {
+        .key = record_key("web", "0", key), .value = "\1\xff", .value_size = 2, .is_ephemeral = true};
+    assert_int_equal(publish("0", RECORD_PASSING, NULL), 0);
+    assert_string_equal(listed(), "0 passing");
+    receive("10.0.0.2:1", 0, 1);
+    receive("10.0.0.3:1", 0, 1);
+    receive("10.0.0.3:1", 1, 1);
+    assert_true(selkie_inet_parse(&entry.member, "10.0.0.3:1"));
+    member_records_follow_entry(agent, &entry);
+    assert_int_equal(count_of("10.0.0.2:1"), 1);
+    assert_int_equal(count_of("10.0.0.3:1"), 1);
+    assert_string_equal(listed(), "0 passing");
+}
+
 #define CATALOG_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void) {
@@ -212,6 +230,7 @@ int main(void) {
         CATALOG_TEST(an_unchanged_record_is_not_written_again),
         CATALOG_TEST(only_the_invalid_record_is_ignored),
         CATALOG_TEST(the_records_of_each_member_are_bounded),
+        CATALOG_TEST(a_peer_cannot_damage_or_replace_the_records_of_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
