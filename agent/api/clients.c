@@ -14,8 +14,7 @@ enum {
     INSTANCE_BYTES = 10,         /* more than an instance takes in the member data besides its name and tags */
     SHARED_RECORD_BYTES = 65536, /* of definitions that need a record, in JSON, for all client sockets together */
     CHECKS_PER_INSTANCE = 4,
-    HTTPS_EVERY_MIN_MS =
-        1000, /* each run starts curl. With one check per instance, the operator keeps most of NAMED_HTTPS_MAX */
+    HTTPS_EVERY_MIN_MS = 1000, /* each run starts curl */
 
     /* Each change is gossiped to all members, runs their handlers, and adds a line to the log. */
     CHANGE_INTERVAL_MS = 100,

@@ -44,6 +44,7 @@ struct check {
     uint64_t starting_ms;    /* when the grace period started */
     uint64_t failing_ms;     /* when the check started to fail */
     bool is_hindered;        /* the agent could not carry out the last run */
+    bool is_counted;         /* in the named_count of the host */
     bool is_closed;          /* the timer */
     char *reason;            /* of the last failure or warning, or NULL */
 };
@@ -444,7 +445,12 @@ static char *make_id(struct replacement *replacement, const char *given) {
 }
 
 static bool is_named_https(const struct check *check) {
-    return check->object != NULL && check->target.uses_tls;
+    return check->is_counted && check->target.uses_tls;
+}
+
+static void uncount_check(const struct check *check) {
+    check->checks->host->named_count -= check->is_counted;
+    check->checks->host->named_https_count -= is_named_https(check);
 }
 
 /* Adds the check with this target, or else with this object. */
@@ -459,6 +465,7 @@ static void add_check(struct replacement *replacement, const char *text, json_t 
     check->id = id;
     if (is_kept) {
         list_remove(&replacement->before, &check->link);
+        uncount_check(check);
     } else {
         check->checks = checks;
         check->text = text != NULL ? memory_copy(text) : NULL;
@@ -466,9 +473,10 @@ static void add_check(struct replacement *replacement, const char *text, json_t 
     }
     list_append(&checks->list, &check->link);
     read_target(check, replacement->set);
+    check->is_counted = text == NULL && !replacement->set->is_of_client;
+    checks->host->named_count += check->is_counted;
+    checks->host->named_https_count += is_named_https(check);
     if (!is_kept) {
-        checks->host->named_count += text == NULL;
-        checks->host->named_https_count += is_named_https(check);
         start_check(check, old, replacement->delay_ms);
     } else if (check->phase == CHECK_WAITING) { /* the interval may have changed */
         schedule_next_run(check);
@@ -484,8 +492,7 @@ static void on_closed(uv_handle_t *timer) {
 static void close_checks(struct list *list) {
     for (struct check *check; (check = LIST_POP(list, struct check, link)) != NULL;) {
         check->checks->version++;
-        check->checks->host->named_count -= check->object != NULL;
-        check->checks->host->named_https_count -= is_named_https(check);
+        uncount_check(check);
         check->checks = NULL;
         abort_run(check);
         uv_close((uv_handle_t *)&check->timer, on_closed);
@@ -510,15 +517,15 @@ void checks_replace(struct checks *checks, const struct check_set *set, uint64_t
     close_checks(&replacement.before);
 }
 
-bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named,
+bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, bool is_of_client,
                   struct error *error) {
     const size_t new_https_count = named_checks_count_https(named);
     size_t count = host->named_count + json_array_size(named), https_count = host->named_https_count + new_https_count;
     for (const struct check *check = NULL; checks != NULL && (check = checks_next(checks, check)) != NULL;) {
-        count -= check->object != NULL;
+        count -= check->is_counted;
         https_count -= is_named_https(check);
     }
-    if (count > NAMED_CHECKS_MAX || https_count > NAMED_HTTPS_MAX) {
+    if (!is_of_client && (count > NAMED_CHECKS_MAX || https_count > NAMED_HTTPS_MAX)) {
         return error_set(error,
                          "an agent runs at most %d named checks, %d of them over HTTPS: this would make %zu and %zu",
                          NAMED_CHECKS_MAX, NAMED_HTTPS_MAX, count, https_count);

@@ -23,7 +23,7 @@ struct check_host {
     void (*label)(void *context, char label[INSTANCE_ID_SIZE]); /* names the instance in the log */
     /* A check has been failing for its remove_after_ms. Called from a timer, and may call checks_stop. */
     void (*failed_too_long)(void *context);
-    size_t named_count, named_https_count; /* of all instances */
+    size_t named_count, named_https_count; /* of the operator's instances */
     uint64_t failed_runs;                  /* for metrics */
 };
 
@@ -41,6 +41,7 @@ struct check_set {
     struct check_options defaults; /* must have an interval */
     const char *instance_id;       /* a check without an ID is called service:ID, or service:ID:1 and so on */
     bool is_registered;            /* not from the settings: the output never quotes a response */
+    bool is_of_client;             /* client sockets have their own limits */
 };
 
 /* Replaces the set of checks. A check with the same target, or a named check with the same ID and type, keeps its
@@ -49,7 +50,8 @@ void checks_replace(struct checks *checks, const struct check_set *set, uint64_t
 
 /* Refuses named checks that this agent cannot run: too many in all, or HTTPS without curl. They
  * would replace `checks`, which is NULL for a new instance. */
-bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, struct error *error);
+bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, bool is_of_client,
+                  struct error *error);
 
 /* Forgets all results, including those of runs in progress, and runs the checks again at once. TTL checks keep their
  * state, because the agent cannot ask for a report. */

@@ -53,7 +53,8 @@ void own_instance_fill_checks(struct own_instance *instance, struct checks *chec
                             .named = json_object_get(spec->details, "checks"),
                             .defaults = spec->check_options,
                             .instance_id = instance_id_format(&spec->id, id),
-                            .is_registered = instance->origin != ORIGIN_SETTINGS};
+                            .is_registered = instance->origin != ORIGIN_SETTINGS,
+                            .is_of_client = instance->origin == ORIGIN_CLIENT};
     check_options_inherit(&set.defaults, &of_agent);
     checks_replace(checks, &set, delay_ms);
     if (instance->saved_checks != NULL) {

@@ -298,7 +298,7 @@ static bool admit_registration(struct agent *agent, const struct own_instance *i
         return error_set(error, "%s", problem);
     }
     return checks_admit(&agent->services.check_host, instance != NULL ? &instance->checks : NULL,
-                        json_object_get(spec->details, "checks"), error);
+                        json_object_get(spec->details, "checks"), is_client, error);
 }
 
 static enum service_result offer_registration(struct agent *agent, const struct instance_spec *spec,
