@@ -3,8 +3,10 @@
 #include "agent/agent_state.h"
 #include "agent/own_member.h"
 #include "agent/settings/member.h"
+#include "cli/memory.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 const char *maintenance_reason(const struct agent *agent) {
@@ -66,4 +68,45 @@ bool maintenance_set(struct agent *agent, const char *reason, struct error *erro
     maintenance_log_state(agent);
     elections_review(agent);
     return true;
+}
+
+/* ---- Waiting for the snapshot ---- */
+
+enum { SNAPSHOT_POLL_MS = 5, SNAPSHOT_SLOW_MS = 3000 };
+
+struct snapshot_wait {
+    uv_timer_t timer;
+    struct agent *agent;
+    uint64_t deadline_ms;
+    writer_done *done;
+    void *context;
+};
+
+static void free_snapshot_wait(uv_handle_t *timer) {
+    free(timer->data);
+}
+
+static void poll_snapshot(uv_timer_t *timer) {
+    const struct snapshot_wait *wait = timer->data;
+    const int status = selkie_uv_snapshot_status(&wait->agent->member);
+    if (status > 0 && uv_now(timer->loop) < wait->deadline_ms) {
+        return;
+    }
+    const char *why = status > 0 ? "the write has not finished" : wait->agent->snapshot_conflict;
+    if (status < 0) {
+        why = status == UV_EEXIST ? "the file is not a snapshot" : uv_strerror(status);
+    }
+    struct error problem;
+    error_set(&problem, "the agent cannot write its snapshot: %s", why != NULL ? why : "");
+    uv_close((uv_handle_t *)timer, free_snapshot_wait);
+    wait->done(wait->context, why != NULL ? problem.text : NULL);
+}
+
+void maintenance_wait_until_stored(struct agent *agent, writer_done *done, void *context) {
+    struct snapshot_wait *wait = memory_zeroed(1, sizeof *wait);
+    *wait = (struct snapshot_wait){
+        .agent = agent, .deadline_ms = uv_now(&agent->loop) + SNAPSHOT_SLOW_MS, .done = done, .context = context};
+    (void)uv_timer_init(&agent->loop, &wait->timer);
+    wait->timer.data = wait;
+    (void)uv_timer_start(&wait->timer, poll_snapshot, 0, SNAPSHOT_POLL_MS);
 }

@@ -197,7 +197,11 @@ paths:
                 status: {type: string, enum: [passing, warning, failing, critical]}
                 check: {type: string}
                 output: {type: string}
-      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {warning: {type: string}}}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/drain:
     post:
       summary: Take local instances out of rotation

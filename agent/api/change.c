@@ -223,23 +223,43 @@ static bool change_maintenance(struct agent *agent, const json_t *body, struct e
                       : maintenance_is_on(agent) || maintenance_set(agent, "", error);
 }
 
-static bool apply_maintenance(struct change_request *change) {
-    struct agent *agent = change->agent;
-    if (!change_maintenance(agent, change->body, &change->error)) {
-        change->status = agent->is_leaving ? 503 : 400;
-        return false;
+struct maintenance_response {
+    struct http_request *request;
+    json_t *object;
+};
+
+static void on_maintenance_stored(void *context, const char *problem) {
+    struct maintenance_response *response = context;
+    struct error warning;
+    if (problem != NULL) {
+        error_set(&warning, "a restart may undo this, because %s", problem);
+        json_put(response->object, "warning", json_text(warning.text));
     }
-    const char *reason = maintenance_reason(agent);
-    bool is_volatile = reason != NULL && agent->options.snapshot[0] == '\0';
-    json_put(change->result, "maintenance", json_text_or_null(reason));
-    json_put(change->result, "warning",
-             is_volatile ? json_string("the agent has no --snapshot, so a restart ends the maintenance") : json_null());
-    return true;
+    respond(response->request, 200, response->object);
+    free(response);
 }
 
 void post_maintenance(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"enabled", "reason", NULL};
-    respond_to_change(agent, request, fields, apply_maintenance);
+    struct error error;
+    json_t *body = read_object(request, fields);
+    if (body == NULL) {
+        return;
+    }
+    const bool is_changed = change_maintenance(agent, body, &error);
+    json_decref(body);
+    if (!is_changed) {
+        respond_error(request, agent->is_leaving ? 503 : 400, error.text);
+        return;
+    }
+    const char *reason = maintenance_reason(agent);
+    bool is_volatile = reason != NULL && agent->options.snapshot[0] == '\0';
+    struct maintenance_response *response = memory_zeroed(1, sizeof *response);
+    *response = (struct maintenance_response){.request = request, .object = json_object()};
+    json_put(response->object, "maintenance", json_text_or_null(reason));
+    json_put(response->object, "warning",
+             is_volatile ? json_string("the agent has no --snapshot, so a restart ends the maintenance") : json_null());
+    maintenance_wait_until_stored(agent, on_maintenance_stored, response);
 }
 
 /* ---- Events ---- */

@@ -102,7 +102,6 @@ static int maintenance_begin(const struct client_options *options, const char *r
         code = wait_until_stepped_down(options, deadline_us, error);
         code = code == EXIT_SUCCESS && !leader_check_all_stopped(options, elections, error) ? EXIT_FAILURE : code;
         code = code == EXIT_SUCCESS ? rotation_wait_until_known(options, deadline_us, error) : code;
-        rotation_warn_if_not_stored(options, deadline_us);
     }
     rotation_warn_of_last(options, before);
     json_decref(before);

@@ -26,7 +26,17 @@ static int report(void *values, const struct arguments *arguments, struct error 
     json_put(body, "status", json_text(check_status_name(state)));
     json_put(body, "check", options->check[0] != '\0' ? json_text(options->check) : json_null());
     json_put(body, "output", json_text(options->output));
-    return client_post(&options->common, "/v1/report", body, error);
+    int code;
+    json_t *answer = client_request(&options->common, "POST", "/v1/report", body, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (*json_text_of(answer, "warning") != '\0') {
+        fprintf(stderr, "selkie report: warning: a restart of the agent may undo this: %s\n",
+                json_text_of(answer, "warning"));
+    }
+    json_decref(answer);
+    return EXIT_SUCCESS;
 }
 
 const struct command report_command = {

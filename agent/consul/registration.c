@@ -5,8 +5,10 @@
 #include "agent/maintenance.h"
 #include "agent/registry/by_id.h"
 #include "agent/registry/registry.h"
+#include "cli/memory.h"
 #include "cli/value.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Returns the translated body, or NULL after an error response. */
@@ -24,18 +26,25 @@ static json_t *translate_body(const struct consul_call *call, json_t *(*translat
     return translated;
 }
 
-/* The change is in effect even if the disk fails, which the registry logs. */
-static void on_registrations_stored(void *request, const char *problem) {
-    (void)problem;
-    consul_respond(request, "");
+/* The change stays in effect if the disk fails. Consul's clients see nothing but the status, and retry after 500. */
+static void respond_with_fate(void *request, const char *problem) {
+    struct error error;
+    if (problem == NULL) {
+        consul_respond(request, "");
+    } else {
+        error_set(&error, "the change is in effect, but a restart may undo it: %s", problem);
+        consul_fail(request, 500, error.text);
+    }
 }
 
-static void respond_after_storing(const struct consul_call *call, enum service_result result,
-                                  const struct error *error) {
-    if (result == SERVICE_OK) {
-        registry_wait_until_stored(call->agent, on_registrations_stored, call->request);
-    } else {
+/* Without --snapshot, the operator has chosen to store nothing, and a retry would never succeed. */
+static void respond_after_storing(const struct consul_call *call, enum service_result result, struct error *error) {
+    if (result != SERVICE_OK) {
         consul_fail(call->request, result, error->text);
+    } else if (call->agent->options.snapshot[0] == '\0') {
+        consul_respond(call->request, "");
+    } else {
+        registry_wait_until_stored(call->agent, respond_with_fate, call->request);
     }
 }
 
@@ -139,11 +148,15 @@ void consul_deregister_check(const struct consul_call *call) {
     json_decref(service_id);
 }
 
-/* A renewal does not wait for the disk: its TTL may be a second. */
+/* A renewal with the same status does not wait for the disk: its TTL may be a second. */
 static void report_status(const struct consul_call *call, const char *status, const char *output) {
     struct error error;
-    const enum service_result result = by_id_report(call->agent, call->name, status, output, &error);
-    if (result == SERVICE_OK) {
+    bool has_changed = false;
+    const enum service_result result = by_id_report(call->agent, call->name, status, output, &has_changed, &error);
+    if (result == SERVICE_OK && has_changed) {
+        registry_save_drains(call->agent);
+        respond_after_storing(call, result, &error);
+    } else if (result == SERVICE_OK) {
         consul_respond(call->request, "");
     } else {
         consul_fail(call->request, result, error.text);
@@ -184,19 +197,42 @@ static bool read_maintenance(const struct consul_call *call, const char **reason
     return true;
 }
 
+struct pending_drain {
+    struct agent *agent;
+    struct http_request *request;
+};
+
+/* A drain is in the registrations, in the snapshot, or in both. */
+static void on_drain_stored(void *context, const char *problem) {
+    struct pending_drain *drain = context;
+    if (problem != NULL && drain->agent->options.snapshot[0] != '\0') {
+        respond_with_fate(drain->request, problem);
+    } else {
+        maintenance_wait_until_stored(drain->agent, respond_with_fate, drain->request);
+    }
+    free(drain);
+}
+
 void consul_set_service_maintenance(const struct consul_call *call) {
     struct error error;
     const char *reason = NULL;
     const bool is_valid = read_maintenance(call, &reason, &error);
-    respond_after_storing(call, is_valid ? by_id_drain(call->agent, call->name, reason, &error) : SERVICE_INVALID,
-                          &error);
+    const enum service_result result =
+        is_valid ? by_id_drain(call->agent, call->name, reason, &error) : SERVICE_INVALID;
+    if (result != SERVICE_OK) {
+        consul_fail(call->request, result, error.text);
+        return;
+    }
+    struct pending_drain *drain = memory_zeroed(1, sizeof *drain);
+    *drain = (struct pending_drain){.agent = call->agent, .request = call->request};
+    registry_wait_until_stored(call->agent, on_drain_stored, drain);
 }
 
 void consul_set_node_maintenance(const struct consul_call *call) {
     struct error error;
     const char *reason = NULL;
     if (read_maintenance(call, &reason, &error) && maintenance_set(call->agent, reason, &error)) {
-        consul_respond(call->request, "");
+        maintenance_wait_until_stored(call->agent, respond_with_fate, call->request);
     } else {
         consul_fail(call->request, call->agent->is_leaving ? 503 : 400, error.text);
     }

@@ -138,7 +138,7 @@ enum service_result by_id_drain(struct agent *agent, const char *id, const char 
 }
 
 enum service_result by_id_report(struct agent *agent, const char *check_id, const char *status, const char *output,
-                                 struct error *error) {
+                                 bool *has_changed, struct error *error) {
     enum health_state state;
     const enum service_result result = begin_change(agent, NULL, NULL, error);
     if (result != SERVICE_OK || !check_status_read(&state, status, error)) {
@@ -147,6 +147,7 @@ enum service_result by_id_report(struct agent *agent, const char *check_id, cons
     OWN_INSTANCES_EACH (each, agent) {
         struct check *check = checks_find(&each->checks, check_id);
         if (check != NULL) {
+            *has_changed = check_describe(check).state != state;
             return check_report(check, state, output, error) ? SERVICE_OK : SERVICE_INVALID;
         }
     }

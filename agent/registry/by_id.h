@@ -45,6 +45,6 @@ enum service_result by_id_drain(struct agent *agent, const char *id, const char 
 
 /* Renews a TTL check. `status` is "passing", "warning" or "critical". `output` may be NULL. */
 enum service_result by_id_report(struct agent *agent, const char *check_id, const char *status, const char *output,
-                                 struct error *error);
+                                 bool *has_changed, struct error *error);
 
 #endif
