@@ -70,6 +70,18 @@ static bool read_label(struct target *target, const struct field *field, json_t 
     return check_line(value, CHECK_ID_MAX, error);
 }
 
+/* The Consul-compatible API lists checks with these IDs itself. */
+static bool read_check_id(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    static const char drain[] = "_service_maintenance:";
+    if (!read_label(target, field, value, error)) {
+        return false;
+    }
+    const char *id = json_string_value(value);
+    return (strcmp(id, "serfHealth") != 0 && strcmp(id, "_node_maintenance") != 0 &&
+            strncmp(id, drain, strlen(drain)) != 0) ||
+           error_set(error, "%s is reserved for a check of the agent", id);
+}
+
 static bool read_notes(struct target *target, const struct field *field, json_t *value, struct error *error) {
     (void)target, (void)field;
     return (json_is_string(value) && json_string_length(value) <= CHECK_OUTPUT_MAX) ||
@@ -188,7 +200,7 @@ enum { KIND_COUNT = 3 };
 static const struct field fields[] = {{"tcp", read_tcp_field, NULL},
                                       {"http", read_http_field, NULL},
                                       {"ttl_s", read_ttl_field, NULL},
-                                      {"id", read_label, NULL},
+                                      {"id", read_check_id, NULL},
                                       {"name", read_label, NULL},
                                       {"notes", read_notes, NULL},
                                       {"every_s", read_every, NULL},

@@ -338,16 +338,35 @@ static bool is_file(const char *word) {
     return strchr(word, ':') != NULL ? exists && strchr(word, '/') != NULL : exists || strpbrk(word, "./") != NULL;
 }
 
-static bool read_file(json_t *definitions, const char *path, struct error *error) {
+/* `owners` has the service ID for each check ID so far. */
+static bool claim_check_ids(json_t *owners, const json_t *definition, struct error *error) {
+    const json_t *checks = json_object_get(definition, "checks");
+    const char *service_id = json_text_of(definition, "id");
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        const char *id = json_text_of(json_array_get(checks, i), "id"), *owner = json_text_of(owners, id);
+        if (owner[0] != '\0' && strcmp(owner, service_id) != 0) {
+            return error_set(error, "%s and %s both have a check with the ID \"%s\"", owner, service_id, id);
+        }
+        json_put(owners, id, json_text(service_id));
+    }
+    return true;
+}
+
+static bool read_file(json_t *definitions, json_t *check_owners, const char *path, struct error *error) {
     char *text = text_file_read(path, error);
     json_t *list = text != NULL ? consul_translate_file(text, error) : NULL;
     struct definition definition;
     bool good = list != NULL;
     for (size_t i = 0; good && i < json_array_size(list); i++) {
-        good = definition_read(&definition, json_array_get(list, i), error);
+        good = definition_read(&definition, json_array_get(list, i), error) &&
+               claim_check_ids(check_owners, json_array_get(list, i), error) &&
+               (instance_spec_fits_record(&definition.spec) ||
+                error_set(error, "%s is too large: an instance has at most 16 KiB, and 255 items in each list",
+                          definition.spec.id.given));
         instance_spec_free(&definition.spec);
     }
     if (!good && text != NULL) {
+        consul_reword_error(error);
         error_prefix(error, "%s: ", path);
     }
     (void)json_array_extend(definitions, list);
@@ -360,11 +379,11 @@ static bool read_file(json_t *definitions, const char *path, struct error *error
 static int register_files(const struct register_options *options, const struct arguments *arguments,
                           struct error *error) {
     json_t *definitions = json_array(), *flags = definition_describe(&options->definition);
-    json_t *no_flags = definition_describe(&(struct definition){.ttl_us = 0});
+    json_t *no_flags = definition_describe(&(struct definition){.ttl_us = 0}), *check_owners = json_object();
     bool good = (json_equal(flags, no_flags) && !arguments->has_literals && options->drain_delay_us == NOT_GIVEN) ||
                 error_set(error, "a file describes its instances completely: it takes no options and no command");
     for (size_t i = 0; good && i < arguments->word_count; i++) {
-        good = read_file(definitions, arguments->words[i].text, error);
+        good = read_file(definitions, check_owners, arguments->words[i].text, error);
     }
     int code = good ? EXIT_SUCCESS : EXIT_USAGE;
     for (size_t i = 0; code == EXIT_SUCCESS && i < json_array_size(definitions); i++) {
@@ -374,6 +393,7 @@ static int register_files(const struct register_options *options, const struct a
                          json_text_of(json_array_get(definitions, i), "id"));
         }
     }
+    json_decref(check_owners);
     json_decref(no_flags);
     json_decref(flags);
     json_decref(definitions);

@@ -40,6 +40,7 @@ static void respond_with_fate(void *request, const char *problem) {
 /* Without --snapshot, the operator has chosen to store nothing, and a retry would never succeed. */
 static void respond_after_storing(const struct consul_call *call, enum service_result result, struct error *error) {
     if (result != SERVICE_OK) {
+        consul_reword_error(error);
         consul_fail(call->request, result, error->text);
     } else if (call->agent->options.snapshot[0] == '\0') {
         consul_respond(call->request, "");

@@ -35,7 +35,9 @@ static bool check_word(const char *word, struct error *error) {
     for (unsigned access = 0; access < CONSUL_ACCESS_COUNT; access++) {
         const char *prefix = granted_prefix(word, access);
         if (prefix != NULL) {
-            return kv_prefix_check(prefix, error);
+            return word[strlen(word) - 1] != '*'
+                       ? kv_prefix_check(prefix, error)
+                       : error_set(error, "\"%s\": * is not a wildcard: give only the prefix", word);
         }
     }
     return strcmp(word, "none") == 0 ||

@@ -176,6 +176,26 @@ const struct consul_field *consul_find_refusal(const struct error *error) {
     return strstr(error->text, NO_NODE_CHECKS) != NULL ? &missing_service : NULL;
 }
 
+void consul_reword_error(struct error *error) {
+    static const char *const names[][2] = {{"\"ttl_s\": ", "TTL"},
+                                           {"\"every_s\": ", "Interval"},
+                                           {"\"timeout_s\": ", "Timeout"},
+                                           {"\"initial_status\": ", "Status"},
+                                           {"\"headers\": ", "Header"},
+                                           {"\"failures\": ", "FailuresBeforeCritical"},
+                                           {"\"successes\": ", "SuccessBeforePassing"},
+                                           {"\"remove_after_s\": ", "DeregisterCriticalServiceAfter"},
+                                           {"\"warning_weight\": ", "Weights.Warning"}};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const struct error old = *error;
+        const char *found = strstr(old.text, names[i][0]);
+        if (found != NULL) {
+            error_set(error, "%.*s\"%s\": %s", (int)(found - old.text), old.text, names[i][1],
+                      found + strlen(names[i][0]));
+        }
+    }
+}
+
 /* ---- Checks ---- */
 
 static void put_http_options(json_t *check, const json_t *fields) {
@@ -247,12 +267,25 @@ json_t *consul_translate_update(json_t *update, struct error *error) {
     return consul_fields_read(update, fields, error);
 }
 
+/* "0s" counts as absent, but a check that has nothing else is a mistake: its service would pass for ever. */
+static bool refuse_zero_ttl(json_t *check, struct error *error) {
+    const char *name;
+    const json_t *value;
+    json_object_foreach(check, name, value) {
+        if (consul_field_name_is(name, "ttl") && json_string_length(value) > 0) {
+            return error_set(error, "\"%s\": at least a second is expected", name);
+        }
+    }
+    return true;
+}
+
 /* Appends the fields of each check that is not empty. */
 static bool read_embedded_checks(json_t *all_fields, const json_t *checks, struct error *error) {
     for (size_t i = 0; i < json_array_size(checks); i++) {
         json_t *check = json_array_get(checks, i);
         json_t *fields = json_is_null(check) ? json_object() : consul_fields_read(check, check_fields, error);
-        if (fields == NULL) {
+        if (fields == NULL || (json_object_size(fields) == 0 && !refuse_zero_ttl(check, error))) {
+            json_decref(fields);
             error_prefix(error, "check %zu: ", json_array_size(all_fields) + 1);
             return false;
         }

@@ -27,4 +27,7 @@ const struct consul_field *consul_find_refusal(const struct error *error);
 /* Returns the index of the object with this "id" in a list of definitions or checks, or else the size of the list. */
 size_t consul_index_of_id(const json_t *list, const char *id);
 
+/* Replaces the names of native fields by Consul's, in an error about a translated definition. */
+void consul_reword_error(struct error *error);
+
 #endif

@@ -121,6 +121,9 @@ bool instance_spec_has_check(const struct instance_spec *spec);
 /* Returns true if member data cannot describe the instance alone. */
 bool instance_spec_needs_record(const struct instance_spec *spec);
 
+/* Returns false if its record is too large. Default IDs and names of checks are not counted. */
+bool instance_spec_fits_record(const struct instance_spec *spec);
+
 /* Returns true if version 0.3 understands the description. */
 bool instance_spec_is_basic(const struct instance_spec *spec);
 

@@ -76,7 +76,7 @@ bool instance_id_read(struct instance_id *id, const char *text, struct error *er
     if (!is_name(text, length, sizeof id->service)) {
         return error_set(error,
                          "\"%.*s\" is not a service name: up to 63 letters, digits, hyphens, underscores and dots are "
-                         "expected",
+                         "expected. It cannot begin with a hyphen or a dot, or end with a hyphen",
                          (int)length, text);
     }
     memcpy(id->service, text, length);

@@ -9,9 +9,12 @@
 
 enum { RETRY_MS = 2000 };
 
-const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]) {
-    const struct instance_id *id = &instance->spec.id;
+static const char *format_host(const struct instance_id *id, char text[SELKIE_INET_TEXT_SIZE]) {
     return selkie_inet_is_unspecified(&id->address) ? id->host : address_text_format_ip(&id->address, text);
+}
+
+const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]) {
+    return format_host(&instance->spec.id, text);
 }
 
 /* ---- The lists of a record, which free_lists frees ---- */
@@ -64,6 +67,30 @@ static void free_lists(const struct instance_record *record) {
     free((void *)record->meta);
     free((void *)record->tagged_addresses);
     free((void *)record->checks);
+}
+
+bool instance_spec_fits_record(const struct instance_spec *spec) {
+    char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    json_t *tags = instance_spec_tags(spec);
+    const json_t *named = json_object_get(spec->details, "checks");
+    struct record_check *checks = memory_zeroed(json_array_size(named) + 1, sizeof *checks);
+    struct instance_record record = {.id = instance_id_format(&spec->id, id),
+                                     .service = spec->id.service,
+                                     .host = format_host(&spec->id, host),
+                                     .checks = checks};
+    for (; record.check_count < json_array_size(named); record.check_count++) {
+        const json_t *check = json_array_get(named, record.check_count);
+        const char *type = json_object_get(check, "http") != NULL ? "http" : "tcp"; /* as long as "ttl" */
+        checks[record.check_count] =
+            (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"), type, RECORD_PASSING};
+    }
+    list_tags(&record, tags);
+    list_pairs(&record, spec->details);
+    const bool fits = record_encode(&record, bytes) > 0;
+    free_lists(&record);
+    json_decref(tags);
+    return fits;
 }
 
 /* ---- Deferred work ---- */
