@@ -345,6 +345,26 @@ static enum service_result offer(struct agent *agent, const struct definition *d
     return SERVICE_OK;
 }
 
+/* Reads the whole store, so clients of a client socket must not be able to cause it. Only signed entries have authors. */
+static void name_largest_author(const selkie_node *node, struct error *error) {
+    json_t *sizes = json_object();
+    const char *largest = NULL;
+    struct selkie_kv_entry entry;
+    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, "", at, &entry); at = &entry) {
+        if (entry.author != NULL) {
+            const uint64_t size = json_count_of(sizes, entry.author) + strlen(entry.key) + entry.value_size;
+            json_put(sizes, entry.author, json_count(size));
+            largest = largest == NULL || size > json_count_of(sizes, largest) ? entry.author : largest;
+        }
+    }
+    if (largest != NULL) {
+        const struct error cause = *error;
+        error_set(error, "%s. %s has written the most, %zu bytes: delete entries, or raise --kv-size on all agents",
+                  cause.text, largest, (size_t)json_count_of(sizes, largest));
+    }
+    json_decref(sizes);
+}
+
 enum service_result registry_add(struct agent *agent, const struct definition *definition, struct http_request *request,
                                  bool *is_renewal, struct error *error) {
     struct registry *registry = registry_of(agent);
@@ -358,6 +378,9 @@ enum service_result registry_add(struct agent *agent, const struct definition *d
         return SERVICE_CONFLICT;
     }
     const enum service_result result = offer(agent, definition, old == NULL || evicts_old, error);
+    if (result == SERVICE_STORE_FULL && !is_of_client(definition) && strstr(error->text, "store is full") != NULL) {
+        name_largest_author(agent->member.node, error);
+    }
     if (result != SERVICE_OK) {
         return result;
     }
