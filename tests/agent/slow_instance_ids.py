@@ -300,6 +300,14 @@ class Clients(Case):
         self.assertEqual(request(self.client, "POST", "report", {"service": "web:2", "status": "passing"})[0], 200)
         self.assertEqual(instances(self.agent), {"theirs": "failing", "mine": "passing"})
 
+    def test_a_client_takes_none_of_the_operators_https_checks(self):
+        check = {"http": "https://:1/", "every_s": 3600}
+        self.register(self.client, "web:1", checks=[check])
+        for port in 1, 2:
+            self.register(self.agent, f"pay:{port}", checks=[check] * 64)
+        self.register(self.client, "web:2", checks=[check])
+        self.refuse(self.agent, "register", 400, "HTTPS", service="pay:3", checks=[check])
+
     def test_an_id_moves_to_another_port(self):
         for port in 1, 2:
             self.register(self.client, f"web:{port}", id="a")

@@ -216,11 +216,102 @@ class Registration(Case):
         self.assertEqual(list(statuses(agent, "stored-1")), ["added"])
 
 
+class Durability(Case):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.agent = self.start()
+
+    def start(self):
+        return with_listener(self.agents.start, "--snapshot", self.agents.folder / "snapshot", "--service", "fixed:1")
+
+    def crash(self):
+        self.agent.process.kill()
+        self.agent.exit_code()
+        self.agent = self.start()
+
+    def post(self, route, **body):
+        status, answer = _agents.request(self.agent, "POST", route, body)
+        self.assertEqual(status, 200, answer)
+        return answer
+
+    def break_file(self, name):
+        path = self.agents.folder / name
+        until(path.exists)
+        path.unlink()
+        path.mkdir()  # permissions would not stop root
+
+    def test_acknowledged_maintenance_survives_a_crash(self):
+        put(self.agent, "agent/maintenance?enable=true")
+        self.crash()
+        self.assertIn("_node_maintenance", get(self.agent, "agent/checks"))
+        self.post("maintenance", enabled=False)
+        self.crash()
+        self.assertNotIn("_node_maintenance", get(self.agent, "agent/checks"))
+
+    def test_an_acknowledged_status_survives_a_crash(self):
+        register(self.agent, Name="job", Check={**TTL, "Status": "passing"})
+        self.post("report", service="job", status="failing")
+        self.crash()
+        self.assertEqual(statuses(self.agent, "job"), {"service:job": "critical"})
+        put(self.agent, "agent/check/warn/service:job")
+        self.crash()
+        self.assertEqual(statuses(self.agent, "job"), {"service:job": "warning"})
+
+    def test_a_client_learns_that_a_registration_is_not_stored(self):
+        register(self.agent, Name="job", Check=TTL)
+        self.break_file("snapshot.registrations")
+        self.assertRefused(call(self.agent, "PUT", "agent/service/register", {"Name": "web"}), 500, "cannot write")
+        self.assertIn("web", get(self.agent, "agent/services"))
+        self.assertRefused(call(self.agent, "PUT", "agent/check/pass/service:job"), 500, "cannot write")
+        put(self.agent, "agent/check/pass/service:job")  # a renewal stores nothing
+        self.assertIn("cannot write", self.agent.run("report", "job", "failing")[2])
+
+    def test_a_client_learns_that_maintenance_is_not_stored(self):
+        until(lambda: not _agents.request(self.agent, "GET", "agent")[1]["snapshot"]["writing"])
+        self.break_file("snapshot")
+        for route in "maintenance", "service/maintenance/fixed:1":
+            self.assertRefused(call(self.agent, "PUT", f"agent/{route}?enable=true"), 500, "snapshot")
+        self.assertIn("snapshot", self.post("maintenance", enabled=False)["warning"])
+
+
+class Mistakes(Case):
+    def test_checks_are_refused_in_the_terms_of_consul(self):
+        for check, message in (
+            ({"TTL": "0s"}, '"TTL"'),
+            ({"TTL": "500ms"}, '"TTL"'),
+            ({**TTL, "Status": "maintenance"}, '"Status"'),
+            ({**TTL, "CheckID": "serfHealth"}, "reserved"),
+            ({**TTL, "CheckID": "_node_maintenance"}, "reserved"),
+            ({**TTL, "CheckID": "_service_maintenance:x"}, "reserved"),
+        ):
+            with self.subTest(check):
+                answer = call(one, "PUT", "agent/service/register", {"Name": "mistake", "Check": check})
+                self.assertRefused(answer, 400, message)
+
+    def test_the_rule_for_names_is_complete(self):
+        self.assertRefused(call(one, "PUT", "agent/service/register", {"Name": "-a"}), 400, "begin with")
+
+    def test_a_prefix_has_no_wildcard(self):
+        agent = _agents.Agent(agents.folder, "wildcard", "--consul-anonymous", "kv:app/*")
+        self.addCleanup(agent.process.kill)
+        until(lambda: "wildcard:" in agent.text() or agent.is_listening())
+        self.assertIn("* is not a wildcard", agent.text())
+        self.assertEqual(agent.exit_code(), 2)
+
+
 class Files(Case):
     def register(self, data):
         path = agents.folder / "definition.json"
         path.write_bytes(data if isinstance(data, bytes) else data.encode())
         return one.run("register", path)
+
+    def test_a_mistake_in_a_later_service_registers_nothing(self):
+        check = {"id": "shared", **TTL}
+        for later, message in (({"meta": {"a": "x" * 17000}}, "too large"), ({"check": check}, "shared")):
+            with self.subTest(message):
+                services = [{"name": "earlier", "check": check}, {"name": "later", **later}]
+                self.assertIn(message, self.register(json.dumps({"services": services}))[2])
+                self.assertNotIn("earlier", get(one, "agent/services"))
 
     def test_files_are_read_as_people_save_them(self):
         check = {"ttl": "1h30m", "status": "passing", "deregister_critical_service_after": "5s"}
@@ -372,6 +463,13 @@ class WithCredentials(CertifiedCase, Case):
             self.assertRefused(call(web, method, "kv/app/b"), 403, "store:app/b")
         self.assertRefused(call(web, "DELETE", "kv/app/?recurse"), 403, "nothing was deleted")
         self.assertEqual(get(web, "kv/app/?keys"), ["app/a", "app/b"])
+
+    def test_a_full_store_names_who_holds_the_space(self):
+        agent = with_listener(self.start, "hoarder", "all", "--kv-size", "1MiB")
+        for number in range(65):
+            call(agent, "PUT", f"kv/{number}", "x" * 16384)
+        answer = call(agent, "PUT", "agent/service/register", {"Name": "db", "Meta": {"a": "x" * 16300}})
+        self.assertRefused(answer, 507, "hoarder has written the most")
 
 
 if __name__ == "__main__":
