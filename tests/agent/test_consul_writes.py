@@ -111,7 +111,7 @@ class Registration(Case):
             ({"Check": {"GRPC": "localhost:1"}}, "TCP or TTL"),
             ({"Check": {**probe, "Body": "{}"}}, "no body"),
             ({"Check": {**probe, "Method": "POST"}}, "GET"),
-            ({"Check": {**probe, "Header": {"A": ["b\r\nC: d"]}}}, "header"),
+            ({"Check": {**probe, "Header": {"A": ["b\r\nC: d"]}}}, "Header"),
             ({"Check": {**probe, **TTL}}, "exactly one"),
             ({"Check": {"TTL": 10}}, '"10s"'),
             ({"Check": {**TTL, "Status": "fine"}}, "passing"),
