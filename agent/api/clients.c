@@ -149,11 +149,12 @@ bool clients_admit_registration(struct http_request *request, struct definition 
     const struct client_socket *socket = client_socket_of(request);
     const struct instance_id *id = &definition->spec.id;
     struct error error;
+    struct definition buffer;
     bool is_offered;
     if (socket == NULL) {
         return true;
     }
-    const struct definition *old = registry_find(socket->agent, id, &is_offered);
+    const struct definition *old = registry_find(socket->agent, id, &buffer, &is_offered);
     if (!check_id(socket, id, &error) || (old != NULL && !check_owner(socket, id, old, &error)) ||
         !check_details(&definition->spec, &error) || !check_share(socket, definition, old, &error) ||
         !check_record_share(socket, definition, old, &error)) {
@@ -197,6 +198,7 @@ static bool admit_instance(struct http_request *request, const char *instance, b
     const struct client_socket *socket = client_socket_of(request);
     struct instance_id id;
     struct error error;
+    struct definition buffer;
     bool is_offered;
     if (socket == NULL) {
         return true;
@@ -204,7 +206,7 @@ static bool admit_instance(struct http_request *request, const char *instance, b
     if (!services_read_selector(socket->agent, instance, &id, &error)) {
         return refuse(request, 400, &error);
     }
-    const struct definition *registered = registry_find(socket->agent, &id, &is_offered);
+    const struct definition *registered = registry_find(socket->agent, &id, &buffer, &is_offered);
     if (must_be_offered && !is_offered) { /* it is only stored, and the settings may now have this instance */
         registered = NULL;
     }

@@ -25,8 +25,9 @@ static json_t *describe_checks(const struct checks *checks) {
 /* The service in the tags has its port, and so its ID, only in member data. */
 static struct instance_id public_id(const struct own_instance *instance) {
     struct selkie_node_instance entry;
-    return instance_id_is_name(&instance->spec.id) && own_instance_find_entry(instance, &entry) ? instance_id_of(&entry)
-                                                                                                : instance->spec.id;
+    return instance_id_is_name(&instance->spec->id) && own_instance_find_entry(instance, &entry)
+               ? instance_id_of(&entry)
+               : instance->spec->id;
 }
 
 json_t *by_id_list(struct agent *agent) {
@@ -34,7 +35,7 @@ json_t *by_id_list(struct agent *agent) {
     char text[INSTANCE_ID_SIZE];
     OWN_INSTANCES_EACH (each, agent) {
         const struct instance_id id = public_id(each);
-        json_t *object = definition_describe(&(struct definition){.spec = each->spec});
+        json_t *object = definition_describe(&(struct definition){.spec = *each->spec});
         json_put(object, "id", json_text(instance_id_format(&id, text)));
         json_put(object, "name", json_text(id.service));
         json_put(object, "host", json_text(own_instance_host(each, text)));
@@ -49,9 +50,10 @@ json_t *by_id_list(struct agent *agent) {
 json_t *by_id_get(struct agent *agent, const char *id) {
     struct instance_id selector = {.service = ""};
     struct error ignored;
+    struct definition buffer;
     bool is_offered;
     const struct definition *found =
-        instance_id_give(&selector, id, &ignored) ? registry_find(agent, &selector, &is_offered) : NULL;
+        instance_id_give(&selector, id, &ignored) ? registry_find(agent, &selector, &buffer, &is_offered) : NULL;
     return found != NULL ? definition_describe(found) : NULL;
 }
 
@@ -64,7 +66,7 @@ json_t *by_id_find_check(struct agent *agent, const char *check_id) {
     char text[INSTANCE_ID_SIZE];
     OWN_INSTANCES_EACH (each, agent) {
         if (checks_find(&each->checks, check_id) != NULL) {
-            return json_text(instance_id_format(&each->spec.id, text));
+            return json_text(instance_id_format(&each->spec->id, text));
         }
     }
     return NULL;
@@ -128,7 +130,7 @@ enum service_result by_id_drain(struct agent *agent, const char *id, const char 
     }
     OWN_INSTANCES_EACH (each, agent) {
         const struct instance_id shown = public_id(each);
-        if (instance_id_is_name(&each->spec.id) && instance_id_equal(&shown, &selector)) {
+        if (instance_id_is_name(&each->spec->id) && instance_id_equal(&shown, &selector)) {
             selector = shown;
         }
     }

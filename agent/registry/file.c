@@ -226,27 +226,45 @@ json_t *registry_file_entry(const struct definition *definition) {
         json_put(entry, "client_socket", json_text(definition->client_socket));
     }
     free(words);
-    return entry;
+    char *line = json_line(entry);
+    json_t *text = json_text(line);
+    free(line);
+    return text;
 }
 
-char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, json_t *states) {
-    json_t *contents = json_object();
-    json_put(contents, "version", json_count(VERSION));
-    json_put(contents, "registrations", basic);
-    if (json_array_size(others) > 0) {
-        json_put(contents, "definitions", json_incref(others));
+static void put_entries(FILE *out, const char *field, const json_t *entries) {
+    fprintf(out, ",\n \"%s\": [", field);
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        fprintf(out, "%s\n  %s", i > 0 ? "," : "", json_string_value(json_array_get(entries, i)));
     }
-    json_decref(others);
-    if (json_array_size(client_drains) > 0) {
-        json_put(contents, "client_drains", json_incref(client_drains));
-    }
-    if (json_object_size(states) > 0) {
-        json_put(contents, "states", json_incref(states));
-    }
-    char *text = json_dumps(contents, JSON_INDENT(1) | JSON_REAL_PRECISION(14));
-    json_decref(contents);
-    if (text == NULL) {
+    fputs("\n ]", out);
+}
+
+/* Each change rewrites the file, so it is joined from texts that were encoded before. */
+char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, const char *states) {
+    char *text = NULL, *drains = json_array_size(client_drains) > 0 ? json_line(json_incref(client_drains)) : NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    if (out == NULL) {
         memory_exhausted();
     }
+    fprintf(out, "{\n \"version\": %d", VERSION);
+    put_entries(out, "registrations", basic);
+    if (json_array_size(others) > 0) {
+        put_entries(out, "definitions", others);
+    }
+    if (drains != NULL) {
+        fprintf(out, ",\n \"client_drains\": %s", drains);
+    }
+    if (states != NULL) {
+        fprintf(out, ",\n \"states\": %s", states);
+    }
+    fputs("\n}", out);
+    if (ferror(out) || fclose(out) != 0 || text == NULL) {
+        memory_exhausted();
+    }
+    free(drains);
+    json_decref(basic);
+    json_decref(others);
     return text;
 }

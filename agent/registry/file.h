@@ -49,11 +49,11 @@ json_t *registry_file_read_field(const char *path, const char *field);
 /* Renames a damaged file to a name that is not in use. Returns that name, which the caller frees, or NULL. */
 char *registry_file_set_aside(const char *path, struct error *error);
 
-/* Returns an entry, for the lists that registry_file_format takes. */
+/* Returns the text of an entry as a JSON string, for the lists that registry_file_format takes. */
 json_t *registry_file_entry(const struct definition *definition);
 
 /* Returns the contents of a file with these entries, and frees their lists. `basic` has those for
- * which instance_spec_is_basic holds. The caller frees the text. */
-char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, json_t *states);
+ * which instance_spec_is_basic holds. `states` is JSON, or NULL. The caller frees the text. */
+char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, const char *states);
 
 #endif

@@ -17,7 +17,10 @@ enum { CLIENT_LOSSES_MAX = 200 };
 struct registration {
     struct list_link link;
     struct agent *agent;
-    struct definition definition;
+    const struct instance_spec *spec; /* shared. It and the next fields are those of the definition */
+    uint64_t ttl_us;
+    bool is_attached, reports_loss;
+    char client_socket[SOCKET_PATH_SIZE];
     json_t *entry;               /* for the file, which is written whole at each change; NULL: not made yet */
     bool is_offered;             /* false: it could not be restored, but stays in the file for the next start */
     uint64_t expires_ms;         /* in loop time; only with a TTL */
@@ -34,7 +37,7 @@ struct registry {
     bool needs_copy;        /* version 0.3 wrote the file */
     json_t *held_drains;    /* see drains.h */
     json_t *saved_drains;   /* the `client_drains` of the file; may be NULL */
-    json_t *saved_states;   /* its `states`; may be NULL */
+    char *saved_states;     /* its `states`, as text; may be NULL */
 };
 
 static struct registry *registry_of(struct agent *agent) {
@@ -50,8 +53,18 @@ static struct registry *registry_of(struct agent *agent) {
 
 /* ---- The list ---- */
 
-static bool is_of_client(const struct definition *definition) {
-    return definition->client_socket[0] != '\0';
+static bool is_of_client(const char *client_socket) {
+    return client_socket[0] != '\0';
+}
+
+/* Returns `buffer`, which needs no freeing. */
+static const struct definition *definition_of(const struct registration *registration, struct definition *buffer) {
+    *buffer = (struct definition){.spec = *registration->spec,
+                                  .ttl_us = registration->ttl_us,
+                                  .is_attached = registration->is_attached,
+                                  .reports_loss = registration->reports_loss};
+    memcpy(buffer->client_socket, registration->client_socket, sizeof buffer->client_socket);
+    return buffer;
 }
 
 /* Precedes the ID in advice: `selkie deregister` could take an ID alone for the name of a service. */
@@ -61,30 +74,32 @@ static const char *selector_prefix(const struct definition *definition) {
 
 static struct registration *find_registration(const struct registry *registry, const struct instance_id *id) {
     LIST_EACH (each, &registry->registrations, struct registration, link) {
-        if (instance_id_equal(&each->definition.spec.id, id)) {
+        if (instance_id_equal(&each->spec->id, id)) {
             return each;
         }
     }
     return NULL;
 }
 
-const struct definition *registry_find(struct agent *agent, const struct instance_id *id, bool *is_offered) {
+const struct definition *registry_find(struct agent *agent, const struct instance_id *id, struct definition *buffer,
+                                       bool *is_offered) {
     const struct registration *registration = find_registration(registry_of(agent), id);
     *is_offered = registration != NULL && registration->is_offered;
-    return registration != NULL ? &registration->definition : NULL;
+    return registration != NULL ? definition_of(registration, buffer) : NULL;
 }
 
 size_t registry_sum(struct agent *agent, const char *client_socket, size_t (*measure)(const struct definition *)) {
+    struct definition buffer;
     size_t sum = 0;
     LIST_EACH (each, &registry_of(agent)->registrations, const struct registration, link) {
-        if (strcmp(each->definition.client_socket, client_socket) == 0) {
-            sum += measure(&each->definition);
+        if (strcmp(each->client_socket, client_socket) == 0) {
+            sum += measure(definition_of(each, &buffer));
         }
     }
     return sum;
 }
 
-/* Adds or replaces a registration in the list, and starts its TTL. */
+/* Adds or replaces a registration in the list, and starts its TTL. With `is_offered`, its instance exists. */
 static struct registration *put_registration(struct agent *agent, const struct definition *definition,
                                              bool is_offered) {
     struct registration *registration = find_registration(agent->registry, &definition->spec.id);
@@ -93,9 +108,13 @@ static struct registration *put_registration(struct agent *agent, const struct d
         list_append(&agent->registry->registrations, &registration->link);
     }
     registration->agent = agent;
-    instance_spec_free(&registration->definition.spec);
-    registration->definition = *definition;
-    registration->definition.spec = instance_spec_copy(&definition->spec);
+    instance_spec_release(registration->spec);
+    const struct instance_spec *shared = is_offered ? services_spec(agent, &definition->spec.id) : NULL;
+    registration->spec = shared != NULL ? instance_spec_retain(shared) : instance_spec_share(&definition->spec);
+    registration->ttl_us = definition->ttl_us;
+    registration->is_attached = definition->is_attached;
+    registration->reports_loss = definition->reports_loss;
+    memcpy(registration->client_socket, definition->client_socket, sizeof registration->client_socket);
     json_decref(registration->entry);
     registration->entry = NULL;
     registration->is_offered = is_offered;
@@ -104,14 +123,14 @@ static struct registration *put_registration(struct agent *agent, const struct d
 }
 
 static void free_registration(struct registration *registration) {
-    instance_spec_free(&registration->definition.spec);
+    instance_spec_release(registration->spec);
     json_decref(registration->entry);
     free(registration);
 }
 
 static void remove_registration(struct registration *registration, const char *why) {
     struct agent *agent = registration->agent;
-    const struct instance_id *id = &registration->definition.spec.id;
+    const struct instance_id *id = &registration->spec->id;
     char text[INSTANCE_ID_SIZE];
     struct error error;
     list_remove(&agent->registry->registrations, &registration->link);
@@ -127,17 +146,29 @@ static void save(const struct registry *registry) {
     if (registry->writer == NULL) {
         return;
     }
+    struct definition buffer;
     json_t *basic = json_array(), *others = json_array();
     LIST_EACH (each, &registry->registrations, struct registration, link) {
-        if (!each->definition.is_attached) {
-            each->entry = each->entry != NULL ? each->entry : registry_file_entry(&each->definition);
-            json_append(instance_spec_is_basic(&each->definition.spec) ? basic : others, json_incref(each->entry));
+        if (!each->is_attached) {
+            each->entry = each->entry != NULL ? each->entry : registry_file_entry(definition_of(each, &buffer));
+            json_append(instance_spec_is_basic(each->spec) ? basic : others, json_incref(each->entry));
         }
     }
     if (json_array_size(others) > 0) {
         writer_keep_copy(registry->writer, registry->copy_path);
     }
     writer_set(registry->writer, registry_file_format(basic, others, registry->saved_drains, registry->saved_states));
+}
+
+/* Frees the object. Returns true if the states have changed. */
+static bool remember_states(struct registry *registry, json_t *states) {
+    char *before = registry->saved_states;
+    registry->saved_states = json_object_size(states) > 0 ? json_line(json_incref(states)) : NULL;
+    json_decref(states);
+    const bool is_same = before != NULL && registry->saved_states != NULL ? strcmp(before, registry->saved_states) == 0
+                                                                          : before == registry->saved_states;
+    free(before);
+    return !is_same;
 }
 
 /* A leaving node keeps its instances, so the file keeps their drains. Returns true if the file must be saved. */
@@ -149,19 +180,15 @@ static bool update_drains(struct agent *agent) {
     }
     json_t *drains = json_array(), *before = registry->saved_drains;
     LIST_EACH (each, &registry->registrations, const struct registration, link) {
-        const struct instance_id *instance = &each->definition.spec.id;
-        if (is_of_client(&each->definition) && services_has_client(agent, instance) &&
+        const struct instance_id *instance = &each->spec->id;
+        if (is_of_client(each->client_socket) && services_has_client(agent, instance) &&
             drains_is_drained(agent->member.node, instance)) {
             json_append(drains, json_text(instance_id_format_endpoint(instance, id)));
         }
     }
     drains_list_held(registry->held_drains, agent->member.node, drains);
     registry->saved_drains = drains;
-    json_t *states = registry->writer != NULL ? states_describe(agent) : json_incref(registry->saved_states);
-    const bool has_new_states = json_object_size(states) + json_object_size(registry->saved_states) > 0 &&
-                                !json_equal(states, registry->saved_states);
-    json_decref(registry->saved_states);
-    registry->saved_states = states;
+    const bool has_new_states = registry->writer != NULL && remember_states(registry, states_describe(agent));
     const bool has_new_drains = json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before);
     json_decref(before);
     return has_new_states || has_new_drains;
@@ -182,8 +209,8 @@ static void announce_loss(const struct registration *registration, const char *c
         total += json_integer_value(count);
     }
     json_decref(counts);
-    if (!is_of_client(&registration->definition) || total < CLIENT_LOSSES_MAX) {
-        lost_announce(registration->agent, &registration->definition.spec.id, cause);
+    if (!is_of_client(registration->client_socket) || total < CLIENT_LOSSES_MAX) {
+        lost_announce(registration->agent, &registration->spec->id, cause);
     }
 }
 
@@ -194,7 +221,7 @@ static void on_expiry(uv_timer_t *timer);
 static void schedule_expiry(struct registry *registry) {
     uint64_t now_ms = uv_now(registry->expiry.loop), next_ms = UINT64_MAX;
     LIST_EACH (each, &registry->registrations, const struct registration, link) {
-        if (each->definition.ttl_us != 0 && each->expires_ms < next_ms) {
+        if (each->ttl_us != 0 && each->expires_ms < next_ms) {
             next_ms = each->expires_ms;
         }
     }
@@ -211,7 +238,7 @@ static void on_expiry(uv_timer_t *timer) {
         return;
     }
     LIST_EACH_SAFE (each, &agent->registry->registrations, struct registration, link) {
-        if (each->definition.ttl_us != 0 && each->expires_ms <= uv_now(&agent->loop)) {
+        if (each->ttl_us != 0 && each->expires_ms <= uv_now(&agent->loop)) {
             if (each->is_offered) {
                 announce_loss(each, "ttl-expired");
             }
@@ -231,7 +258,7 @@ static void on_stream_ended(void *context) {
     struct registration *registration = context;
     registration->stream = NULL;
     if (!registration->is_dismissed) {
-        if (registration->definition.reports_loss && !registration->agent->is_leaving) {
+        if (registration->reports_loss && !registration->agent->is_leaving) {
             announce_loss(registration, "command-failed");
         }
         remove_registration(registration, ": its client has disconnected");
@@ -241,7 +268,7 @@ static void on_stream_ended(void *context) {
 /* This may free the registration, if the client has gone already. */
 static void begin_stream(struct registration *registration, struct http_request *request) {
     char id[INSTANCE_ID_SIZE], line[2 * INSTANCE_ID_SIZE + 64]; /* escaping at most doubles an ID */
-    json_t *text = json_text(instance_id_format(&registration->definition.spec.id, id));
+    json_t *text = json_text(instance_id_format(&registration->spec->id, id));
     char *quoted = json_dumps(text, JSON_ENCODE_ANY);
     if (quoted == NULL) {
         memory_exhausted();
@@ -270,7 +297,7 @@ static void on_failed_too_long(struct agent *agent, const struct instance_id *id
         return;
     }
     announce_loss(registration, "check-failed");
-    if (registration->definition.is_attached) {
+    if (registration->is_attached) {
         dismiss_client(registration);
     }
     remove_registration(registration, ": a health check has failed for too long");
@@ -283,14 +310,13 @@ void registry_remove_evicted(struct agent *agent) {
         return;
     }
     LIST_EACH_SAFE (each, &agent->registry->registrations, struct registration, link) {
-        const struct definition *definition = &each->definition;
-        if (!is_of_client(definition) || !each->is_offered || services_has_client(agent, &definition->spec.id)) {
+        if (!is_of_client(each->client_socket) || !each->is_offered || services_has_client(agent, &each->spec->id)) {
             continue;
         }
         log_write(&agent->options.log, SELKIE_LOG_WARNING,
                   "evicting %s of the client socket %s: it conflicts with an instance or an election of the operator",
-                  instance_id_format(&definition->spec.id, id), definition->client_socket);
-        if (definition->is_attached) {
+                  instance_id_format(&each->spec->id, id), each->client_socket);
+        if (each->is_attached) {
             dismiss_client(each);
         }
         each->is_offered = false;
@@ -301,8 +327,9 @@ void registry_remove_evicted(struct agent *agent) {
 
 /* ---- Requests ---- */
 
-static bool is_same_definition(const struct definition *a, const struct definition *b) {
-    json_t *first = registry_file_entry(a), *second = registry_file_entry(b);
+static bool is_same_definition(const struct registration *a, const struct definition *b) {
+    struct definition buffer;
+    json_t *first = registry_file_entry(definition_of(a, &buffer)), *second = registry_file_entry(b);
     bool is_same = json_equal(first, second);
     json_decref(first);
     json_decref(second);
@@ -326,7 +353,7 @@ static enum service_result offer(struct agent *agent, const struct definition *d
                                  struct error *error) {
     const struct instance_id *id = &definition->spec.id;
     json_t *held = agent->registry->held_drains;
-    const bool is_client = is_of_client(definition);
+    const bool is_client = is_of_client(definition->client_socket);
     const bool is_drained = definition->is_resumed && drains_is_held(held, id, is_client);
     const struct registration_origin origin = {is_client, definition->is_resumed, is_drained};
     const enum service_result result = services_register(agent, &definition->spec, origin, error);
@@ -371,14 +398,15 @@ enum service_result registry_add(struct agent *agent, const struct definition *d
     struct registration *old = find_registration(registry, &definition->spec.id);
     char id[INSTANCE_ID_SIZE];
     instance_id_format(&definition->spec.id, id);
-    const bool evicts_old = old != NULL && is_of_client(&old->definition) && !is_of_client(definition);
-    if (old != NULL && !evicts_old && (old->definition.is_attached || definition->is_attached)) {
+    const bool evicts_old = old != NULL && is_of_client(old->client_socket) && !is_of_client(definition->client_socket);
+    if (old != NULL && !evicts_old && (old->is_attached || definition->is_attached)) {
         error_set(error, "%s is registered already%s: `selkie deregister %s%s` removes that registration", id,
-                  old->definition.is_attached ? ", for a running command" : "", selector_prefix(definition), id);
+                  old->is_attached ? ", for a running command" : "", selector_prefix(definition), id);
         return SERVICE_CONFLICT;
     }
     const enum service_result result = offer(agent, definition, old == NULL || evicts_old, error);
-    if (result == SERVICE_STORE_FULL && !is_of_client(definition) && strstr(error->text, "store is full") != NULL) {
+    if (result == SERVICE_STORE_FULL && !is_of_client(definition->client_socket) &&
+        strstr(error->text, "store is full") != NULL) {
         name_largest_author(agent->member.node, error);
     }
     if (result != SERVICE_OK) {
@@ -389,7 +417,7 @@ enum service_result registry_add(struct agent *agent, const struct definition *d
         old = NULL;
     }
     registry_remove_evicted(agent);
-    *is_renewal = old != NULL && old->is_offered && is_same_definition(&old->definition, definition);
+    *is_renewal = old != NULL && old->is_offered && is_same_definition(old, definition);
     struct registration *registration = put_registration(agent, definition, true);
     if (update_drains(agent) || (!definition->is_attached && !*is_renewal)) {
         save(registry);
@@ -418,11 +446,11 @@ json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool 
     *was_stored = false;
     LIST_EACH_SAFE (each, &registry->registrations, struct registration, link) {
         char text[INSTANCE_ID_SIZE];
-        if (!is_selected(&each->definition.spec.id, id, is_id)) {
+        if (!is_selected(&each->spec->id, id, is_id)) {
             continue;
         }
-        json_append(removed, json_text(instance_id_format(&each->definition.spec.id, text)));
-        if (each->definition.is_attached) {
+        json_append(removed, json_text(instance_id_format(&each->spec->id, text)));
+        if (each->is_attached) {
             dismiss_client(each);
         } else {
             *was_stored = registry->writer != NULL;
@@ -459,12 +487,12 @@ static void restore_entry(void *context, const struct definition *definition) {
     struct agent *agent = context;
     char id[INSTANCE_ID_SIZE];
     struct error error;
-    if (is_of_client(definition) && services_has_conflict(agent, &definition->spec.id)) {
-        (void)put_registration(agent, definition, true); /* for registry_remove_evicted */
+    if (is_of_client(definition->client_socket) && services_has_conflict(agent, &definition->spec.id)) {
+        put_registration(agent, definition, false)->is_offered = true; /* for registry_remove_evicted */
         return;
     }
     /* A client had the instance, so a drain in the snapshot is its own, even if a crash kept it out of this file. */
-    const bool is_new = !is_of_client(definition);
+    const bool is_new = !is_of_client(definition->client_socket);
     bool is_offered = check_right(agent, definition, &error) && offer(agent, definition, is_new, &error) == SERVICE_OK;
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
@@ -535,7 +563,7 @@ void registry_take_drains(struct agent *agent) {
     json_t *drains = registry_file_read_field(path, "client_drains");
     json_t *states = registry_file_read_field(registry->needs_copy ? registry->copy_path : path, "states");
     if (states != NULL) {
-        registry->saved_states = json_deep_copy(states);
+        (void)remember_states(registry, json_incref(states));
         states_restore(agent, states);
     }
     if (drains != NULL) {
@@ -579,7 +607,7 @@ void registry_stop(struct agent *agent) {
     free(registry->copy_path);
     json_decref(registry->held_drains);
     json_decref(registry->saved_drains);
-    json_decref(registry->saved_states);
+    free(registry->saved_states);
     agent->registry = NULL;
     registry->expiry.data = registry;
     uv_close((uv_handle_t *)&registry->expiry, on_closed);

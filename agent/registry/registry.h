@@ -32,8 +32,9 @@ json_t *registry_remove(struct agent *agent, const struct instance_id *id, bool 
 /* Ends the registrations of client sockets whose instances a change has evicted (services.h), and tells their clients. */
 void registry_remove_evicted(struct agent *agent);
 
-/* Returns NULL if the instance is not registered. *is_offered is false then, and if it could not be restored. */
-const struct definition *registry_find(struct agent *agent, const struct instance_id *id, bool *is_offered);
+/* Returns NULL if the instance is not registered. *is_offered is false then, and if it could not be restored. The result is in `buffer`, and valid until the next change. */
+const struct definition *registry_find(struct agent *agent, const struct instance_id *id, struct definition *buffer,
+                                       bool *is_offered);
 
 /* Adds up `measure` over the registrations of a client socket. */
 size_t registry_sum(struct agent *agent, const char *client_socket, size_t (*measure)(const struct definition *));

@@ -28,7 +28,7 @@ struct writer {
     char *copy_path; /* NULL: there is no copy. It is set only once */
     enum writer_state state;
     bool is_closing;
-    char *text;           /* the latest contents */
+    char *text;           /* the latest contents; NULL: the job has them, or has written them */
     uint64_t version;     /* counts the changes of the contents */
     struct error problem; /* of the last write; "": it succeeded */
     struct list waiters;
@@ -95,7 +95,11 @@ static void on_written(uv_work_t *work, int status) {
     struct writer *writer = work->data;
     int failed = writer->job.error;
     (void)status; /* the work is never cancelled */
-    free(writer->job.text);
+    if (failed != 0 && writer->text == NULL) {
+        writer->text = writer->job.text;
+    } else {
+        free(writer->job.text);
+    }
     (void)uv_timer_stop(&writer->timer);
     writer->state = failed != 0 ? WRITER_FAILED : WRITER_CURRENT;
     record_result(writer, failed);
@@ -124,7 +128,8 @@ static void write_in_thread(uv_work_t *work) {
 
 static void start_write(struct writer *writer) {
     writer->state = WRITER_WRITING;
-    writer->job.text = memory_copy(writer->text);
+    writer->job.text = writer->text;
+    writer->text = NULL;
     writer->job.copy_path = writer->copy_path;
     writer->job.version = writer->version;
     writer->job.is_last_attempt = writer->is_closing;

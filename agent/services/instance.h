@@ -94,7 +94,11 @@ struct instance_spec {
 
 /* Free a description after instance_spec_init or a successful read. */
 void instance_spec_free(struct instance_spec *spec);
-struct instance_spec instance_spec_copy(const struct instance_spec *spec);
+
+/* A description is large, so an instance and its registration share one copy. Each holder releases it. */
+const struct instance_spec *instance_spec_share(const struct instance_spec *spec);
+const struct instance_spec *instance_spec_retain(const struct instance_spec *shared);
+void instance_spec_release(const struct instance_spec *shared);
 
 /* Parses the words of an instance, and validates them as instance_spec_validate does. */
 bool instance_spec_read(struct instance_spec *spec, const char *words, struct error *error);

@@ -26,12 +26,12 @@ static bool write_own_target(const struct instance_spec *spec, char target[OWN_T
 /* The settings can name programs, which a registration must not be able to run. */
 static const char *next_check_line(const struct own_instance *instance, const char *last) {
     return instance->origin == ORIGIN_SETTINGS
-               ? check_list_next(&instance->agent->services.options->checks, &instance->spec.id, last)
+               ? check_list_next(&instance->agent->services.options->checks, &instance->spec->id, last)
                : NULL;
 }
 
 void own_instance_fill_checks(struct own_instance *instance, struct checks *checks, uint64_t delay_ms) {
-    const struct instance_spec *spec = &instance->spec;
+    const struct instance_spec *spec = instance->spec;
     const struct check_options of_agent = {.every_ms = instance->agent->options.check_every_us / 1000};
     char own_target[OWN_TARGET_SIZE], ttl_target[OWN_TARGET_SIZE], id[INSTANCE_ID_SIZE];
     size_t count = 0;

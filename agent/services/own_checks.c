@@ -46,13 +46,13 @@ static void on_checked(void *context) {
 
 static void on_failed_too_long(void *context) {
     const struct own_instance *instance = context;
-    const struct instance_id id = instance->spec.id;
+    const struct instance_id id = instance->spec->id;
     instance->agent->services.failed_too_long(instance->agent, &id);
 }
 
 /* If the tags no longer describe the instance, it has no port. */
 static struct selkie_node_instance current_view(const struct own_instance *instance) {
-    const struct instance_spec *spec = &instance->spec;
+    const struct instance_spec *spec = instance->spec;
     struct selkie_node_instance view = {.service = spec->id.service, .tags = ""};
     if (instance_id_is_name(&spec->id)) {
         struct selkie_node_instance entry;
@@ -79,7 +79,7 @@ static struct target_instance locate(void *context) {
     const struct own_instance *instance = context;
     const struct selkie_node_instance view = current_view(instance);
     return (struct target_instance){.address = view.address,
-                                    .host = instance->spec.id.host,
+                                    .host = instance->spec->id.host,
                                     .has_own_address = view.has_own_address,
                                     .is_behind_nat =
                                         !view.has_own_address && is_behind_nat(instance->agent, &view.address)};
@@ -90,16 +90,16 @@ static struct environment make_environment(void *context) {
     const struct selkie_node_instance view = current_view(instance);
     struct environment environment = environment_make(instance->agent->options.socket);
     environment_put_instance_as(&environment, &view,
-                                instance_id_is_name(&instance->spec.id) ? NULL : &instance->spec.id);
+                                instance_id_is_name(&instance->spec->id) ? NULL : &instance->spec->id);
     return environment;
 }
 
 static void write_label(void *context, char label[INSTANCE_ID_SIZE]) {
     const struct own_instance *instance = context;
-    const struct instance_id *id = &instance->spec.id;
+    const struct instance_id *id = &instance->spec->id;
     unsigned count = 0;
     OWN_INSTANCES_EACH (each, instance->agent) {
-        count += each->is_offered && strcasecmp(each->spec.id.service, id->service) == 0;
+        count += each->is_offered && strcasecmp(each->spec->id.service, id->service) == 0;
     }
     if (count > 1) {
         (void)instance_id_format(id, label);

@@ -12,6 +12,7 @@
 struct own_instance *own_instance_new(struct agent *agent, enum instance_origin origin, bool has_checks) {
     struct own_instance *instance = memory_zeroed(1, sizeof *instance);
     instance->agent = agent;
+    instance->spec = instance_spec_share(&(struct instance_spec){.details = NULL});
     instance->origin = origin;
     instance->health = has_checks ? SELKIE_HEALTH_UNCHECKED : SELKIE_HEALTH_PASSING;
     instance->checks = (struct checks){.host = &agent->services.check_host, .context = instance};
@@ -28,7 +29,7 @@ void own_instance_free(struct own_instance *instance) {
     drop_index(instance->agent);
     list_remove(&instance->agent->services.instances, &instance->link);
     checks_stop(&instance->checks);
-    instance_spec_free(&instance->spec);
+    instance_spec_release(instance->spec);
     json_decref(instance->saved_checks);
     free(instance->drain);
     free(instance);
@@ -39,7 +40,7 @@ void own_instance_free(struct own_instance *instance) {
 struct own_instance *own_instance_find(const struct agent *agent, const struct instance_id *id) {
     OWN_INSTANCES_EACH (instance, agent) {
         const bool is_evicted = instance->origin == ORIGIN_CLIENT && !instance->is_offered;
-        if (!is_evicted && instance_id_equal(&instance->spec.id, id)) {
+        if (!is_evicted && instance_id_equal(&instance->spec->id, id)) {
             return instance;
         }
     }
@@ -48,12 +49,12 @@ struct own_instance *own_instance_find(const struct agent *agent, const struct i
 
 static int compare_with_id(const void *id, const void *instance) {
     char text[INSTANCE_ID_SIZE];
-    return strcmp(id, instance_id_format(&(*(struct own_instance *const *)instance)->spec.id, text));
+    return strcmp(id, instance_id_format(&(*(struct own_instance *const *)instance)->spec->id, text));
 }
 
 static int compare_ids(const void *a, const void *b) {
     char text[INSTANCE_ID_SIZE];
-    return compare_with_id(instance_id_format(&(*(struct own_instance *const *)a)->spec.id, text), b);
+    return compare_with_id(instance_id_format(&(*(struct own_instance *const *)a)->spec->id, text), b);
 }
 
 struct own_instance *own_instance_look_up(struct agent *agent, const char *id) {
@@ -72,7 +73,7 @@ struct own_instance *own_instance_look_up(struct agent *agent, const char *id) {
 }
 
 static bool is_in_entry(const struct own_instance *instance, const struct instance_id *endpoint) {
-    return instance->is_in_node && instance_id_same_endpoint(&instance->spec.id, endpoint);
+    return instance->is_in_node && instance_id_same_endpoint(&instance->spec->id, endpoint);
 }
 
 /* `except` may be NULL. */
@@ -109,11 +110,11 @@ static bool find_entry(const struct agent *agent, const struct instance_id *endp
 }
 
 bool own_instance_find_entry(const struct own_instance *instance, struct selkie_node_instance *entry) {
-    return instance->is_in_node && find_entry(instance->agent, &instance->spec.id, entry);
+    return instance->is_in_node && find_entry(instance->agent, &instance->spec->id, entry);
 }
 
 bool own_instance_shares_entry(const struct own_instance *instance) {
-    return instance->is_in_node && find_in_entry(instance->agent, &instance->spec.id, instance) != NULL;
+    return instance->is_in_node && find_in_entry(instance->agent, &instance->spec->id, instance) != NULL;
 }
 
 /* ---- The drain ---- */
@@ -125,8 +126,8 @@ static bool is_entry_drained(const struct agent *agent, const struct instance_id
 
 /* The node has the drain of the service in the tags, which may appear after the instance. */
 const char *own_instance_drain_reason(const struct own_instance *instance) {
-    const bool is_in_tags = instance->is_in_node && instance_id_is_name(&instance->spec.id);
-    return instance->drain == NULL && is_in_tags && is_entry_drained(instance->agent, &instance->spec.id)
+    const bool is_in_tags = instance->is_in_node && instance_id_is_name(&instance->spec->id);
+    return instance->drain == NULL && is_in_tags && is_entry_drained(instance->agent, &instance->spec->id)
                ? ""
                : instance->drain;
 }
@@ -157,14 +158,14 @@ static const struct own_instance *build_entry(const struct agent *agent, const s
         if (!is_in_entry(each, endpoint)) {
             continue;
         }
-        if (each->spec.tags[0] != '\0') {
-            (void)instance_spec_set(merged, "tag", each->spec.tags, &ignored);
+        if (each->spec->tags[0] != '\0') {
+            (void)instance_spec_set(merged, "tag", each->spec->tags, &ignored);
         }
-        entry->is_strict |= each->spec.is_strict;
+        entry->is_strict |= each->spec->is_strict;
         entry->has_record |= each->has_record;
         if (best == NULL || rank_in_entry(each) > rank_in_entry(best)) {
             best = each;
-            entry->weight = each->spec.weight;
+            entry->weight = each->spec->weight;
             entry->health = each->health;
         }
     }
@@ -239,7 +240,7 @@ static bool claim_check_id(const struct own_instance *instance, const char *chec
             return other->origin == ORIGIN_CLIENT && instance->origin != ORIGIN_CLIENT
                        ? own_instance_withdraw(other, error)
                        : error_set(error, "the instance %s has a check with the ID %s already",
-                                   instance_id_format(&other->spec.id, id), check_id);
+                                   instance_id_format(&other->spec->id, id), check_id);
         }
     }
     return true;
@@ -268,11 +269,11 @@ static enum service_result publish_record(struct own_instance *instance, struct 
 static bool must_be_in_node(const struct own_instance *instance) {
     const struct election_settings *elections = &instance->agent->services.options->elections;
     for (size_t i = 0; i < elections->count; i++) {
-        if (strcasecmp(elections->items[i].service, instance->spec.id.service) == 0) {
+        if (strcasecmp(elections->items[i].service, instance->spec->id.service) == 0) {
             return true;
         }
     }
-    return instance_id_is_name(&instance->spec.id);
+    return instance_id_is_name(&instance->spec->id);
 }
 
 /* Takes the latest instance out of member data. Returns false if it cannot. A client displaces no instance of the
@@ -288,7 +289,7 @@ static bool leave_out_last(struct agent *agent, bool is_for_client) {
         return false;
     }
     last->is_in_node = false;
-    shrink_entry(agent, &last->spec.id);
+    shrink_entry(agent, &last->spec->id);
     return true;
 }
 
@@ -303,14 +304,14 @@ static void make_room_for_digest(struct agent *agent, bool is_for_client) {
 static bool needs_record(const struct own_instance *instance) {
     return instance->has_record || own_instance_shares_entry(instance) ||
            (instance->origin == ORIGIN_SETTINGS
-                ? service_settings_need_record(instance->agent->services.options, &instance->spec)
-                : instance_spec_needs_record(&instance->spec));
+                ? service_settings_need_record(instance->agent->services.options, instance->spec)
+                : instance_spec_needs_record(instance->spec));
 }
 
 /* Publishes the records that the instance's entry needs, and then the entry. */
 static enum service_result enter(struct own_instance *instance, bool had_entry, struct error *error) {
     const struct agent *agent = instance->agent;
-    const struct instance_id *id = &instance->spec.id;
+    const struct instance_id *id = &instance->spec->id;
     struct own_instance *other = instance->is_in_node ? find_in_entry(agent, id, instance) : NULL;
     enum service_result result = needs_record(instance) ? publish_record(instance, error) : SERVICE_OK;
     if (result == SERVICE_OK && other != NULL && !other->has_record) {
@@ -337,19 +338,19 @@ static enum service_result enter(struct own_instance *instance, bool had_entry, 
 /* Withdraws the record of `gone`, unless `kept` has one under the same key. */
 static void withdraw_record(const struct own_instance *gone, const struct own_instance *kept) {
     char id[INSTANCE_ID_SIZE], kept_id[INSTANCE_ID_SIZE];
-    instance_id_format(&gone->spec.id, id);
+    instance_id_format(&gone->spec->id, id);
     const bool is_kept = kept != NULL && kept->has_record &&
-                         strcasecmp(gone->spec.id.service, kept->spec.id.service) == 0 &&
-                         strcmp(id, instance_id_format(&kept->spec.id, kept_id)) == 0;
+                         strcasecmp(gone->spec->id.service, kept->spec->id.service) == 0 &&
+                         strcmp(id, instance_id_format(&kept->spec->id, kept_id)) == 0;
     if (gone->has_record && !is_kept) {
-        record_withdraw(gone->agent, gone->spec.id.service, id);
+        record_withdraw(gone->agent, gone->spec->id.service, id);
     }
 }
 
 static void undo_offer(struct own_instance *instance, const struct own_instance *before) {
     struct error ignored;
     withdraw_record(instance, before);
-    instance_spec_free(&instance->spec);
+    instance_spec_release(instance->spec);
     instance->spec = before->spec;
     instance->is_in_node = before->is_in_node;
     instance->has_record = before->has_record;
@@ -363,7 +364,7 @@ enum service_result own_instance_offer(struct own_instance *instance, const stru
                                        struct error *error) {
     struct own_instance before = *instance;
     const bool had_entry = is_in_entry(instance, &spec->id);
-    instance->spec = instance_spec_copy(spec);
+    instance->spec = instance_spec_share(spec);
     instance->is_in_node = instance_id_suits_node(&spec->id);
     instance->has_stale_checks = true;
     drop_index(instance->agent);
@@ -373,11 +374,11 @@ enum service_result own_instance_offer(struct own_instance *instance, const stru
         return result;
     }
     instance->is_offered = true;
-    if (before.is_in_node && !is_in_entry(instance, &before.spec.id)) {
-        shrink_entry(instance->agent, &before.spec.id);
+    if (before.is_in_node && !is_in_entry(instance, &before.spec->id)) {
+        shrink_entry(instance->agent, &before.spec->id);
     }
     withdraw_record(&before, instance);
-    instance_spec_free(&before.spec);
+    instance_spec_release(before.spec);
     make_room_for_digest(instance->agent, instance->origin == ORIGIN_CLIENT);
     return SERVICE_OK;
 }
@@ -386,8 +387,8 @@ bool own_instance_withdraw(struct own_instance *instance, struct error *error) {
     own_instance_set_drain(instance, own_instance_drain_reason(instance));
     if (instance->is_in_node) {
         instance->is_in_node = false;
-        const int failed = update_entry(instance->agent, &instance->spec.id, false);
-        if (explain(instance->agent, &instance->spec.id, failed, error) != SERVICE_OK) {
+        const int failed = update_entry(instance->agent, &instance->spec->id, false);
+        if (explain(instance->agent, &instance->spec->id, failed, error) != SERVICE_OK) {
             instance->is_in_node = true;
             return false;
         }
@@ -401,14 +402,14 @@ bool own_instance_withdraw(struct own_instance *instance, struct error *error) {
 /* Member data does not wait for the record, so a problem of the store cannot keep a failing instance in DNS. */
 bool own_instance_publish(struct own_instance *instance, struct error *error) {
     const bool good = !instance->has_record || publish_record(instance, error) == SERVICE_OK;
-    const int failed = instance->is_in_node ? update_entry(instance->agent, &instance->spec.id, false) : 0;
-    return explain(instance->agent, &instance->spec.id, failed, error) == SERVICE_OK && good;
+    const int failed = instance->is_in_node ? update_entry(instance->agent, &instance->spec->id, false) : 0;
+    return explain(instance->agent, &instance->spec->id, failed, error) == SERVICE_OK && good;
 }
 
 /* ---- Instances that do not fit into member data ---- */
 
 static bool is_left_out(const struct own_instance *instance) {
-    return instance->is_offered && !instance->is_in_node && instance_id_suits_node(&instance->spec.id);
+    return instance->is_offered && !instance->is_in_node && instance_id_suits_node(&instance->spec->id);
 }
 
 void own_instances_fill_node(struct agent *agent) {

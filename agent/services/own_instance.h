@@ -14,7 +14,7 @@ enum instance_origin { ORIGIN_SETTINGS, ORIGIN_REGISTRATION, ORIGIN_CLIENT /* re
 struct own_instance {
     struct list_link link;
     struct agent *agent;
-    struct instance_spec spec; /* a name alone: the service in the tags */
+    const struct instance_spec *spec; /* shared. A name alone: the service in the tags */
     enum instance_origin origin;
     enum selkie_health health;
     bool is_offered; /* false only during a change, which may be rolled back */

@@ -14,7 +14,7 @@ static const char *format_host(const struct instance_id *id, char text[SELKIE_IN
 }
 
 const char *own_instance_host(const struct own_instance *instance, char text[SELKIE_INET_TEXT_SIZE]) {
-    return format_host(&instance->spec.id, text);
+    return format_host(&instance->spec->id, text);
 }
 
 /* ---- The lists of a record, which free_lists frees ---- */
@@ -138,7 +138,7 @@ static void postpone_record(struct own_instance *instance, struct error *problem
     char id[INSTANCE_ID_SIZE];
     if (!instance->is_record_pending) {
         log_write(&instance->agent->options.log, SELKIE_LOG_ERROR, "%s: %s. Retrying",
-                  instance_id_format(&instance->spec.id, id), problem->text);
+                  instance_id_format(&instance->spec->id, id), problem->text);
     }
     problem->text[0] = '\0';
     instance->has_record = instance->is_record_pending = true;
@@ -146,7 +146,7 @@ static void postpone_record(struct own_instance *instance, struct error *problem
 
 enum service_result own_instance_write_record(struct own_instance *instance, const struct checks *checks,
                                               struct error *error) {
-    const struct instance_spec *spec = &instance->spec;
+    const struct instance_spec *spec = instance->spec;
     char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
     json_t *tags = instance_spec_tags(spec);
     const json_t *warning_weight = json_object_get(spec->details, "warning_weight");

@@ -19,8 +19,8 @@ static unsigned find_exact(const struct agent *agent, const struct instance_id *
     const bool is_name = instance_id_is_name(selector);
     unsigned count = 0;
     OWN_INSTANCES_EACH (each, agent) {
-        if (is_name ? instance_id_selects(selector, &each->spec.id)
-                    : instance_id_same_endpoint(selector, &each->spec.id)) {
+        if (is_name ? instance_id_selects(selector, &each->spec->id)
+                    : instance_id_same_endpoint(selector, &each->spec->id)) {
             *last = each;
             count++;
         }
@@ -62,8 +62,8 @@ bool services_read_selector(const struct agent *agent, const char *text, struct 
     if (found == NULL || !found->has_record) {
         return is_valid;
     }
-    *selector = found->spec.id;
-    return instance_id_give(selector, instance_id_format(&found->spec.id, id), error);
+    *selector = found->spec->id;
+    return instance_id_give(selector, instance_id_format(&found->spec->id, id), error);
 }
 
 struct selection {
@@ -102,11 +102,11 @@ static bool select_instances(struct selection *selection, const struct agent *ag
         .instances = memory_zeroed(list_length(&agent->services.instances) + 1, sizeof(struct own_instance *))};
     selection->entries = selects_entries ? service_select(selection->all_entries, selector) : json_array();
     OWN_INSTANCES_EACH (each, agent) {
-        if (is_id && instance_id_is_name(&each->spec.id)) { /* the service in the tags has no ID */
+        if (is_id && instance_id_is_name(&each->spec->id)) { /* the service in the tags has no ID */
             continue;
         }
-        const bool is_named = is_exact ? instance_id_same_endpoint(selector, &each->spec.id)
-                                       : instance_id_selects(selector, &each->spec.id);
+        const bool is_named = is_exact ? instance_id_same_endpoint(selector, &each->spec->id)
+                                       : instance_id_selects(selector, &each->spec->id);
         if (each->is_in_node && selects_entries ? has_entry(selection->entries, each) : is_named) {
             selection->instances[selection->count++] = each;
         }

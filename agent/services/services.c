@@ -58,7 +58,7 @@ static const struct own_instance *find_conflict(const struct agent *agent, const
                                                 const struct instance_id *id, const struct own_instance *replaced) {
     OWN_INSTANCES_EACH (other, agent) {
         if (other != replaced && other->is_offered &&
-            conflict_reason(&options->elections, id, &other->spec.id) != NULL) {
+            conflict_reason(&options->elections, id, &other->spec->id) != NULL) {
             return other;
         }
     }
@@ -70,7 +70,7 @@ static bool evict_clients(struct agent *agent, const struct agent_options *optio
                           const struct own_instance *kept, struct error *error) {
     OWN_INSTANCES_EACH (each, agent) {
         if (each != kept && each->origin == ORIGIN_CLIENT && each->is_offered &&
-            conflict_reason(&options->elections, &each->spec.id, id) != NULL && !own_instance_withdraw(each, error)) {
+            conflict_reason(&options->elections, &each->spec->id, id) != NULL && !own_instance_withdraw(each, error)) {
             return false;
         }
     }
@@ -82,8 +82,8 @@ static void restore_clients(struct agent *agent, const struct agent_options *opt
     struct error ignored;
     OWN_INSTANCES_EACH (each, agent) {
         if (each->origin == ORIGIN_CLIENT && !each->is_offered &&
-            find_conflict(agent, options, &each->spec.id, NULL) == NULL) {
-            (void)own_instance_offer(each, &each->spec, &ignored);
+            find_conflict(agent, options, &each->spec->id, NULL) == NULL) {
+            (void)own_instance_offer(each, each->spec, &ignored);
         }
     }
 }
@@ -91,7 +91,7 @@ static void restore_clients(struct agent *agent, const struct agent_options *opt
 bool services_has_client(const struct agent *agent, const struct instance_id *id) {
     OWN_INSTANCES_EACH (each, agent) {
         if (each->origin == ORIGIN_CLIENT && each->is_offered &&
-            (id->given[0] != '\0' ? instance_id_equal : instance_id_same_endpoint)(&each->spec.id, id)) {
+            (id->given[0] != '\0' ? instance_id_equal : instance_id_same_endpoint)(&each->spec->id, id)) {
             return true;
         }
     }
@@ -109,7 +109,7 @@ static bool hides_tags(const struct instance_id *id, const char *service_tag) {
 /* Returns an instance of the operator that hides the service of this name in the tags, or NULL. */
 static const struct own_instance *find_hiding(const struct agent *agent, const char *service_tag) {
     OWN_INSTANCES_EACH (instance, agent) {
-        if (instance->is_offered && instance->origin != ORIGIN_CLIENT && hides_tags(&instance->spec.id, service_tag)) {
+        if (instance->is_offered && instance->origin != ORIGIN_CLIENT && hides_tags(&instance->spec->id, service_tag)) {
             return instance;
         }
     }
@@ -133,8 +133,8 @@ bool services_check_tags(const struct agent *agent, const struct tag_list *befor
         return true;
     }
     OWN_INSTANCES_EACH (instance, agent) {
-        if (instance->origin != ORIGIN_CLIENT && hides_tags(&instance->spec.id, service)) {
-            if (selkie_inet_port(&instance->spec.id.address) == number) {
+        if (instance->origin != ORIGIN_CLIENT && hides_tags(&instance->spec->id, service)) {
+            if (selkie_inet_port(&instance->spec->id.address) == number) {
                 return true;
             }
             hiding = instance;
@@ -144,7 +144,7 @@ bool services_check_tags(const struct agent *agent, const struct tag_list *befor
            error_set(error,
                      "the tags service and port would have no effect, because this member has the instance %s: add "
                      "another instance with `selkie register %s:%s`",
-                     instance_id_format(&hiding->spec.id, id), service, port);
+                     instance_id_format(&hiding->spec->id, id), service, port);
 }
 
 void services_use_tags(struct agent *agent) {
@@ -163,7 +163,7 @@ void services_use_tags(struct agent *agent) {
 bool services_withdraw_removed(struct agent *agent, const struct agent_options *options, struct error *error) {
     OWN_INSTANCES_EACH (instance, agent) {
         if (instance->origin == ORIGIN_SETTINGS && instance->is_offered &&
-            !service_settings_have(options, &instance->spec.id) && !own_instance_withdraw(instance, error)) {
+            !service_settings_have(options, &instance->spec->id) && !own_instance_withdraw(instance, error)) {
             return false;
         }
     }
@@ -176,7 +176,7 @@ static bool replaces_drained(const struct agent *agent, const char *service) {
     unsigned removed = 0, drained = 0;
     OWN_INSTANCES_EACH (instance, agent) {
         if (!instance->is_offered && instance->origin == ORIGIN_SETTINGS &&
-            strcasecmp(instance->spec.id.service, service) == 0) {
+            strcasecmp(instance->spec->id.service, service) == 0) {
             removed++;
             drained += instance->drain != NULL;
         }
@@ -198,7 +198,7 @@ static bool offer_setting(struct agent *agent, const struct agent_options *optio
     if (hiding != NULL) {
         return error_set(error,
                          "--tag service=%s would have no effect, because %s is registered: use --service instead",
-                         spec->id.service, instance_id_format(&hiding->spec.id, id));
+                         spec->id.service, instance_id_format(&hiding->spec->id, id));
     }
     bool good = instance != NULL || is_new_in_tags || check_no_alias(agent, &spec->id, error);
     if (good && instance == NULL) {
@@ -227,7 +227,7 @@ bool services_change(struct agent *agent, const struct agent_options *options, s
         instance_spec_free(&spec);
     }
     OWN_INSTANCES_EACH (each, agent) { /* an election may be new */
-        good = good && (!each->is_offered || evict_clients(agent, options, &each->spec.id, each, error));
+        good = good && (!each->is_offered || evict_clients(agent, options, &each->spec->id, each, error));
     }
     restore_clients(agent, options);
     return good;
@@ -283,14 +283,14 @@ static bool admit_registration(struct agent *agent, const struct own_instance *i
                          instance_id_format(&spec->id, id),
                          is_client ? "" : ": give that service a `service` line in the settings");
     }
-    if (instance == NULL || !instance_id_same_endpoint(&instance->spec.id, &spec->id)) {
+    if (instance == NULL || !instance_id_same_endpoint(&instance->spec->id, &spec->id)) {
         if (!check_no_alias(agent, &spec->id, error)) {
             return false;
         }
         const struct own_instance *other =
             is_client ? find_conflict(agent, &agent->options, &spec->id, instance) : NULL;
         if (other != NULL) {
-            return conflict_refuse(&agent->options.elections, &spec->id, &other->spec.id, error);
+            return conflict_refuse(&agent->options.elections, &spec->id, &other->spec->id, error);
         }
     }
     const char *problem = spec->uses_https ? curl_check() : NULL;
@@ -330,6 +330,11 @@ enum service_result services_register(struct agent *agent, const struct instance
     free_withdrawn(agent);
     notify_if_running(agent);
     return result;
+}
+
+const struct instance_spec *services_spec(const struct agent *agent, const struct instance_id *id) {
+    const struct own_instance *instance = own_instance_find(agent, id);
+    return instance != NULL ? instance->spec : NULL;
 }
 
 bool services_is_alone_in_node(const struct agent *agent, const struct instance_id *id) {

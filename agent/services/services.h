@@ -60,6 +60,9 @@ enum service_result services_register(struct agent *agent, const struct instance
 /* Returns true if a new instance of a client socket with this id would be refused for a conflict. */
 bool services_has_conflict(const struct agent *agent, const struct instance_id *id);
 
+/* Returns the shared description of an instance, or NULL. */
+const struct instance_spec *services_spec(const struct agent *agent, const struct instance_id *id);
+
 /* Returns false if a client socket's instance has been evicted. One that has moved to another endpoint with its ID has not. */
 bool services_has_client(const struct agent *agent, const struct instance_id *id);
 

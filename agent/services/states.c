@@ -59,9 +59,9 @@ json_t *states_describe(const struct agent *agent) {
         has_records = has_records || each->has_record;
     }
     OWN_INSTANCES_EACH (each, agent) {
-        json_t *state = has_records && !instance_id_is_name(&each->spec.id) ? describe_state(each) : NULL;
+        json_t *state = has_records && !instance_id_is_name(&each->spec->id) ? describe_state(each) : NULL;
         if (json_object_size(state) > 0) {
-            json_put(states, format_key(key, each->origin, &each->spec.id), json_incref(state));
+            json_put(states, format_key(key, each->origin, &each->spec->id), json_incref(state));
         }
         json_decref(state);
     }
