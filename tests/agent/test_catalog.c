@@ -215,7 +215,8 @@ static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) 
     assert_true(selkie_inet_parse(&entry.member, "10.0.0.3:1"));
     member_records_follow_entry(agent, &entry);
     assert_int_equal(count_of("10.0.0.2:1"), 1);
-    assert_int_equal(count_of("10.0.0.3:1"), 1);
+    assert_null(member_records_find_key(agent, &entry.member, key));
+    assert_non_null(member_records_find_key(agent, &entry.member, record_key("web", "1", key)));
     assert_string_equal(listed(), "0 passing");
 }
 
