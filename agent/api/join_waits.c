@@ -25,7 +25,7 @@ struct join_wait {
 };
 
 /* `lan` does not say that anybody is there. */
-static bool expects_members(const struct agent *agent) {
+bool join_expects_members(const struct agent *agent) {
     struct selkie_node_seed seed;
     for (struct selkie_cursor cursor = {0}; selkie_node_next_seed(agent->member.node, &cursor, &seed);) {
         if (!seed.is_self && strcmp(seed.text, "lan") != 0) {
@@ -40,7 +40,7 @@ bool join_is_complete(const struct agent *agent) {
     if (agent->has_joined) {
         return now_ms - agent->member_joined_ms >= QUIET_MS || now_ms - agent->joined_ms >= QUIET_MAX_MS;
     }
-    return !expects_members(agent) && selkie_node_get_state(agent->member.node) != SELKIE_NODE_STATE_JOINING;
+    return !join_expects_members(agent) && selkie_node_get_state(agent->member.node) != SELKIE_NODE_STATE_JOINING;
 }
 
 static void free_wait(uv_handle_t *timer) {

@@ -11,6 +11,9 @@ typedef void join_wait_ready(struct agent *agent, struct http_request *request);
 /* Returns true if the agent has joined, or knows that it is a cluster of one. */
 bool join_is_complete(const struct agent *agent);
 
+/* Returns true if the agent has seeds other than itself, or remembers members. */
+bool join_expects_members(const struct agent *agent);
+
 /* Calls `ready` now, or when the agent has joined or knows that it is a cluster of one. Responds with an error instead
  * after 20 s, if too many requests wait, or if the agent stops. */
 void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready);

@@ -14,8 +14,9 @@
 #include <strings.h>
 
 enum {
-    TICK_MS = 500,      /* for what changes without notice: the state of the store, holds, members marked as left */
-    ARRIVAL_MS = 10000, /* see has_everything_arrived */
+    TICK_MS = 500,        /* for what changes without notice: the state of the store, holds, members marked as left */
+    ARRIVAL_MS = 10000,   /* see has_everything_arrived */
+    APPEARANCE_MS = 2000, /* how long the instances of a new member wait for its records */
     ISOLATION_MS = 15 * 60000 /* after this, the other members are taken to be really gone */
 };
 
@@ -26,10 +27,11 @@ struct cached_member {
     struct member_instances merged;
     const struct catalog_instance **listed;
     char ip[SELKIE_INET_TEXT_SIZE], address_text[SELKIE_INET_TEXT_SIZE];
-    uint64_t failed_ms;
+    uint64_t added_ms, failed_ms;
     uint64_t hidden_ms; /* since when member_is_hidden; 0: it is not */
     bool is_recent;     /* it has failed so recently that its instances can be held */
-    bool lacks_records; /* it is live, and its records do not match its digest */
+    bool lacks_records; /* its records do not match its digest, and it is live or we have no store */
+    bool is_appearing;  /* it is new, and its instances wait for its records */
     bool is_changed;
     struct list_link link;
 };
@@ -50,6 +52,7 @@ struct service_catalog {
     size_t incomplete_count;         /* of the members that lack records */
     uint64_t isolated_ms;            /* when the last of the other members failed */
     bool had_joined;
+    bool has_met_most; /* see lacks_most_members */
     struct arrival {
         bool is_over, follows_isolation;
         size_t fewest_missing;
@@ -68,6 +71,7 @@ static void mark_changed(struct service_catalog *catalog, const struct selkie_in
     struct cached_member *cached = node != NULL ? *node : memory_zeroed(1, sizeof *cached);
     if (node == NULL) {
         cached->member.address = *address;
+        cached->added_ms = uv_now(catalog->timer.loop);
         list_append(&catalog->members, &cached->link);
         if (tsearch(cached, &catalog->by_address, compare_addresses) == NULL) {
             memory_exhausted();
@@ -95,17 +99,33 @@ static void copy_data(struct cached_member *cached, const struct selkie_node_mem
     cached->data.status = found->status;
 }
 
-static void list_instances(struct agent *agent, struct cached_member *cached) {
-    member_instances_free(&cached->merged);
-    cached->merged = member_instances_merge(&cached->data, member_records_find(agent, &cached->member.address));
-    cached->listed = memory_resize(cached->listed, cached->merged.count + 1, sizeof(void *));
-    cached->member.instances = (struct catalog_instances){cached->listed, 0};
-    for (size_t i = 0; i < cached->merged.count; i++) {
-        cached->merged.items[i].member = &cached->member;
-        if (!cached->merged.items[i].is_pending) {
-            cached->listed[cached->member.instances.count++] = &cached->merged.items[i];
+/* An instance that gets its first record keeps its plain description until that record arrives. */
+static bool was_listed_plain(const struct member_instances *before, const struct catalog_instance *instance) {
+    for (size_t i = 0; i < before->count; i++) {
+        const struct catalog_instance *old = &before->items[i];
+        if (old->member != NULL && !old->has_record && strcmp(old->record.id, instance->record.id) == 0) {
+            return true;
         }
     }
+    return false;
+}
+
+/* Only listed instances have a `member`. */
+static void list_instances(struct agent *agent, struct cached_member *cached) {
+    struct member_instances before = cached->merged;
+    const bool has_data = cached->data.name[0] != '\0' || cached->member.is_failed;
+    cached->merged =
+        member_instances_merge(&cached->data, has_data ? member_records_find(agent, &cached->member.address) : NULL);
+    cached->listed = memory_resize(cached->listed, cached->merged.count + 1, sizeof(void *));
+    cached->member.instances = (struct catalog_instances){cached->listed, 0};
+    for (size_t i = 0; i < cached->merged.count && !cached->is_appearing; i++) {
+        struct catalog_instance *instance = &cached->merged.items[i];
+        if (!instance->is_pending || was_listed_plain(&before, instance)) {
+            instance->member = &cached->member;
+            cached->listed[cached->member.instances.count++] = instance;
+        }
+    }
+    member_instances_free(&before);
 }
 
 static void update_cached(struct agent *agent, struct cached_member *cached, const struct selkie_node_member *found) {
@@ -114,6 +134,7 @@ static void update_cached(struct agent *agent, struct cached_member *cached, con
         const uint64_t age_us = found->since_us != 0 ? selkie_node_now(agent->member.node) - found->since_us : 0;
         cached->failed_ms = uv_now(&agent->loop) - min_u64(age_us / 1000, uv_now(&agent->loop));
     }
+    const bool is_new = cached->member.instances.count == 0 && uv_now(&agent->loop) - cached->added_ms < APPEARANCE_MS;
     copy_data(cached, found);
     selkie_inet_format(&found->address, cached->address_text);
     cached->member =
@@ -124,7 +145,9 @@ static void update_cached(struct agent *agent, struct cached_member *cached, con
                                 .maintenance = selkie_node_maintenance(&cached->data),
                                 .is_self = found->is_self,
                                 .is_failed = is_failed};
-    cached->lacks_records = !is_failed && !member_records_are_complete(agent, found);
+    cached->lacks_records =
+        (!is_failed || !kv_is_on(agent)) && !member_records_are_complete(agent, is_failed ? &cached->data : found);
+    cached->is_appearing = is_new && cached->lacks_records;
     cached->is_changed = false;
     cached->hidden_ms = 0;
     list_instances(agent, cached);
@@ -281,8 +304,9 @@ static void follow_unreported(struct agent *agent, struct service_catalog *catal
     }
     catalog->reviewed_ms = uv_now(&agent->loop);
     LIST_EACH (cached, &catalog->members, struct cached_member, link) {
-        if ((cached->member.is_failed || cached->hidden_ms != 0) &&
-            (!find_listed(agent, cached, &found) || cached->is_recent != is_recent_failure(agent, cached))) {
+        if (cached->is_appearing ||
+            ((cached->member.is_failed || cached->hidden_ms != 0) &&
+             (!find_listed(agent, cached, &found) || cached->is_recent != is_recent_failure(agent, cached)))) {
             cached->is_changed = catalog->is_changed = true;
         }
     }
@@ -320,6 +344,21 @@ static size_t count_members_without_data(const selkie_node *node) {
     return count;
 }
 
+/* The instances of members that were there before a restart are not known until those members are back. */
+static size_t count_absent(const struct agent *agent) {
+    const bool still_waits = uv_now(&agent->loop) - agent->joined_ms < ISOLATION_MS;
+    return still_waits ? selkie_node_absent_count(agent->member.node, SELKIE_MS(ISOLATION_MS)) : 0;
+}
+
+/* One absent member is never enough, and a later failure does not begin this hold again. */
+static bool lacks_most_members(const struct agent *agent, struct service_catalog *catalog) {
+    if (!catalog->has_met_most) {
+        const size_t absent = count_absent(agent);
+        catalog->has_met_most = absent < 2 || absent <= catalog->live_count;
+    }
+    return !catalog->has_met_most;
+}
+
 /* After a start and after isolation, members, their data and their records arrive one by one. One member must not hold
  * up the catalog, so the wait ends when it makes no progress. */
 static bool has_everything_arrived(const struct agent *agent, struct service_catalog *catalog) {
@@ -328,7 +367,7 @@ static bool has_everything_arrived(const struct agent *agent, struct service_cat
         return true;
     }
     const size_t missing = count_members_without_data(agent->member.node) + catalog->incomplete_count +
-                           (arrival->follows_isolation ? catalog->failed_count : 0);
+                           count_absent(agent) + (arrival->follows_isolation ? catalog->failed_count : 0);
     if (arrival->fewest_missing == 0 || missing < arrival->fewest_missing) {
         arrival->fewest_missing = missing;
         arrival->progress_ms = uv_now(&agent->loop);
@@ -346,7 +385,7 @@ static const char *find_store_obstacle(const struct agent *agent, const struct s
     if (!store.is_synced || (store.is_incomplete && catalog->incomplete_count > 0)) {
         return "the key-value store is not synced yet";
     }
-    return store.is_stalled ? "the key-value store is stalled: see `selkie kv status`" : NULL;
+    return store.is_stalled ? "the key-value store is stalled: see `selkie info`" : NULL;
 }
 
 static const char *find_obstacle(const struct agent *agent, struct service_catalog *catalog) {
@@ -364,6 +403,10 @@ static const char *find_obstacle(const struct agent *agent, struct service_catal
         uv_now(&agent->loop) - catalog->isolated_ms < ISOLATION_MS) {
         catalog->arrival = (struct arrival){.follows_isolation = true};
         return "all other members have failed, so this agent is probably cut off from its cluster";
+    }
+    if (lacks_most_members(agent, catalog)) {
+        return "half or more of the members from before this agent's restart are missing: if they are gone, see "
+               "`selkie force-leave`";
     }
     const char *obstacle = find_store_obstacle(agent, catalog);
     if (obstacle == NULL && !has_everything_arrived(agent, catalog)) {

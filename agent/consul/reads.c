@@ -1,9 +1,11 @@
 #include "agent/consul/reads.h"
 
 #include "agent/agent_state.h"
+#include "agent/api/join_waits.h"
 #include "agent/catalog/catalog.h"
 #include "agent/http/target.h"
 #include "agent/kv/entry.h"
+#include "agent/rights.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 
@@ -18,6 +20,7 @@ enum {
     DEFAULT_WAIT_MS = 5 * 60000,
     WAIT_MAX_MS = 10 * 60000,
     EVALUATION_INTERVAL_MS = 100,
+    MEETING_MS = 10000, /* see is_store_alone */
     SLICE_NS = 1000000,
     LARGE_SIZE = 32 << 10,
     UNSENT_SIZE_MAX = 128 << 20,
@@ -70,11 +73,20 @@ struct consul_reader {
     uv_timer_t timeout;
 };
 
+/* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
+static bool is_store_alone(const struct agent *agent, const struct selkie_kv_status *status) {
+    return !status->has_met_member && (!agent->has_joined || uv_now(&agent->loop) - agent->joined_ms < MEETING_MS) &&
+           join_expects_members(agent);
+}
+
 static const char *explain_unavailable(struct agent *agent, enum consul_source source) {
     if (source != CONSUL_FROM_STORE) {
         return source == CONSUL_FROM_CATALOG ? service_catalog_unavailable(agent) : NULL;
     }
     const struct selkie_kv_status status = kv_status_of(agent);
+    if (agent_is_revoked(agent)) {
+        return REVOKED_TEXT;
+    }
     if (!kv_is_on(agent)) {
         return "this member's credential lacks the right store-read";
     }
@@ -82,9 +94,9 @@ static const char *explain_unavailable(struct agent *agent, enum consul_source s
         return "this agent's store is too full for the writes of other members, and may be outdated";
     }
     if (status.is_incomplete) {
-        return "this agent's store may lack entries: see `selkie kv status`";
+        return "this agent's store may lack entries: see `selkie info`";
     }
-    return status.is_synced ? NULL : "the key-value store is not synced yet";
+    return status.is_synced && !is_store_alone(agent, &status) ? NULL : "the key-value store is not synced yet";
 }
 
 /* ---- Scheduling ---- */
@@ -149,7 +161,8 @@ static void mark_outdated(struct consul_query *query) {
 
 void consul_notify_catalog(struct agent *agent) {
     LIST_EACH_SAFE (query, &agent->consul.queries, struct consul_query, link) {
-        if (query->read->source == CONSUL_FROM_CATALOG && !query->is_outdated) {
+        const enum consul_source source = query->read->source;
+        if (!query->is_outdated && (source == CONSUL_FROM_CATALOG || explain_unavailable(agent, source) != NULL)) {
             mark_outdated(query);
         }
     }

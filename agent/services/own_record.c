@@ -132,7 +132,7 @@ void own_instances_cancel_deferred(struct agent *agent) {
 
 /* ---- Publishing ---- */
 
-/* A store that others have filled must not keep the agent from starting, or its instances out of member data. The first
+/* The limits of one member must not keep the agent from starting, or its instances out of member data. The first
  * call of own_instance_use_checks starts the retries. */
 static void postpone_record(struct own_instance *instance, struct error *problem) {
     char id[INSTANCE_ID_SIZE];

@@ -105,6 +105,10 @@ SELKIE_API int selkie_node_drain_instance(selkie_node *node, const char *service
  * restart. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_maintenance(selkie_node *node, const char *reason) SELKIE_CHECK;
 
+/* Counts the members in the snapshot of which this run has seen nothing, also under another address. Members that left,
+ * or that failed more than `failed_within_us` ago, do not count. Only for selkie's own programs. */
+SELKIE_API size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us);
+
 /* Sets what selkie_node_record_digest returns for this node. Only for selkie's own programs. TOO_LARGE, LEAVING,
  * NO_MEMORY. */
 SELKIE_API int selkie_node_set_record_digest(selkie_node *node, uint32_t digest) SELKIE_CHECK;

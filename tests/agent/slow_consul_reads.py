@@ -4,12 +4,13 @@ import concurrent.futures
 import contextlib
 import http.client
 import signal
+import socket
 import threading
 import time
 import unittest
 
 import _consul_api
-from _agents import until
+from _agents import request, until
 from _consul_api import ask
 
 TAGS = ["rule=Host(`a`)", "middlewares=auth"]
@@ -71,6 +72,69 @@ class Completeness(_consul_api.Case):
             for _ in range(40):
                 listed = [entry["ServiceID"] for entry in ask(agent, "catalog/service/web").json]
                 self.assertEqual([name for name in listed if name != "a"], names)
+
+    def services(self, agent):
+        """The instances of web as (node, ID), or None for status 503."""
+        answer = ask(agent, "catalog/service/web")
+        return None if answer.status == 503 else [(one["Node"], one["ServiceID"]) for one in answer.json]
+
+    def test_an_agent_that_restarts_without_half_of_its_members_waits_for_them(self):
+        snapshot, web = ["--snapshot", self.agents.folder / "snapshot"], ["--service", "web:80 id=w"]
+        near, agent, *far = self.cluster([], snapshot, web, web)
+        bind = agent.address
+        agent.signal(signal.SIGTERM)
+        agent.exit_code()
+        for other in far:
+            other.signal(signal.SIGSTOP)
+        until(lambda: list(near.members().values()).count("failed") == 2, near)
+        agent = self.start("m1", *snapshot, join=near, bind=bind)
+        until(lambda: ask(agent, "kv/a").status == 404, agent)
+        until(lambda: "half or more" in ask(agent, "catalog/service/web").text, agent)
+        far[0].signal(signal.SIGCONT)
+        until(lambda: "half or more" not in ask(agent, "catalog/service/web").text, agent)
+        self.assertIsNone(self.services(agent))
+        far[1].signal(signal.SIGCONT)
+        self.assertEqual(until(lambda: self.services(agent), agent), [("m2", "w"), ("m3", "w")])
+
+    def test_an_instance_stays_listed_while_it_gets_its_first_record(self):
+        reader, *owners = self.cluster(*5 * [[]])
+        for count, owner in enumerate(owners, 1):
+            self.assertEqual(owner.run("register", "web:80")[0], 0)
+            self.until(reader, "catalog/service/web", lambda got: len(got) == count)
+        with self.repeating(lambda: self.assertEqual(len(until(lambda: self.services(reader), reader)), 4)):
+            for owner in owners:
+                self.assertEqual(request(owner, "POST", "register", {"service": "web:80", "meta": {"v": "1"}})[0], 200)
+            self.until(reader, "catalog/service/web", lambda got: all(one["ServiceMeta"] for one in got))
+
+    def test_the_instances_of_a_new_member_appear_together(self):
+        reader, _ = self.cluster([], [])
+        for number in range(1, 4):
+            with self.repeating(lambda: self.assertEqual(len(self.services(reader) or []) % 2, 0)):
+                self.start(f"n{number}", "--service", "web:80", "--service", "web:81 id=w", join=reader)
+                self.until(reader, "catalog/service/web", lambda got: len(got) == 2 * number)
+
+    def test_a_member_that_starts_with_a_full_store_publishes_its_records(self):
+        reader, _ = self.cluster([], [])
+        self.start("small", "--kv-size", "2048", "--service", "web:80 id=w meta=a=" + "x" * 500,
+                   *(f"--service=db:{port} meta=a={'x' * 500}" for port in range(1, 5)), join=reader)
+        self.until(reader, "catalog/service/db", lambda got: len(got) == 4)
+        self.assertEqual(until(lambda: self.services(reader), reader), [("small", "w")])
+
+    def test_an_agent_without_a_store_refuses_also_after_the_member_with_records_has_failed(self):
+        owner, _ = self.cluster(["--service", "web:80 id=w"], [])
+        reader = self.agents.start("--profile", "local", "--kv", "off", join=owner)
+        until(lambda: "has no store" in str(request(reader, "GET", "targets")) and len(reader.members()) == 3, reader)
+        owner.signal(signal.SIGKILL)
+        until(lambda: "failed" in reader.members().values(), reader)
+        self.assertEqual(request(reader, "GET", "targets")[0], 503)
+
+    def test_an_agent_that_has_never_joined_serves_no_keys(self):
+        silent = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        silent.bind(("127.0.0.1", 0))
+        agent = self.start("m0", *_consul_api.EVERYTHING, "--join", f"127.0.0.1:{silent.getsockname()[1]}")
+        self.put(agent, "kv/a", "1")
+        until(lambda: "store is synced" in agent.text(), agent)
+        self.assertEqual(ask(agent, "kv/?keys").status, 503)
 
 
 if __name__ == "__main__":

@@ -230,9 +230,7 @@ class Lifetimes(Case):
         stop(peer)
         stop(agent)
         agent = self.start(*flags[:-1], flags[-1] + " meta=large=" + "x" * 900)
-        self.assertIn("Retrying", agent.text())
-        self.succeed(agent, "kv", "delete", "--prefix", "fill/")
-        self.expect(agent, {"a": "failing", "d": "passing"})
+        self.expect(self.agents.start("--kv-size", "4000", join=agent), {"a": "failing", "d": "passing"})
 
     def test_registrations_outlast_a_rollback_that_rewrites_the_file(self):
         agent = self.start()

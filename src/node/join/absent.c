@@ -40,6 +40,28 @@ static bool is_absent(const selkie_node *node, const struct remembered *member) 
     return found.state == SELKIE_DOWN && (history == NULL || history->known_since == 0);
 }
 
+/* Unlike is_absent, it stays true after mark_failed. */
+static bool is_unseen(const selkie_node *node, const struct remembered *member) {
+    struct selkie_member found;
+    if (!selkie_find(node->engine, &member->identity, &found)) {
+        return is_absent(node, member);
+    }
+    const struct member_history *history = history_find(node, found.slot);
+    const bool is_restored = found.state == SELKIE_DOWN && history != NULL && history->known_since == node->created_at;
+    return (is_restored || is_absent(node, member)) && !member_has_left(node, &found);
+}
+
+size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us) {
+    struct remembered member;
+    size_t count = 0;
+    for (size_t offset = 0; remembered_next_former(node, &offset, &member);) {
+        const bool is_recent = member.since_ms + failed_within_us / 1000 > node_date(node, node->now);
+        count += (member.status == SELKIE_MEMBER_ALIVE || is_recent) && is_unseen(node, &member) &&
+                 !duplicate_names_is_in_use(node, tags_read(member.data, member.data_size).name);
+    }
+    return count;
+}
+
 /* ---- Asking ---- */
 
 /* The token of these requests. A ping would have it only after some hundred thousand years: see transport/who.c. */

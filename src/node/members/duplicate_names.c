@@ -133,6 +133,12 @@ bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struc
     return next_live(node, own_name(node), link, member);
 }
 
+bool duplicate_names_is_in_use(const selkie_node *node, const char *name) {
+    struct selkie_member member;
+    uint32_t link = 0;
+    return name[0] != '\0' && (strcmp(name, own_name(node)) == 0 || next_live(node, name, &link, &member));
+}
+
 bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member) {
     return start_time_of(member) < selkie_inet_generation(node_self(node)) &&
            node->now - node->created_at < DUPLICATE_NAMES_OVERLAP_US;
