@@ -62,7 +62,7 @@ foreach(test agent/test_authority agent/test_credential_install agent/test_crede
         agent/test_client_sockets agent/test_credential_settings agent/test_kv_credentials agent/test_settings
         agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
         agent/test_processes agent/test_run agent/test_troubles agent/test_wait lab/test_scenarios
-        agent/test_consul_reads)
+        agent/test_consul_reads agent/test_consul_writes agent/test_kv_wait agent/test_records)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})
 endforeach()

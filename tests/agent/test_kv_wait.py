@@ -1,6 +1,5 @@
 """`--wait` of `selkie kv`: the number of disks, and what it says when it fails."""
 
-import os
 import sys
 import unittest
 
@@ -86,11 +85,11 @@ class Unsynced(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("is not confirmed: the agent is still catching up", err)
 
+    @unittest.skipUnless(_selkie.QUICK, "libfaketime does not work with sanitizers")
     def test_a_write_that_lost_to_a_value_from_the_future_fails_and_wins_when_it_is_repeated(self):
         clock = _clock.Clock(self.agents.folder / "clock")
         clock.set_error(_clock.HOUR)
-        sanitizer = {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
-        ahead = self.agents.start("--failed-after", "1m", environment={**clock.environment, **sanitizer})
+        ahead = self.agents.start("--failed-after", "1m", environment=clock.environment)
         put(ahead, "flag", "future")
         late = self.agents.start("--failed-after", "1m", "--join", _loopback.free_address())
         put(late, "flag", "now")
