@@ -463,6 +463,7 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
         events->base = base;
     }
     events->delivered_time = max_u64(events->delivered_time, events->base);
+    event_senders_forget_floors(node); /* only a new answer releases the events that we hold back below */
     for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
         if (!events->log.events[i]->delivered) {
             note_held_event(node);

@@ -493,6 +493,22 @@ static void a_base_that_is_too_high_loses_no_event(void **state) {
     RUN_UNTIL(network.members[0].events == 2, SELKIE_S(2));
 }
 
+/* Rules: P42.22 */
+static void a_base_that_is_too_high_loses_no_event_of_a_sender_with_a_known_floor(void **state) {
+    (void)state;
+    form("event:other");
+    memset(node_of(0)->events.log.signer_times, 0xff, sizeof node_of(0)->events.log.signer_times);
+    (void)send_and_copy(1); /* so member 0 has asked for the floor */
+    memset(node_of(0)->events.log.signer_times, 0, sizeof node_of(0)->events.log.signer_times);
+    network_run(&network, SELKIE_S(40));
+    rejoin();
+    const struct crafted event = craft(1, 1, EVENT_KIND_PLAIN, "deploy", 2, 0);
+    relay(1, 0, &event);
+    send_known(0, 1000, 1000);
+    assert_int_equal(node_of(0)->events.base, 1000);
+    RUN_UNTIL(network.members[0].events == 2, SELKIE_S(5));
+}
+
 static void members_of_a_migration_get_each_others_events(void **state) {
     (void)state;
     init(true, "event:deploy");
@@ -529,6 +545,7 @@ int main(void) {
         NETWORK_TEST(a_hostile_clock_blocks_nobody),
         NETWORK_TEST(a_joiner_prefers_the_base_of_a_member_with_an_event_right),
         NETWORK_TEST(a_base_that_is_too_high_loses_no_event),
+        NETWORK_TEST(a_base_that_is_too_high_loses_no_event_of_a_sender_with_a_known_floor),
         NETWORK_TEST(members_of_a_migration_get_each_others_events),
         NETWORK_TEST(clocks_that_were_driven_apart_lose_no_event_after_restarts),
         NETWORK_TEST(evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay),
