@@ -147,7 +147,7 @@ static void update_cached(struct agent *agent, struct cached_member *cached, con
                                 .is_failed = is_failed};
     cached->lacks_records =
         (!is_failed || !kv_is_on(agent)) && !member_records_are_complete(agent, is_failed ? &cached->data : found);
-    cached->is_appearing = is_new && cached->lacks_records;
+    cached->is_appearing = is_new && cached->lacks_records && !found->is_self;
     cached->is_changed = false;
     cached->hidden_ms = 0;
     list_instances(agent, cached);

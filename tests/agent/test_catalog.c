@@ -90,10 +90,12 @@ static void the_format_of_records_is_stable(void **state) {
 
 static void a_marked_instance_is_hidden_until_its_record_arrives(void **state) {
     (void)state;
+    set_in_member_data(SELKIE_HEALTH_PASSING, true);
+    assert_string_equal(listed(), "");
     set_in_member_data(SELKIE_HEALTH_PASSING, false);
     assert_string_equal(listed(), "web:80 passing");
     set_in_member_data(SELKIE_HEALTH_PASSING, true);
-    assert_string_equal(listed(), "");
+    assert_string_equal(listed(), "web:80 passing"); /* it was listed already */
     assert_int_equal(publish("a", RECORD_WARNING, NULL), 0);
     assert_string_equal(listed(), "a warning");
     record_withdraw(agent, "web", "a");
@@ -116,6 +118,7 @@ static void a_full_store_takes_changes_of_status_but_no_new_record(void **state)
     (void)state;
     char key[16];
     const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key};
+    agent->services.is_running = true; /* the records of a starting agent may exceed the limit */
     assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
     unsigned count = 0;
     do {
