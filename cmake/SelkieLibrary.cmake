@@ -10,9 +10,13 @@ function(selkie_join target layers objects)
         return()
     endif()
     selkie_compiler(compiler)
+    set(localize --localize-hidden)
+    if(WIN32) # its objects do not record what is hidden
+        set(localize --wildcard --keep-global-symbol=selkie_* --keep-global-symbol=.refptr.selkie_*)
+    endif()
     add_custom_command(OUTPUT ${target}.o
         COMMAND ${compiler} -r -nostdlib -o ${target}.o ${objects}
-        COMMAND ${CMAKE_OBJCOPY} --localize-hidden ${target}.o
+        COMMAND ${CMAKE_OBJCOPY} ${localize} ${target}.o
         DEPENDS ${layers} ${objects}
         COMMENT "Joining the layers into ${target}.o"
         COMMAND_EXPAND_LISTS VERBATIM)
@@ -44,6 +48,10 @@ function(selkie_library name)
     selkie_soversion(soversion ${PROJECT_VERSION})
     set_target_properties(${name}_shared PROPERTIES
         VERSION ${PROJECT_VERSION} SOVERSION ${soversion} INSTALL_RPATH_USE_LINK_PATH ON)
+    if(WIN32)
+        file(CONFIGURE OUTPUT exports.map CONTENT "{ global: selkie_*; local: *; };\n")
+        target_link_options(${name}_shared PRIVATE LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)
+    endif()
     if(arg_NEEDS) # which a program may use only through this one, and then the loader looks for it from here
         set_target_properties(${name}_shared PROPERTIES INSTALL_RPATH "$<IF:$<PLATFORM_ID:Darwin>,@loader_path,$ORIGIN>")
     endif()

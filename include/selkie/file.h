@@ -1,4 +1,4 @@
-/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On POSIX. */
+/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On Windows, paths are UTF-8. */
 #ifndef SELKIE_FILE_H
 #define SELKIE_FILE_H
 
@@ -11,7 +11,7 @@ extern "C" {
 #endif
 
 /* Replaces the contents of a file, or creates a file that only its owner can read. After a power failure the file has
- * the old or the new contents. It keeps its owner and mode, and a symbolic link keeps its target. Returns 0 or a libuv
+ * the old or the new contents. It keeps its owner and access rights, and a symbolic link keeps its target. Returns 0 or a libuv
  * error: uv_strerror. After an error the file has its old contents, or, if only the fsync of its directory failed, new
  * contents that a power failure may undo. Several threads and processes may replace one file at the same time.
  *

@@ -8,11 +8,17 @@
  * from an IPv4 socket, a dual-stack socket or text. Scopes and flow labels are not stored: with link-local IPv6
  * addresses, your program has to choose the interface.
  *
- * Needs POSIX sockets. */
+ * On Windows, a socket is a SOCKET cast to int, and functions that fail set errno there too. */
 #ifndef SELKIE_INET_H
 #define SELKIE_INET_H
 
+#ifdef _WIN32 /* winsock2.h would bring the macros of windows.h */
+struct sockaddr;
+struct sockaddr_storage;
+typedef int socklen_t;
+#else
 #include <sys/socket.h>
+#endif
 
 #include "selkie/selkie.h"
 

@@ -1,50 +1,20 @@
 /* Replaces files by renaming a new one. Each step is synced before the next one begins. */
-#define _GNU_SOURCE /* for F_OFD_SETLK */
+#define _GNU_SOURCE /* for the platform layer */
 
 #include "selkie/file.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <poll.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "base/files.h"
+#include "platform/files.h"
+#include "platform/system.h"
 
-enum { LINKS_MAX = 40, TEMPORARY_MAX = 8, BUSY_WAIT_MS = 5, BUSY_ATTEMPTS = 1000 };
+enum { TEMPORARY_MAX = 8, BUSY_WAIT_MS = 5, BUSY_ATTEMPTS = 1000 };
 
-/* ---- Paths ---- */
-
-/* Writes where a path leads in the end. The file may not exist. */
-static int follow_links(const char *path, char target[PATH_MAX]) {
-    char link[PATH_MAX];
-    size_t length = strlen(path);
-    if (length >= PATH_MAX) {
-        return -ENAMETOOLONG;
-    }
-    memcpy(target, path, length + 1);
-    for (unsigned i = 0; i < LINKS_MAX; i++) {
-        ssize_t size = readlink(target, link, sizeof link - 1);
-        if (size < 0) {
-            return 0;
-        }
-        size_t kept = link[0] == '/' ? 0 : file_directory_length(target);
-        if (kept + (size_t)size >= PATH_MAX) {
-            return -ENAMETOOLONG;
-        }
-        memcpy(target + kept, link, (size_t)size);
-        target[kept + (size_t)size] = '\0';
-    }
-    return -ELOOP;
-}
-
-/* ---- Writing ---- */
+/* ---- Writing in place ---- */
 
 static int write_at(int file, size_t offset, const char *bytes, size_t size) {
-    return lseek(file, (off_t)offset, SEEK_SET) >= 0 ? file_write_fully(file, bytes, size) : -errno;
+    const int error = file_seek(file, offset);
+    return error != 0 ? error : file_write(file, bytes, size);
 }
 
 /* What needs more space goes first. If there is none, the file stays as it was. */
@@ -52,120 +22,117 @@ static int overwrite(int file, size_t old_size, const char *bytes, size_t size) 
     size_t kept = old_size < size ? old_size : size;
     int error = write_at(file, kept, bytes + kept, size - kept);
     if (error != 0) {
-        (void)!ftruncate(file, (off_t)old_size);
+        (void)file_truncate(file, old_size);
         return error;
     }
     error = write_at(file, 0, bytes, kept);
-    if (error == 0 && (ftruncate(file, (off_t)size) != 0 || fsync(file) != 0)) {
-        error = -errno;
+    if (error == 0) {
+        error = file_truncate(file, size);
     }
-    return error;
+    return error != 0 ? error : file_sync(file);
 }
 
-static int write_in_place(const char *path, const struct stat *old, const void *bytes, size_t size) {
-    int file = open(path, O_WRONLY | O_CLOEXEC);
+static int write_in_place(const char *path, const struct file_info *old, const void *bytes, size_t size) {
+    const int file = file_open(path, OPEN_WRITE);
     if (file < 0) {
-        return -errno;
+        return file;
     }
-    int error = overwrite(file, (size_t)old->st_size, bytes, size);
-    return close(file) == 0 || error != 0 ? error : -errno;
+    const int error = overwrite(file, (size_t)old->size, bytes, size);
+    const int close_error = file_close(file);
+    return error != 0 ? error : close_error;
 }
 
 /* ---- The temporary file ---- */
 
 struct temporary {
-    char path[PATH_MAX];
+    char path[PLATFORM_PATH_SIZE];
     int file;
 };
 
 /* The names are fixed, so that a file that a killed process left is used again. EAGAIN: other writers use them all. */
 static int open_temporary(struct temporary *temporary, const char *target) {
-    int error = -EACCES;
+    int error = platform_error(EACCES);
     for (unsigned number = 1; number <= TEMPORARY_MAX; number++) {
         char suffix[16] = ".new";
         if (number > 1) {
             snprintf(suffix, sizeof suffix, ".new%u", number);
         }
-        if (snprintf(temporary->path, PATH_MAX, "%s%s", target, suffix) >= PATH_MAX) {
-            return -ENAMETOOLONG;
+        if (snprintf(temporary->path, PLATFORM_PATH_SIZE, "%s%s", target, suffix) >= PLATFORM_PATH_SIZE) {
+            return platform_error(ENAMETOOLONG);
         }
-        temporary->file = open(temporary->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
-        if (temporary->file >= 0 && file_try_lock(temporary->file, temporary->path)) {
+        temporary->file = file_open(temporary->path, OPEN_WRITE | OPEN_CREATE | OPEN_NO_LINK);
+        if (temporary->file >= 0 && file_lock(temporary->file) && file_has_path(temporary->file, temporary->path)) {
             return 0;
         }
         if (temporary->file >= 0) {
-            close(temporary->file);
-            error = -EAGAIN;
-        } else if (errno != EACCES) {
-            return -errno;
+            (void)file_close(temporary->file);
+            error = platform_error(EAGAIN);
+        } else if (temporary->file != platform_error(EACCES)) {
+            return temporary->file;
         }
     }
     return error;
 }
 
 /* `old`: the file that it replaces, or NULL. */
-static int fill(int file, const struct stat *old, const void *bytes, size_t size) {
-    struct stat made;
-    if (fstat(file, &made) != 0 || ftruncate(file, 0) != 0) {
-        return -errno;
+static int fill(int file, const char *target, const struct file_info *old, const void *bytes, size_t size) {
+    int error = file_truncate(file, 0);
+    if (error == 0) {
+        error = old != NULL ? file_copy_access(file, target, old) : file_make_private(file);
     }
-    if (old != NULL && (made.st_uid != old->st_uid || made.st_gid != old->st_gid) &&
-        fchown(file, old->st_uid, old->st_gid) != 0) {
-        return -errno;
+    if (error == 0) {
+        error = file_write(file, bytes, size);
     }
-    if (fchmod(file, old != NULL ? old->st_mode & 0777 : 0600) != 0) {
-        return -errno;
-    }
-    int error = file_write_fully(file, bytes, size);
-    return error == 0 && fsync(file) != 0 ? -errno : error;
+    return error != 0 ? error : file_sync(file);
 }
 
-static int replace(const char *target, const struct stat *old, const void *bytes, size_t size) {
+static int replace(const char *target, const struct file_info *old, const void *bytes, size_t size) {
     struct temporary temporary;
     int error = open_temporary(&temporary, target);
-    for (unsigned i = 0; error == -EAGAIN && i < BUSY_ATTEMPTS; i++) {
-        (void)poll(NULL, 0, BUSY_WAIT_MS);
+    for (unsigned i = 0; error == platform_error(EAGAIN) && i < BUSY_ATTEMPTS; i++) {
+        system_sleep_ms(BUSY_WAIT_MS);
         error = open_temporary(&temporary, target);
     }
     if (error != 0) {
         return error;
     }
-    error = fill(temporary.file, old, bytes, size);
-    if (error == 0 && rename(temporary.path, target) != 0) {
-        error = -errno;
+    error = fill(temporary.file, target, old, bytes, size);
+    if (error == 0) {
+        error = path_rename(temporary.path, target);
     }
     if (error != 0) {
-        (void)unlink(temporary.path);
+        (void)path_remove(temporary.path);
     }
-    close(temporary.file);
+    (void)file_close(temporary.file);
     return error;
 }
 
 /* The file is mounted by itself, or only the file may be written and not its directory. */
 static bool needs_place(int error) {
-    return error == -EBUSY || error == -EXDEV || error == -EACCES || error == -EPERM || error == -EROFS;
+    return error == platform_error(EBUSY) || error == platform_error(EXDEV) || error == platform_error(EACCES) ||
+           error == platform_error(EPERM) || error == platform_error(EROFS);
 }
 
 enum hard_links { UPDATE_HARD_LINKS, DETACH_HARD_LINKS };
 
 static int replace_path(const char *path, const void *bytes, size_t size, enum hard_links links, bool *is_in_place) {
-    char target[PATH_MAX];
-    struct stat old;
-    int error = follow_links(path, target);
+    char target[PLATFORM_PATH_SIZE];
+    struct file_info old;
+    int error = path_follow_links(path, target);
     if (error != 0) {
         return error;
     }
-    bool exists = stat(target, &old) == 0;
-    bool has_names = exists && old.st_nlink > 1 && links == UPDATE_HARD_LINKS;
-    if (exists && !S_ISREG(old.st_mode)) {
-        return S_ISDIR(old.st_mode) ? -EISDIR : -EINVAL;
+    bool exists = path_describe(target, &old) == 0;
+    bool has_names = exists && old.link_count > 1 && links == UPDATE_HARD_LINKS;
+    if (exists && old.kind != FILE_KIND_REGULAR) {
+        return platform_error(old.kind == FILE_KIND_DIRECTORY ? EISDIR : EINVAL);
     }
     error = has_names ? 0 : replace(target, exists ? &old : NULL, bytes, size);
     bool in_place = has_names || (exists && needs_place(error));
     if (in_place) {
         error = write_in_place(target, &old, bytes, size);
     } else if (error == 0) {
-        error = file_sync_directory(target);
+        error = path_sync_directory(target);
     }
     if (is_in_place != NULL) {
         *is_in_place = in_place;

@@ -4,15 +4,17 @@
 
 #include "selkie/inet.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
+#include "platform/sockets.h"
+
+enum { IP_TEXT_SIZE = 46 }; /* INET6_ADDRSTRLEN of POSIX. That of Windows includes a scope and a port */
+
 _Static_assert(sizeof(struct selkie_inet) == 26, "an identity has no padding");
 _Static_assert(offsetof(struct selkie_inet, generation) == SELKIE_INET_ADDR_SIZE, "the address comes first");
-_Static_assert(SELKIE_INET_TEXT_SIZE >= INET6_ADDRSTRLEN + sizeof "[]:65535" - 1, "the longest text fits");
+_Static_assert(SELKIE_INET_TEXT_SIZE >= IP_TEXT_SIZE + sizeof "[]:65535" - 1, "the longest text fits");
 
 static const uint8_t v4_prefix[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
@@ -132,7 +134,7 @@ const struct selkie_identity_type *selkie_inet_type(void) {
 
 /* ---- Socket addresses ---- */
 
-static struct selkie_inet from_v4(const struct in_addr *ip, in_port_t port) {
+static struct selkie_inet from_v4(const struct in_addr *ip, uint16_t port) {
     struct selkie_inet inet = {0};
     memcpy(inet.ip, v4_prefix, sizeof v4_prefix);
     memcpy(inet.ip + sizeof v4_prefix, ip, sizeof *ip);
@@ -140,7 +142,7 @@ static struct selkie_inet from_v4(const struct in_addr *ip, in_port_t port) {
     return inet;
 }
 
-static struct selkie_inet from_v6(const struct in6_addr *ip, in_port_t port) {
+static struct selkie_inet from_v6(const struct in6_addr *ip, uint16_t port) {
     struct selkie_inet inet = {0};
     memcpy(inet.ip, ip, sizeof inet.ip);
     memcpy(inet.port, &port, sizeof port);
@@ -148,19 +150,21 @@ static struct selkie_inet from_v6(const struct in6_addr *ip, in_port_t port) {
 }
 
 bool selkie_inet_from_sockaddr(struct selkie_inet *inet, const struct sockaddr *from, socklen_t size) {
-    sa_family_t family;
-    if (size < offsetof(struct sockaddr, sa_family) + sizeof family) {
+    struct sockaddr head;
+    const size_t head_size = offsetof(struct sockaddr, sa_family) + sizeof head.sa_family;
+    if ((size_t)size < head_size) {
         return false;
     }
-    memcpy(&family, (const char *)from + offsetof(struct sockaddr, sa_family), sizeof family);
+    memcpy(&head, from, head_size);
+    const int family = head.sa_family;
     struct sockaddr_in v4;
     struct sockaddr_in6 v6;
-    if (family == AF_INET && size >= sizeof v4) {
+    if (family == AF_INET && (size_t)size >= sizeof v4) {
         memcpy(&v4, from, sizeof v4);
         *inet = from_v4(&v4.sin_addr, v4.sin_port);
         return true;
     }
-    if (family == AF_INET6 && size >= sizeof v6) {
+    if (family == AF_INET6 && (size_t)size >= sizeof v6) {
         memcpy(&v6, from, sizeof v6);
         *inet = from_v6(&v6.sin6_addr, v6.sin6_port);
         return true;
@@ -197,7 +201,7 @@ socklen_t selkie_inet_to_sockaddr(const struct selkie_inet *inet, int family, st
 
 /* ---- Text ---- */
 
-static const char *parse_port(const char *text, in_port_t *port) {
+static const char *parse_port(const char *text, uint16_t *port) {
     unsigned value = 0;
     size_t digits = strspn(text, "0123456789");
     if (digits == 0 || text[digits] != '\0') {
@@ -214,9 +218,9 @@ static const char *parse_port(const char *text, in_port_t *port) {
 }
 
 /* Copies the text between two positions. Returns false if it does not fit. */
-static bool cut(char host[INET6_ADDRSTRLEN], const char *begin, const char *end) {
+static bool cut(char host[IP_TEXT_SIZE], const char *begin, const char *end) {
     size_t size = (size_t)(end - begin);
-    if (size >= INET6_ADDRSTRLEN) {
+    if (size >= IP_TEXT_SIZE) {
         return false;
     }
     memcpy(host, begin, size);
@@ -225,9 +229,9 @@ static bool cut(char host[INET6_ADDRSTRLEN], const char *begin, const char *end)
 }
 
 static const char *parse_v6(struct selkie_inet *inet, const char *text) {
-    char host[INET6_ADDRSTRLEN];
+    char host[IP_TEXT_SIZE];
     struct in6_addr ip;
-    in_port_t port;
+    uint16_t port;
     const char *end = strchr(text, ']');
     if (end == NULL) {
         return "the closing bracket is missing";
@@ -249,9 +253,9 @@ static const char *parse_v6(struct selkie_inet *inet, const char *text) {
 }
 
 static const char *parse_v4(struct selkie_inet *inet, const char *text) {
-    char host[INET6_ADDRSTRLEN];
+    char host[IP_TEXT_SIZE];
     struct in_addr ip;
-    in_port_t port;
+    uint16_t port;
     const char *end = strchr(text, ':');
     if (end == NULL) {
         return "a colon and a port have to follow the address, as in 127.0.0.1:7946";
@@ -296,7 +300,7 @@ const char *selkie_inet_validate(const char *text) {
 }
 
 char *selkie_inet_format(const struct selkie_inet *inet, char *text) {
-    char host[INET6_ADDRSTRLEN];
+    char host[IP_TEXT_SIZE];
     unsigned port = selkie_inet_port(inet);
     if (selkie_inet_is_v4(inet)) {
         inet_ntop(AF_INET, inet->ip + sizeof v4_prefix, host, sizeof host);

@@ -1,25 +1,17 @@
 /* Opens a UDP socket for members with the identity selkie_inet, sends and receives. */
-#include <errno.h>
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <unistd.h>
+#define _GNU_SOURCE /* for the platform layer */
 
 #include "selkie/inet.h"
 
-static bool configure(int fd, int family) {
-    int off = 0;
-    if (family == AF_INET6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) {
-        return false;
-    }
-    return fcntl(fd, F_SETFL, O_NONBLOCK) == 0 && fcntl(fd, F_SETFD, FD_CLOEXEC) == 0;
-}
+#include "platform/sockets.h"
+#include "platform/tuning.h"
 
 /* Binds the socket. If the system chose the port, it is written to *at. */
 static bool bind_to(int fd, struct selkie_inet *at) {
     struct sockaddr_storage address;
     struct selkie_inet chosen;
     socklen_t size = selkie_inet_to_sockaddr(at, AF_UNSPEC, &address);
-    if (bind(fd, (struct sockaddr *)&address, size) != 0 || getsockname(fd, (struct sockaddr *)&address, &size) != 0 ||
+    if (!socket_bind(fd, &address, size) || !socket_get_address(fd, &address, &size) ||
         !selkie_inet_from_sockaddr(&chosen, (struct sockaddr *)&address, size)) {
         return false;
     }
@@ -29,14 +21,12 @@ static bool bind_to(int fd, struct selkie_inet *at) {
 
 int selkie_inet_open(struct selkie_inet *at) {
     int family = selkie_inet_is_v4(at) ? AF_INET : AF_INET6;
-    int fd = socket(family, SOCK_DGRAM, 0);
+    int fd = socket_open(family);
     if (fd < 0) {
         return -1;
     }
-    if (!configure(fd, family) || !bind_to(fd, at)) {
-        int why = errno;
-        close(fd);
-        errno = why;
+    if ((family == AF_INET6 && !socket_set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) || !bind_to(fd, at)) {
+        socket_close(fd);
         return -1;
     }
     return fd;
@@ -51,8 +41,8 @@ static bool may_be_about_another_packet(unsigned tries) {
 
 bool selkie_inet_send(int socket, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct sockaddr_storage address;
-    socklen_t address_size = sizeof address;
-    if (getsockname(socket, (struct sockaddr *)&address, &address_size) != 0) {
+    socklen_t address_size;
+    if (!socket_get_address(socket, &address, &address_size)) {
         return false;
     }
     address_size = selkie_inet_to_sockaddr(to, address.ss_family, &address);
@@ -61,7 +51,7 @@ bool selkie_inet_send(int socket, const struct selkie_inet *to, const void *byte
         return false;
     }
     for (unsigned tries = 1;; tries++) {
-        bool sent = sendto(socket, bytes, size, 0, (struct sockaddr *)&address, address_size) >= 0;
+        bool sent = socket_send(socket, bytes, size, &address, address_size);
         if (sent || !may_be_about_another_packet(tries)) {
             return sent;
         }
@@ -72,11 +62,10 @@ size_t selkie_inet_receive(int socket, void *bytes, size_t size, struct selkie_i
     struct sockaddr_storage address;
     socklen_t address_size;
     struct selkie_inet source;
-    ssize_t received;
+    ptrdiff_t received;
     unsigned tries = 0;
     do {
-        address_size = sizeof address;
-        received = recvfrom(socket, bytes, size, 0, (struct sockaddr *)&address, &address_size);
+        received = socket_receive(socket, bytes, size, &address, &address_size);
     } while (received < 0 && may_be_about_another_packet(++tries));
     if (received < 0) {
         return 0;
@@ -85,4 +74,12 @@ size_t selkie_inet_receive(int socket, void *bytes, size_t size, struct selkie_i
         *from = source;
     }
     return (size_t)received;
+}
+
+bool selkie_inet_enable_icmp_errors(int socket) {
+    return socket_enable_refusals(socket);
+}
+
+bool selkie_inet_next_icmp_error(int socket, struct selkie_inet *by) {
+    return socket_next_refusal(socket, by);
 }

@@ -1,14 +1,17 @@
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "thread/fork.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <unistd.h>
 
+#include "platform/threads.h"
 #include "thread/inner.h"
 
 static pthread_mutex_t registry_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct list registry; /* of selkie_thread */
-static int handlers_error;   /* of pthread_atfork */
+static int handlers_error;   /* of process_on_fork */
 
 /* 0 during a fork, because the program's own fork handlers may call a node before ours have run. */
 static _Atomic pid_t cached_process_id;
@@ -34,7 +37,7 @@ void fork_unblock(void) {
 
 static void close_sockets_in_child(void) {
     LIST_EACH (thread, &registry, selkie_thread, registration) {
-        close(thread->socket);
+        socket_close(thread->socket);
         if (selkie_uv_kv_lock_fd(&thread->member) >= 0) {
             close(selkie_uv_kv_lock_fd(&thread->member));
         }
@@ -45,7 +48,7 @@ static void close_sockets_in_child(void) {
 }
 
 static void install_handlers(void) {
-    handlers_error = pthread_atfork(prepare_fork, fork_unblock, close_sockets_in_child);
+    handlers_error = process_on_fork(prepare_fork, fork_unblock, close_sockets_in_child);
 }
 
 int fork_block(void) {

@@ -8,7 +8,7 @@
 struct selkie_thread;
 
 /* Make forks in other threads wait, so that no child sees a socket that is open but not registered, or closed but still
- * registered. Do not wait for a node's lock in between. fork_block returns 0, or an errno and then blocks nothing. */
+ * registered. Do not wait for a node's lock in between. fork_block returns 0, or a libuv error and then blocks nothing. */
 int fork_block(void);
 void fork_unblock(void);
 

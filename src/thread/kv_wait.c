@@ -1,11 +1,13 @@
 /* Waits until the key-value store is synced, and until writes are confirmed. */
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "thread/kv.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "platform/system.h"
 #include "thread/call.h"
 #include "thread/inner.h"
 #include "thread/waiters.h"
@@ -26,7 +28,7 @@ void kv_on_synced(void *ctx) {
 
 /* Programs wait for this once, at their start, so polling is good enough. */
 int selkie_thread_kv_wait_synced(selkie_thread *thread, uint64_t timeout_us) {
-    for (uint64_t start_us = selkie_clock_us();; (void)poll(NULL, 0, SYNCED_POLL_MS)) {
+    for (uint64_t start_us = selkie_clock_us();; system_sleep_ms(SYNCED_POLL_MS)) {
         struct selkie_kv_status status;
         int error = selkie_thread_kv_get_status(thread, &status);
         if (error != 0 || status.is_synced) {

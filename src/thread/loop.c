@@ -1,9 +1,9 @@
 #include "thread/loop.h"
 
 #include <limits.h>
-#include <poll.h>
 
 #include "base/minmax.h"
+#include "platform/threads.h"
 #include "thread/complete.h"
 #include "thread/fork.h"
 #include "thread/inner.h"
@@ -53,10 +53,9 @@ static int poll_timeout(int loop_ms, uint64_t wait_us) {
     return loop_ms >= 0 && (uint64_t)loop_ms < wait_ms ? loop_ms : (int)wait_ms;
 }
 
-/* uv_run would block with the lock held, so we poll the loop's file descriptor ourselves. */
+/* uv_run would block with the lock held, so we wait for the loop's events ourselves. */
 void *loop_run(void *argument) {
     selkie_thread *thread = (selkie_thread *)argument;
-    struct pollfd events = {uv_backend_fd(&thread->loop), POLLIN, 0};
     for (bool is_running = true; is_running;) {
         ticket_lock_acquire(&thread->lock);
         is_running = uv_run(&thread->loop, UV_RUN_NOWAIT) != 0;
@@ -65,7 +64,7 @@ void *loop_run(void *argument) {
         thread->wakes_at_ms = wait_ms < 0 ? UINT64_MAX : uv_now(&thread->loop) + (uint64_t)wait_ms;
         ticket_lock_release(&thread->lock);
         if (is_running) {
-            (void)poll(&events, 1, wait_ms);
+            loop_wait(&thread->loop, wait_ms);
         }
     }
     return NULL;

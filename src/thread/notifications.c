@@ -1,12 +1,9 @@
 #include "thread/notifications.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 /* ---- Notifications ---- */
 
@@ -49,40 +46,18 @@ static void free_list(struct list *list) {
     *list = (struct list){0};
 }
 
-/* ---- The wakeup pipe ---- */
-
-static int open_pipe(int fds[2]) {
-    if (pipe(fds) != 0) {
-        return errno;
-    }
-    for (unsigned i = 0; i < 2; i++) {
-        if (fcntl(fds[i], F_SETFL, O_NONBLOCK) != 0 || fcntl(fds[i], F_SETFD, FD_CLOEXEC) != 0) {
-            int error = errno;
-            close(fds[0]);
-            close(fds[1]);
-            return error;
-        }
-    }
-    return 0;
-}
-
-/* The pipe holds at most one byte, so neither call fails. */
-static void update_pipe(struct notification_queue *queue) {
-    bool has_items = !list_is_empty(&queue->waiting) || queue->missed > 0;
-    char byte = 0;
-    if (has_items != queue->is_readable) {
-        ssize_t count = has_items ? write(queue->fds[1], &byte, 1) : read(queue->fds[0], &byte, 1);
-        if (count == 1) {
-            queue->is_readable = has_items;
-        }
-    }
-}
-
 /* ---- The queue ---- */
+
+static void update_wakeup(struct notification_queue *queue) {
+    const bool has_items = !list_is_empty(&queue->waiting) || queue->missed > 0;
+    if (has_items != queue->is_readable && wakeup_set(&queue->wakeup, has_items)) {
+        queue->is_readable = has_items;
+    }
+}
 
 int notifications_init(struct notification_queue *queue) {
     *queue = (struct notification_queue){.size_max = QUEUE_BYTES_MAX};
-    int error = open_pipe(queue->fds);
+    int error = wakeup_open(&queue->wakeup);
     if (error == 0) {
         (void)pthread_mutex_init(&queue->lock, NULL); /* does not fail without attributes */
     }
@@ -98,8 +73,7 @@ void notifications_discard(struct notification_queue *queue) {
 
 void notifications_free(struct notification_queue *queue) {
     notifications_discard(queue);
-    close(queue->fds[0]);
-    close(queue->fds[1]);
+    wakeup_close(&queue->wakeup);
     pthread_mutex_destroy(&queue->lock);
 }
 
@@ -163,7 +137,7 @@ struct list notifications_publish(struct notification_queue *queue) {
     }
     count_dropped(queue, queue->failed);
     queue->failed = 0;
-    update_pipe(queue);
+    update_wakeup(queue);
     pthread_mutex_unlock(&queue->lock);
     return dropped;
 }
@@ -182,7 +156,7 @@ struct notification *notifications_next(struct notification_queue *queue) {
         queue->messages -= notification_is_in_node(item);
         queue->taken++;
     }
-    update_pipe(queue);
+    update_wakeup(queue);
     pthread_mutex_unlock(&queue->lock);
     return item;
 }

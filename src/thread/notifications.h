@@ -10,6 +10,7 @@
 #include "selkie/thread.h"
 
 #include "base/list.h"
+#include "platform/threads.h"
 
 enum { QUEUE_BYTES_MAX = 16 << 20 }; /* documented in selkie/thread.h */
 
@@ -48,7 +49,7 @@ struct notification_queue {
     uint64_t published, taken; /* running totals */
     uint64_t missed;           /* the size of the gap, and the value of `published` at which it begins */
     uint64_t gap_at;
-    int fds[2]; /* a pipe that holds one byte while the queue is not empty */
+    struct wakeup wakeup; /* readable while the queue is not empty */
     bool is_readable;
 };
 
@@ -59,7 +60,7 @@ struct queue_status {
     bool is_full_of_responses;
 };
 
-/* Returns 0, or an errno; after an error there is nothing to free. */
+/* Returns 0, or a libuv error; after an error there is nothing to free. */
 int notifications_init(struct notification_queue *queue);
 void notifications_free(struct notification_queue *queue);
 

@@ -1,9 +1,8 @@
 #include "thread/stall.h"
 
-#include <poll.h>
 #include <stdio.h>
-#include <unistd.h>
 
+#include "platform/threads.h"
 #include "thread/inner.h"
 
 #define DEFAULT_TIMEOUT_US SELKIE_S(10)
@@ -43,11 +42,8 @@ int stall_set_available(selkie_thread *thread, bool is_available) {
  * may be why the program hangs. */
 static void write_to_stderr(const char *line) {
     char text[300];
-    struct pollfd output = {STDERR_FILENO, POLLOUT, 0};
-    int size = snprintf(text, sizeof text, "selkie: %s\n", line);
-    if (poll(&output, 1, 0) == 1 && output.revents == POLLOUT) {
-        (void)!write(STDERR_FILENO, text, (size_t)size);
-    }
+    snprintf(text, sizeof text, "selkie: %s\n", line);
+    stderr_try_write(text);
 }
 
 static void report_stall(selkie_thread *thread) {

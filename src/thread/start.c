@@ -1,7 +1,6 @@
 /* Starts and stops a node on a background thread. */
 #include "selkie/thread.h"
 
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/versioned.h"
+#include "platform/threads.h"
 #include "thread/call.h"
 #include "thread/fork.h"
 #include "thread/host.h"
@@ -100,7 +100,7 @@ static void free_thread(selkie_thread *thread) {
 /* Returns 0 or a libuv error. */
 static int make_thread(selkie_thread **made) {
     selkie_thread *thread = (selkie_thread *)calloc(1, sizeof *thread);
-    int error = thread != NULL ? -notifications_init(&thread->queue) : UV_ENOMEM;
+    int error = thread != NULL ? notifications_init(&thread->queue) : UV_ENOMEM;
     if (error != 0) {
         free(thread);
         return error;
@@ -121,8 +121,9 @@ static int make_thread(selkie_thread **made) {
 /* ---- The node ---- */
 
 static void find_socket(uv_handle_t *handle, void *socket) {
-    if (handle->type == UV_POLL) {
-        (void)uv_fileno(handle, (uv_os_fd_t *)socket);
+    uv_os_fd_t file;
+    if (handle->type == UV_POLL && uv_fileno(handle, &file) == 0) {
+        *(int *)socket = (int)(intptr_t)file;
     }
 }
 
@@ -151,7 +152,7 @@ static int start_member(selkie_thread *thread, const struct selkie_thread_option
                                    .revocations_path = options->revocations_path};
     int error = fork_block();
     if (error != 0) {
-        return fail_in_system(message, "prepare for fork", -error);
+        return fail_in_system(message, "prepare for fork", error);
     }
     error = selkie_uv_start(&thread->member, &uv);
     if (error == 0) {
@@ -172,8 +173,12 @@ static int set_tag(selkie_node *node, const char *tag) {
     if (value == NULL) {
         return SELKIE_NODE_E_INVALID;
     }
-    char *key = strndup(tag, (size_t)(value - tag));
-    int error = key != NULL ? selkie_node_set_tag(node, key, value + 1) : SELKIE_NODE_E_NO_MEMORY;
+    char *key = strdup(tag);
+    if (key == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    key[value - tag] = '\0';
+    int error = selkie_node_set_tag(node, key, value + 1);
     free(key);
     return error;
 }
@@ -206,18 +211,6 @@ static int join_seeds(selkie_node *node, const char *seeds, char *message) {
 
 /* ---- The thread ---- */
 
-/* Blocks signals, so that they go to the program's threads. Faults stay unblocked, so that the program's handlers can
- * report them. */
-static void block_signals(sigset_t *before) {
-    static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL};
-    sigset_t others;
-    sigfillset(&others);
-    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
-        sigdelset(&others, faults[i]);
-    }
-    (void)pthread_sigmask(SIG_SETMASK, &others, before);
-}
-
 static int start(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
     if (options->stall_timeout_us != 0 && options->stall_timeout_us < SELKIE_THREAD_STALL_TIMEOUT_MIN) {
         return fail_with(message, SELKIE_NODE_E_INVALID, "stall_timeout_us: expected at least 100 ms, or 0");
@@ -235,7 +228,7 @@ static int start(selkie_thread *thread, const struct selkie_thread_options *opti
     }
     (void)member_cache_update(&thread->member_cache, thread->member.node);
     error = pthread_create(&thread->thread, NULL, loop_run, thread);
-    return error == 0 ? 0 : fail_in_system(message, "start a thread", -error);
+    return error == 0 ? 0 : fail_in_system(message, "start a thread", platform_error(error));
 }
 
 static int make_and_start(selkie_thread **started, const struct selkie_thread_options *options, char *message) {
@@ -259,22 +252,21 @@ static int make_and_start(selkie_thread **started, const struct selkie_thread_op
 int selkie_thread_new(selkie_thread **thread, const struct selkie_thread_options *given,
                       char message[SELKIE_ERRMSG_SIZE]) {
     struct selkie_thread_options options;
-    sigset_t signals;
+    struct signal_mask signals;
     *thread = NULL;
     if (!versioned_take(&options, sizeof options, given, VERSIONED_ANY)) {
         return fail_in_struct(message, "options");
     }
-    block_signals(&signals); /* new threads inherit the mask, including those of libuv */
+    signals_block(&signals); /* new threads inherit the mask, including those of libuv */
     int error = make_and_start(thread, &options, message);
-    (void)pthread_sigmask(SIG_SETMASK, &signals, NULL);
+    signals_restore(&signals);
     return error;
 }
 
 /* The child of a fork cannot use the loop, and the memory may be in any state. The fork has closed the socket. */
 static void close_in_child(const selkie_thread *thread) {
     close(uv_backend_fd(&thread->loop));
-    close(thread->queue.fds[0]);
-    close(thread->queue.fds[1]);
+    wakeup_close(&thread->queue.wakeup);
 }
 
 int selkie_thread_stop(selkie_thread *thread, uint64_t timeout_us) {

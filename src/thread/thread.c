@@ -2,9 +2,9 @@
 #include "selkie/thread.h"
 
 #include <limits.h>
-#include <poll.h>
 
 #include "base/minmax.h"
+#include "platform/threads.h"
 #include "thread/call.h"
 #include "thread/inner.h"
 #include "thread/waiters.h"
@@ -314,15 +314,15 @@ struct selkie_thread_notification *selkie_thread_next(selkie_thread *thread) {
 }
 
 struct selkie_thread_notification *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) {
-    struct pollfd readable = {selkie_thread_fd(thread), POLLIN, 0};
+    const int reader = selkie_thread_fd(thread);
     for (uint64_t start_us = selkie_clock_us();;) { /* another thread may take the notification that ended the poll */
         struct selkie_thread_notification *notification = selkie_thread_next(thread);
         uint64_t waited_us = selkie_clock_us() - start_us;
-        if (notification != NULL || readable.fd < 0 || waited_us >= timeout_us) {
+        if (notification != NULL || reader < 0 || waited_us >= timeout_us) {
             return notification;
         }
         uint64_t wait_ms = (timeout_us - waited_us - 1) / 1000 + 1;
-        if (poll(&readable, 1, (int)min_u64(wait_ms, INT_MAX)) < 0) {
+        if (!wakeup_wait(reader, (int)min_u64(wait_ms, INT_MAX))) {
             return NULL;
         }
     }
@@ -342,7 +342,7 @@ int selkie_thread_interrupt(selkie_thread *thread) {
 }
 
 int selkie_thread_fd(const selkie_thread *thread) {
-    return thread_call_is_possible(thread) ? thread->queue.fds[0] : -1;
+    return thread_call_is_possible(thread) ? thread->queue.wakeup.reader : -1;
 }
 
 const struct selkie_members *selkie_thread_members(selkie_thread *thread) {

@@ -134,7 +134,7 @@ bool advertise_init(struct selkie_uv_inner *inner, struct selkie_inet *address) 
         return false;
     }
     memcpy(address->ip, local.address.ip, sizeof address->ip);
-    memcpy(inner->advertised.interface, local.interface, sizeof local.interface);
+    memcpy(inner->advertised.interface_name, local.interface_name, sizeof local.interface_name);
     return true;
 }
 
@@ -143,7 +143,7 @@ bool advertise_init(struct selkie_uv_inner *inner, struct selkie_inet *address) 
 /* `present` is the node's current address, and `is_assigned` says whether the machine still has it. */
 static bool is_better(const struct local_address *local, enum reason reason, const struct local_address *present,
                       bool is_assigned) {
-    bool same_interface = strcmp(local->interface, present->interface) == 0;
+    bool same_interface = strcmp(local->interface_name, present->interface_name) == 0;
     bool was_v4 = selkie_inet_is_v4(&present->address), is_v4 = selkie_inet_is_v4(&local->address);
     bool was_last_resort = interfaces_is_last_resort(present);
     if (is_same_ip(&local->address, &present->address) || (interfaces_is_last_resort(local) && !was_last_resort)) {
@@ -183,17 +183,17 @@ static void move(struct selkie_uv_inner *inner, const struct local_address *loca
         return; /* the node is leaving, or out of memory */
     }
     if (advertised->is_missing) {
-        inner_log(inner, SELKIE_LOG_INFO, "advertising %s, the address of %s", after, local->interface);
+        inner_log(inner, SELKIE_LOG_INFO, "advertising %s, the address of %s", after, local->interface_name);
     } else if (is_assigned) {
-        inner_log(inner, SELKIE_LOG_INFO, "advertising %s, the address of %s, instead of %s", after, local->interface,
-                  before);
+        inner_log(inner, SELKIE_LOG_INFO, "advertising %s, the address of %s, instead of %s", after,
+                  local->interface_name, before);
     } else {
         inner_log(inner, SELKIE_LOG_WARNING, "%s lost the address %s: advertising %s, the address of %s",
-                  advertised->interface, before, after, local->interface);
+                  advertised->interface_name, before, after, local->interface_name);
     }
     advertised->is_missing = false;
     advertised->better_since_ms = 0;
-    memcpy(advertised->interface, local->interface, sizeof local->interface);
+    memcpy(advertised->interface_name, local->interface_name, sizeof local->interface_name);
 }
 
 void advertise_check(struct selkie_uv_inner *inner) {
@@ -206,7 +206,7 @@ void advertise_check(struct selkie_uv_inner *inner) {
     bool is_assigned = interfaces_find(present_address(inner), &present);
     if (!is_assigned) {
         present.address = *present_address(inner);
-        memcpy(present.interface, advertised->interface, sizeof present.interface);
+        memcpy(present.interface_name, advertised->interface_name, sizeof present.interface_name);
     }
     bool may_stay = is_assigned && !interfaces_is_last_resort(&present);
     if (!choose(inner, may_stay ? &present.address : NULL, &local, &reason)) {

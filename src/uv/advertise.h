@@ -7,11 +7,11 @@
 struct selkie_uv_inner;
 
 struct advertised {
-    bool is_chosen;                 /* chosen automatically, so it tracks network changes */
-    bool is_missing;                /* no address yet: the node neither sends nor receives */
-    char interface[INTERFACE_NAME]; /* the interface that has the address */
-    struct local_address better;    /* a better address that has not persisted long enough yet */
-    uint64_t better_since_ms;       /* loop time */
+    bool is_chosen;                      /* chosen automatically, so it tracks network changes */
+    bool is_missing;                     /* no address yet: the node neither sends nor receives */
+    char interface_name[INTERFACE_NAME]; /* the interface that has the address */
+    struct local_address better;         /* a better address that has not persisted long enough yet */
+    uint64_t better_since_ms;            /* loop time */
 };
 
 /* Chooses the IP address of a new node, and keeps the port. Returns false if there is no usable address. */

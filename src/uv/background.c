@@ -1,15 +1,15 @@
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/background.h"
 
-#include <signal.h>
-
+#include "platform/threads.h"
 #include "uv/inner.h"
 
 int background_thread_start(pthread_t *thread, void *(*run)(void *argument), void *argument) {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    struct signal_mask before;
+    signals_block(&before);
     int error = pthread_create(thread, NULL, run, argument);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    signals_restore(&before);
     return error;
 }
 

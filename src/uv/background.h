@@ -11,7 +11,7 @@
 
 struct selkie_uv_inner;
 
-/* Like pthread_create, but the thread blocks all signals, so that they are delivered to the application's threads. */
+/* Like pthread_create, but the thread blocks signals, so that they are delivered to the application's threads. */
 int background_thread_start(pthread_t *thread, void *(*run)(void *argument), void *argument);
 
 typedef void file_writer_cb(struct selkie_uv_inner *inner);

@@ -1,51 +1,25 @@
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/datagrams.h"
 
-#include <errno.h>
-#include <netinet/in.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/uio.h>
 
 #include "base/minmax.h"
 #include "base/panic.h"
-
-/* From linux/udp.h. Older C libraries lack the names, but their programs also run on newer kernels. */
-enum { OPTION_UDP_SEGMENT = 103, OPTION_UDP_GRO = 104 };
-
-union offload_control {
-    struct cmsghdr header;
-    unsigned char bytes[CMSG_SPACE(sizeof(int))];
-};
+#include "platform/tuning.h"
 
 void datagrams_init(struct send_batch *batch, int socket, int family) {
     batch->socket = socket;
     batch->family = family;
-#ifdef __linux__
-    /* Before 4.18, Linux would ignore the request to split a batch, and send it as one large datagram. */
-    const int off = 0, on = 1;
-    batch->has_offload = setsockopt(socket, IPPROTO_UDP, OPTION_UDP_SEGMENT, &off, sizeof off) == 0;
-    (void)setsockopt(socket, IPPROTO_UDP, OPTION_UDP_GRO, &on, sizeof on);
-#endif
+    batch->has_offload = socket_enable_batches(socket);
 }
 
 /* ---- Sending ---- */
 
-static bool send_with_offload(struct send_batch *batch) {
+static bool send_with_offload(const struct send_batch *batch) {
     struct sockaddr_storage address;
-    const uint16_t datagram_size = (uint16_t)batch->datagram_size;
-    union offload_control control = {.bytes = {0}};
-    struct iovec part = {.iov_base = batch->bytes, .iov_len = batch->size};
-    const struct msghdr message = {.msg_name = &address,
-                                   .msg_namelen = selkie_inet_to_sockaddr(&batch->to, batch->family, &address),
-                                   .msg_iov = &part,
-                                   .msg_iovlen = 1,
-                                   .msg_control = &control,
-                                   .msg_controllen = CMSG_SPACE(sizeof datagram_size)};
-    control.header.cmsg_len = CMSG_LEN(sizeof datagram_size);
-    control.header.cmsg_level = IPPROTO_UDP;
-    control.header.cmsg_type = OPTION_UDP_SEGMENT;
-    memcpy(CMSG_DATA(&control.header), &datagram_size, sizeof datagram_size);
-    return sendmsg(batch->socket, &message, 0) >= 0;
+    const socklen_t address_size = selkie_inet_to_sockaddr(&batch->to, batch->family, &address);
+    return socket_send_batch(batch->socket, batch->bytes, batch->size, batch->datagram_size, &address, address_size);
 }
 
 /* The kernel refuses the offload on some routes: with IPsec, on a device without checksum offload, or if the datagrams
@@ -96,33 +70,17 @@ void datagrams_uncork(struct send_batch *batch) {
 
 /* ---- Receiving ---- */
 
-/* Returns the size of the datagrams that the kernel has joined, or 0. */
-static size_t joined_size(const struct msghdr *message) {
-    const struct cmsghdr *control = CMSG_FIRSTHDR(message);
-    int size = 0;
-    if (control != NULL && control->cmsg_level == IPPROTO_UDP && control->cmsg_type == OPTION_UDP_GRO) {
-        memcpy(&size, CMSG_DATA(control), sizeof size);
-    }
-    return size > 0 ? (size_t)size : 0;
-}
-
 bool datagrams_receive(int socket, struct receive_batch *batch) {
     struct sockaddr_storage address;
-    union offload_control control;
-    struct iovec part = {.iov_base = batch->bytes, .iov_len = sizeof batch->bytes};
-    struct msghdr message = {.msg_name = &address,
-                             .msg_namelen = sizeof address,
-                             .msg_iov = &part,
-                             .msg_iovlen = 1,
-                             .msg_control = &control,
-                             .msg_controllen = sizeof control};
-    ssize_t size = recvmsg(socket, &message, 0);
+    socklen_t address_size;
+    size_t joined;
+    const ptrdiff_t size =
+        socket_receive_batch(socket, batch->bytes, sizeof batch->bytes, &joined, &address, &address_size);
     batch->count = batch->size = 0;
     if (size < 0) {
         return errno != EAGAIN && errno != EWOULDBLOCK;
     }
-    if (selkie_inet_from_sockaddr(&batch->from, (struct sockaddr *)&address, message.msg_namelen)) {
-        size_t joined = joined_size(&message);
+    if (selkie_inet_from_sockaddr(&batch->from, (struct sockaddr *)&address, address_size)) {
         batch->size = (size_t)size;
         batch->datagram_size = joined > 0 ? joined : batch->size;
         batch->count = joined > 0 ? (batch->size + joined - 1) / joined : 1;

@@ -1,23 +1,21 @@
-#define _XOPEN_SOURCE 700 /* for nrand48 */
 #include "uv/hosts.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
+
+#include "selkie/selkie.h"
 
 #define SEPARATORS ", \t\r\n\"" /* includes quotes, so that a JSON array parses too */
 
 enum { PORT_MAX = 65535 };
 
-/* Seeds the generator from the time and the process id, so that members sample different hosts. */
+/* Members must sample different hosts. If the system has no random bytes, the node has not started either. */
 void hosts_init(struct hosts *hosts) {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    uint64_t number = (uint64_t)now.tv_nsec ^ (uint64_t)now.tv_sec << 16 ^ (uint64_t)getpid() << 24;
+    uint8_t seed[16] = {1};
+    (void)!selkie_seed(seed);
     hosts->count = hosts->seen = 0;
-    memcpy(hosts->random, &number, sizeof hosts->random);
+    memcpy(hosts->random.state, seed, sizeof seed);
 }
 
 void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t port) {
@@ -26,7 +24,7 @@ void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t po
     }
     uint32_t index = hosts->seen++;
     if (index >= HOSTS_MAX) {
-        index = (uint32_t)nrand48(hosts->random) % hosts->seen;
+        index = random_below(&hosts->random, hosts->seen);
     } else {
         hosts->count++;
     }

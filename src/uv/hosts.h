@@ -6,6 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/random.h"
+
 enum { HOSTS_MAX = 32, HOST_SIZE = 256 };
 
 struct host {
@@ -16,8 +18,8 @@ struct host {
 struct hosts {
     struct host list[HOSTS_MAX];
     uint32_t count;
-    uint32_t seen;            /* includes hosts that were not kept */
-    unsigned short random[3]; /* see nrand48 */
+    uint32_t seen; /* includes hosts that were not kept */
+    struct random random;
 };
 
 void hosts_init(struct hosts *hosts);

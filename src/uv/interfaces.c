@@ -1,21 +1,21 @@
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/interfaces.h"
 
-#include <fcntl.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 #include <uv.h>
 
+#include "platform/tuning.h"
 #include "uv/address.h"
 
 /* ---- Interfaces ---- */
 
 /* Returns true for a bridge that only connects this machine's containers or virtual machines. */
-static bool is_local_bridge(const char *interface) {
+static bool is_local_bridge(const char *name) {
     static const char *const prefixes[] = {"docker", "br-", "podman", "cni", "virbr", "lxcbr", "lxdbr", "incusbr"};
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
-        if (strncmp(interface, prefixes[i], strlen(prefixes[i])) == 0) {
+        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0) {
             return true;
         }
     }
@@ -23,7 +23,7 @@ static bool is_local_bridge(const char *interface) {
 }
 
 bool interfaces_is_last_resort(const struct local_address *local) {
-    return address_is_self_assigned(&local->address) || is_local_bridge(local->interface);
+    return address_is_self_assigned(&local->address) || is_local_bridge(local->interface_name);
 }
 
 /* Rates an interface address. Higher is better, and 0 means that other members cannot reach it. */
@@ -34,7 +34,7 @@ static unsigned rate(const struct local_address *local) {
 
 static bool convert(const uv_interface_address_t *from, struct local_address *local) {
     const struct sockaddr *socket = (const struct sockaddr *)&from->address;
-    snprintf(local->interface, sizeof local->interface, "%s", from->name);
+    snprintf(local->interface_name, sizeof local->interface_name, "%s", from->name);
     if (from->is_internal || !selkie_inet_from_sockaddr(&local->address, socket, sizeof from->address)) {
         return false;
     }
@@ -73,36 +73,24 @@ bool interfaces_best(int family, struct local_address *local) {
 
 /* ---- Routes ---- */
 
-/* Temporary IPv6 addresses change daily, so prefer a stable source address (RFC 5014). */
-static void prefer_stable_address(int socket) {
-#ifdef IPV6_ADDR_PREFERENCES
-    static const int public_source = 2; /* IPV6_PREFER_SRC_PUBLIC, which glibc does not have */
-    (void)setsockopt(socket, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &public_source, sizeof public_source);
-#else
-    (void)socket;
-#endif
-}
-
 /* Connecting a UDP socket selects a route without sending anything. */
 static bool find_source(int socket, const struct selkie_inet *to, struct selkie_inet *source) {
     struct sockaddr_storage address;
     socklen_t size = selkie_inet_to_sockaddr(to, AF_UNSPEC, &address);
-    prefer_stable_address(socket);
-    if (size == 0 || connect(socket, (const struct sockaddr *)&address, size) != 0) {
+    socket_prefer_stable_source(socket); /* temporary IPv6 addresses change daily */
+    if (size == 0 || !socket_connect(socket, &address, size)) {
         return false;
     }
-    size = sizeof address;
-    return getsockname(socket, (struct sockaddr *)&address, &size) == 0 &&
+    return socket_get_address(socket, &address, &size) &&
            selkie_inet_from_sockaddr(source, (const struct sockaddr *)&address, size);
 }
 
 bool interfaces_source(const struct selkie_inet *to, struct selkie_inet *source) {
-    int opened = socket(selkie_inet_is_v4(to) ? AF_INET : AF_INET6, SOCK_DGRAM, 0);
+    int opened = socket_open(selkie_inet_is_v4(to) ? AF_INET : AF_INET6);
     if (opened < 0) {
         return false;
     }
-    (void)fcntl(opened, F_SETFD, FD_CLOEXEC); /* macOS has no SOCK_CLOEXEC */
     bool found = find_source(opened, to, source);
-    close(opened);
+    socket_close(opened);
     return found;
 }

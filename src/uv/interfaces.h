@@ -9,7 +9,7 @@ enum { INTERFACE_NAME = 64 };
 /* An interface address that the node can advertise, with the node's port. */
 struct local_address {
     struct selkie_inet address;
-    char interface[INTERFACE_NAME];
+    char interface_name[INTERFACE_NAME];
 };
 
 /* Finds the interface that currently has this address. Returns false if there is none, or if other members cannot reach

@@ -1,12 +1,12 @@
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/key_store.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 #include <uv.h>
 
+#include "platform/files.h"
 #include "selkie/file.h"
 
 static void wipe(void *memory, size_t size) {
@@ -23,21 +23,17 @@ void key_store_wipe(struct secrets *secrets) {
 
 /* Returns the size of the text, or a libuv error. */
 static ssize_t read_text(const char *path, char text[SECRET_TEXT_MAX]) {
-    int file = open(path, O_RDONLY | O_CLOEXEC);
+    const int file = file_open(path, OPEN_READ | OPEN_MAY_BLOCK);
     if (file < 0) {
-        return -errno;
+        return file;
     }
-    ssize_t size = 0, count = 1;
-    while (size < SECRET_TEXT_MAX && count > 0) {
-        count = read(file, text + size, (size_t)(SECRET_TEXT_MAX - size));
-        size += count > 0 ? count : 0;
+    size_t size;
+    const int error = file_read(file, text, SECRET_TEXT_MAX, &size);
+    (void)file_close(file);
+    if (error != 0) {
+        return error;
     }
-    int error = errno;
-    close(file);
-    if (count < 0) {
-        return -error;
-    }
-    return size < SECRET_TEXT_MAX ? size : UV_EFBIG;
+    return size < SECRET_TEXT_MAX ? (ssize_t)size : UV_EFBIG;
 }
 
 int key_store_read(const char *path, struct selkie_keys *keys, char *error_text, size_t size) {

@@ -1,22 +1,19 @@
-#define _GNU_SOURCE /* for F_OFD_SETLK and realpath */
+#define _GNU_SOURCE /* for the platform layer */
 
 #include "uv/kv_disk.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <uv.h>
 
-#include "base/files.h"
+#include "platform/files.h"
 #include "selkie/file.h"
 
-enum {
-    PRIVATE_MODE = 0600,                              /* values may be secrets */
-    OPEN_FLAGS = O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW, /* do not block on a FIFO */
-    SUFFIX_SIZE = 32,
-    CHANGED_BY_ANOTHER = -ESTALE,
-    LOCKED_BY_ANOTHER = -EDEADLK
-};
+enum { SUFFIX_SIZE = 32, PRIVATE_MODE = 0600 /* values may be secrets */ };
+enum { CHANGED_BY_ANOTHER = -10001, LOCKED_BY_ANOTHER = -10002 }; /* beyond libuv's errors */
+enum { OPEN_NEW = OPEN_WRITE | OPEN_CREATE | OPEN_EXCLUSIVE, OPEN_AT_END = OPEN_WRITE | OPEN_APPEND | OPEN_NO_LINK };
 
 /* kv_disk_open has checked that the suffix fits. */
 static const char *path_with(const struct kv_disk *disk, const char *suffix, char path[KV_PATH_SIZE]) {
@@ -24,43 +21,60 @@ static const char *path_with(const struct kv_disk *disk, const char *suffix, cha
     return path;
 }
 
-/* Otherwise a single run as root would lock the service's user out. Only root succeeds. */
-static void copy_owner(const struct kv_disk *disk, int file) {
-    (void)!fchown(file, disk->current.st_uid, disk->current.st_gid);
+/* It gets the owner of the store's file. Otherwise a single run as root would lock the service's user out. */
+static int create_beside(const struct kv_disk *disk, const char *path) {
+    const int file = file_open(path, OPEN_NEW);
+    if (file >= 0) {
+        file_copy_owner(file, &disk->current);
+    }
+    return file;
 }
 
 /* ---- Opening ---- */
 
+static int create_empty(const char *path, struct file_info *info) {
+    const int file = file_open(path, OPEN_WRITE | OPEN_CREATE);
+    const int error = file >= 0 ? file_close(file) : file;
+    return error != 0 ? error : path_describe(path, info);
+}
+
+/* The program may change its directory later. */
+static int set_absolute_path(struct kv_disk *disk, const char *path) {
+    uv_fs_t request;
+    int error = uv_fs_realpath(NULL, &request, path, NULL);
+    if (error == 0 && strlen(request.ptr) + SUFFIX_SIZE > KV_PATH_SIZE) {
+        error = UV_ENAMETOOLONG;
+    }
+    if (error == 0) {
+        disk->path = strdup(request.ptr);
+        error = disk->path != NULL ? 0 : UV_ENOMEM;
+    }
+    uv_fs_req_cleanup(&request);
+    return error;
+}
+
 static int find_or_create(struct kv_disk *disk, const char *path) {
-    if (stat(path, &disk->current) != 0) {
-        int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NONBLOCK, PRIVATE_MODE);
-        if (file < 0 || close(file) != 0 || stat(path, &disk->current) != 0) {
-            return -errno;
-        }
+    const int error = path_describe(path, &disk->current) == 0 ? 0 : create_empty(path, &disk->current);
+    if (error != 0) {
+        return error;
     }
-    if (!S_ISREG(disk->current.st_mode)) {
-        return S_ISDIR(disk->current.st_mode) ? UV_EISDIR : UV_EINVAL;
+    if (disk->current.kind != FILE_KIND_REGULAR) {
+        return disk->current.kind == FILE_KIND_DIRECTORY ? UV_EISDIR : UV_EINVAL;
     }
-    disk->path = realpath(path, NULL); /* the program may change its directory later */
-    if (disk->path == NULL) {
-        return -errno;
-    }
-    return strlen(disk->path) + SUFFIX_SIZE <= KV_PATH_SIZE ? 0 : UV_ENAMETOOLONG;
+    return set_absolute_path(disk, path);
 }
 
 /* The caller closes *lock unless it is negative, also after an error. */
 static int take_lock(const struct kv_disk *disk, int *lock) {
     char path[KV_PATH_SIZE];
-    *lock = open(path_with(disk, ".lock", path), O_WRONLY | O_CREAT | O_EXCL | OPEN_FLAGS, PRIVATE_MODE);
-    if (*lock >= 0) {
-        copy_owner(disk, *lock);
-    } else if (errno == EEXIST) {
-        *lock = open(path, O_WRONLY | OPEN_FLAGS);
+    *lock = create_beside(disk, path_with(disk, ".lock", path));
+    if (*lock == UV_EEXIST) {
+        *lock = file_open(path, OPEN_WRITE | OPEN_NO_LINK);
     }
     if (*lock < 0) {
-        return -errno;
+        return *lock;
     }
-    return file_try_lock(*lock, path) ? 0 : UV_EBUSY;
+    return file_lock(*lock) && file_has_path(*lock, path) ? 0 : UV_EBUSY;
 }
 
 int kv_disk_open(struct kv_disk *disk, const char *path) {
@@ -78,7 +92,7 @@ int kv_disk_open(struct kv_disk *disk, const char *path) {
 /* The lock file stays, so that the next start needs no space on the disk. */
 void kv_disk_close(struct kv_disk *disk) {
     if (disk->path != NULL && disk->lock >= 0) {
-        close(disk->lock);
+        (void)file_close(disk->lock);
     }
     free(disk->path);
     disk->path = NULL;
@@ -86,14 +100,23 @@ void kv_disk_close(struct kv_disk *disk) {
 
 void kv_disk_remove_lock(const struct kv_disk *disk) {
     char path[KV_PATH_SIZE];
-    struct stat lock;
-    if (fstat(disk->lock, &lock) == 0 && lock.st_size == 0) { /* otherwise it is another program's */
-        (void)unlink(path_with(disk, ".lock", path));
+    struct file_info lock;
+    if (file_describe(disk->lock, &lock) == 0 && lock.size == 0) { /* otherwise it is another program's */
+        (void)path_remove(path_with(disk, ".lock", path));
     }
 }
 
 int kv_disk_restrict(const struct kv_disk *disk) {
-    return (disk->current.st_mode & 0777) == PRIVATE_MODE || chmod(disk->path, PRIVATE_MODE) == 0 ? 0 : -errno;
+    if (disk->current.mode == PRIVATE_MODE) {
+        return 0;
+    }
+    const int file = file_open(disk->path, OPEN_READ);
+    if (file < 0) {
+        return file;
+    }
+    const int error = file_make_private(file);
+    (void)file_close(file);
+    return error;
 }
 
 void kv_disk_copy_path(const struct kv_disk *disk, const char *suffix, unsigned number, char path[KV_PATH_SIZE]) {
@@ -106,7 +129,7 @@ void kv_disk_copy_path(const struct kv_disk *disk, const char *suffix, unsigned 
 }
 
 static int link_or_copy(const struct kv_disk *disk, const struct file_content *content, const char *copy) {
-    if (link(disk->path, copy) != 0) {
+    if (path_link(disk->path, copy) != 0) {
         return selkie_file_replace(copy, content->bytes, content->size, NULL);
     }
     return 0;
@@ -116,9 +139,9 @@ static int link_or_copy(const struct kv_disk *disk, const struct file_content *c
 int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *content, const char *suffix,
                       char copy[KV_PATH_SIZE]) {
     for (unsigned number = 1; number <= KV_COPIES_MAX; number++) {
-        struct stat earlier;
+        struct file_info earlier;
         kv_disk_copy_path(disk, suffix, number, copy);
-        if (lstat(copy, &earlier) != 0) {
+        if (path_describe_link(copy, &earlier) != 0) {
             return link_or_copy(disk, content, copy);
         }
         if (file_is_same(&earlier, &disk->current)) {
@@ -133,22 +156,26 @@ int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *con
  * Each write opens its file by name. Bytes for a file that was deleted or replaced would otherwise count as stored. */
 
 /* Closes the file, and describes it in *after. */
-static int write_and_close(int file, const struct selkie_kv_write *write, struct stat *after) {
-    int error = file_write_fully(file, write->bytes, write->size);
-    if (error == 0 && ((write->must_sync && fsync(file) != 0) || fstat(file, after) != 0)) {
-        error = -errno;
+static int write_and_close(int file, const struct selkie_kv_write *write, struct file_info *after) {
+    int error = file_write(file, write->bytes, write->size);
+    if (error == 0 && write->must_sync) {
+        error = file_sync(file);
     }
-    return close(file) == 0 || error != 0 ? error : -errno;
+    if (error == 0) {
+        error = file_describe(file, after);
+    }
+    const int close_error = file_close(file);
+    return error != 0 ? error : close_error;
 }
 
 static int append_to_file(struct kv_disk *disk, const struct selkie_kv_write *write) {
-    struct stat found;
-    int file = open(disk->path, O_WRONLY | O_APPEND | OPEN_FLAGS);
+    struct file_info found;
+    const int file = file_open(disk->path, OPEN_AT_END);
     if (file < 0) {
-        return errno == ENOENT ? CHANGED_BY_ANOTHER : -errno;
+        return file == UV_ENOENT ? CHANGED_BY_ANOTHER : file;
     }
-    if (fstat(file, &found) != 0 || !file_is_same(&found, &disk->current) || found.st_size != disk->current.st_size) {
-        close(file);
+    if (file_describe(file, &found) != 0 || !file_is_same(&found, &disk->current) || found.size != disk->current.size) {
+        (void)file_close(file);
         return CHANGED_BY_ANOTHER;
     }
     return write_and_close(file, write, &disk->current);
@@ -158,48 +185,45 @@ static int append_to_file(struct kv_disk *disk, const struct selkie_kv_write *wr
  * another thread reads it when the program forks. */
 static int renew_lock(const struct kv_disk *disk) {
     char path[KV_PATH_SIZE];
-    struct stat held, named;
-    if (fstat(disk->lock, &held) == 0 && lstat(path_with(disk, ".lock", path), &named) == 0 &&
-        file_is_same(&held, &named)) {
+    if (file_has_path(disk->lock, path_with(disk, ".lock", path))) {
         return 0;
     }
     int lock;
     int error = take_lock(disk, &lock);
-    if (error == 0 && (dup2(lock, disk->lock) < 0 || fcntl(disk->lock, F_SETFD, FD_CLOEXEC) != 0)) {
-        error = -errno;
+    if (error == 0) {
+        error = file_duplicate(lock, disk->lock);
     }
     if (lock >= 0) {
-        close(lock);
+        (void)file_close(lock);
     }
     return error == UV_EBUSY ? LOCKED_BY_ANOTHER : error;
 }
 
 static int open_rewrite(const struct kv_disk *disk, const char *temporary, bool is_first) {
     if (!is_first) {
-        return open(temporary, O_WRONLY | O_APPEND | OPEN_FLAGS);
+        return file_open(temporary, OPEN_AT_END);
     }
-    (void)unlink(temporary); /* a file from an earlier run may have another mode, or other readers */
-    int file = open(temporary, O_WRONLY | O_CREAT | O_EXCL | OPEN_FLAGS, PRIVATE_MODE);
+    (void)path_remove(temporary); /* a file from an earlier run may have another mode, or other readers */
+    const int file = create_beside(disk, temporary);
     if (file >= 0) {
-        copy_owner(disk, file);
-        (void)fchmod(file, PRIVATE_MODE); /* whatever the umask is */
+        (void)file_make_private(file); /* whatever the umask is */
     }
     return file;
 }
 
 static int continue_rewrite(struct kv_disk *disk, const struct selkie_kv_write *write) {
     char temporary[KV_PATH_SIZE];
-    struct stat written;
-    int file = open_rewrite(disk, path_with(disk, ".new", temporary), write->is_first);
-    int error = file >= 0 ? write_and_close(file, write, &written) : -errno;
-    if (error == 0 && write->is_last && rename(temporary, disk->path) != 0) {
-        error = -errno;
+    struct file_info written;
+    const int file = open_rewrite(disk, path_with(disk, ".new", temporary), write->is_first);
+    int error = file >= 0 ? write_and_close(file, write, &written) : file;
+    if (error == 0 && write->is_last) {
+        error = path_rename(temporary, disk->path);
     }
     if (error != 0) {
-        (void)unlink(temporary); /* it may be what fills the disk */
+        (void)path_remove(temporary); /* it may be what fills the disk */
     } else if (write->is_last) {
         disk->current = written;
-        error = file_sync_directory(disk->path);
+        error = path_sync_directory(disk->path);
     }
     return error;
 }
@@ -220,7 +244,7 @@ const char *kv_disk_strerror(int error) {
         return "another member is using it: give each member its own file";
     case UV_EBUSY:
         return "it cannot be replaced: mount its directory instead of the file";
-    case -EDQUOT: /* libuv has no text for it */
+    case PLATFORM_EDQUOT:
         return "disk quota exceeded";
     default:
         return uv_strerror(error);

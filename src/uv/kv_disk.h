@@ -3,18 +3,17 @@
 #ifndef SELKIE_UV_KV_DISK_H
 #define SELKIE_UV_KV_DISK_H
 
-#include <sys/stat.h>
-
 #include "selkie/node.h"
 
+#include "platform/file_info.h"
 #include "uv/file_content.h"
 
 enum { KV_PATH_SIZE = 4096, KV_COPIES_MAX = 1000 };
 
 struct kv_disk {
-    char *path;          /* absolute, and without symbolic links. NULL: not open */
-    int lock;            /* of PATH.lock. The file itself cannot hold the lock, because rewrites replace it */
-    struct stat current; /* the file, as it was after the latest write */
+    char *path;               /* absolute, and without symbolic links. NULL: not open */
+    int lock;                 /* of PATH.lock. The file itself cannot hold the lock, because rewrites replace it */
+    struct file_info current; /* the file, as it was after the latest write */
 };
 
 /* Creates an empty file if there is none, and locks it. UV_EBUSY: another node has the lock. */
@@ -24,7 +23,7 @@ void kv_disk_close(struct kv_disk *disk);
 /* For a file that turns out not to be ours: leaves no lock file next to it. */
 void kv_disk_remove_lock(const struct kv_disk *disk);
 
-/* Gives the file mode 0600. */
+/* Makes the file private. */
 int kv_disk_restrict(const struct kv_disk *disk);
 
 /* Writes the path of a copy of the file. Copies with the same suffix count from 1 to KV_COPIES_MAX. */

@@ -1,9 +1,12 @@
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/kv_loading.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "platform/files.h"
 #include "uv/inner.h"
 
 #define ASIDE_SUFFIX ".aside"
@@ -27,10 +30,9 @@ static struct selkie_kv_status store_status(const struct selkie_uv_inner *inner)
 /* ---- Opening ---- */
 
 static bool is_snapshot_file(const struct selkie_uv_inner *inner) {
-    struct stat snapshot;
-    const struct stat *store = &inner->kv.disk.current;
-    return inner->snapshot.path != NULL && stat(inner->snapshot.path, &snapshot) == 0 &&
-           snapshot.st_ino == store->st_ino && snapshot.st_dev == store->st_dev;
+    struct file_info snapshot;
+    return inner->snapshot.path != NULL && path_describe(inner->snapshot.path, &snapshot) == 0 &&
+           file_is_same(&snapshot, &inner->kv.disk.current);
 }
 
 int kv_loading_open(struct selkie_uv_inner *inner, const char *path) {
@@ -228,10 +230,10 @@ int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
 
 /* Advances *number to the next file that is aside, and writes its path. Returns false if there is none. */
 static bool next_file_aside(const struct selkie_uv_inner *inner, unsigned *number, char path[KV_PATH_SIZE]) {
-    struct stat found;
+    struct file_info found;
     while (++*number <= KV_COPIES_MAX) {
         kv_disk_copy_path(&inner->kv.disk, ASIDE_SUFFIX, *number, path);
-        if (lstat(path, &found) == 0) {
+        if (path_describe_link(path, &found) == 0) {
             return true;
         }
     }

@@ -1,13 +1,10 @@
-#define _GNU_SOURCE /* for struct in6_pktinfo */
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/lan.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <net/if.h>
-#include <netinet/in.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "platform/multicast.h"
 #include "uv/address.h"
 #include "uv/inner.h"
 
@@ -23,8 +20,8 @@ static void on_readable(uv_poll_t *poll, int status, int events) {
     (void)events;
     for (unsigned i = 0; i < BATCH_MAX && !inner->closing; i++) {
         struct sockaddr_storage address;
-        socklen_t address_size = sizeof address;
-        ssize_t size = recvfrom(inner->lan.socket, bytes, sizeof bytes, 0, (struct sockaddr *)&address, &address_size);
+        socklen_t address_size;
+        ptrdiff_t size = socket_receive(inner->lan.socket, bytes, sizeof bytes, &address, &address_size);
         if (size < 0) {
             return;
         }
@@ -38,24 +35,19 @@ static void on_readable(uv_poll_t *poll, int status, int events) {
 
 /* Nodes on one machine share the port, and each receives every discovery request. */
 static bool configure(int opened, int family) {
-    static const int on = 1, off = 0;
-    return setsockopt(opened, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
-           (family == AF_INET || setsockopt(opened, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) == 0) &&
-           fcntl(opened, F_SETFL, O_NONBLOCK) == 0 && fcntl(opened, F_SETFD, FD_CLOEXEC) == 0;
+    return socket_share_port(opened) && (family == AF_INET || socket_set_option(opened, IPPROTO_IPV6, IPV6_V6ONLY, 0));
 }
 
 /* Returns the socket, or -1 with errno set. */
 static int open_socket(int family) {
     struct selkie_inet at;
     struct sockaddr_storage address;
-    socklen_t size = selkie_inet_parse(&at, family == AF_INET ? "0.0.0.0:0" : "[::]:0") ? sizeof address : 0;
+    socklen_t size = selkie_inet_parse(&at, family == AF_INET ? "0.0.0.0:0" : "[::]:0") ? (socklen_t)sizeof address : 0;
     selkie_inet_set_port(&at, LAN_PORT);
     size = size > 0 ? selkie_inet_to_sockaddr(&at, family, &address) : 0;
-    int opened = socket(family, SOCK_DGRAM, 0);
-    if (opened >= 0 && (!configure(opened, family) || bind(opened, (struct sockaddr *)&address, size) != 0)) {
-        int error = errno;
-        close(opened);
-        errno = error;
+    int opened = socket_open(family);
+    if (opened >= 0 && (!configure(opened, family) || !socket_bind(opened, &address, size))) {
+        socket_close(opened);
         return -1;
     }
     return opened;
@@ -71,7 +63,8 @@ static void listen_for_others(struct selkie_uv_inner *inner) {
     if (lan->socket < 0 && errno == EAFNOSUPPORT) {
         lan->socket = open_socket(AF_INET);
     }
-    int error = lan->socket < 0 ? -errno : uv_poll_init(inner->handle->loop, &lan->poll, lan->socket);
+    int error = lan->socket < 0 ? platform_error(errno)
+                                : uv_poll_init_socket(inner->handle->loop, &lan->poll, (uv_os_sock_t)lan->socket);
     if (error == 0) {
         lan->is_open = true;
         lan->poll.data = inner;
@@ -83,14 +76,14 @@ static void listen_for_others(struct selkie_uv_inner *inner) {
                   LAN_PORT, uv_strerror(error));
     }
     if (error != 0 && lan->socket >= 0) {
-        close(lan->socket);
+        socket_close(lan->socket);
     }
 }
 
 void lan_close(struct selkie_uv_inner *inner, uv_close_cb closed) {
     if (inner->lan.is_open) {
         uv_close((uv_handle_t *)&inner->lan.poll, closed);
-        close(inner->lan.socket);
+        socket_close(inner->lan.socket);
     }
 }
 
@@ -98,51 +91,36 @@ void lan_close(struct selkie_uv_inner *inner, uv_close_cb closed) {
 
 /* Responses go to the request's source address. Set it explicitly, because the default source for link-local multicast
  * is a link-local address. */
-static bool send_v6(const struct selkie_uv_inner *inner, const struct sockaddr_in6 *source, unsigned interface,
-                    struct iovec *bytes) {
-    struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(LAN_PORT), .sin6_scope_id = interface};
-    union {
-        struct cmsghdr head;
-        char room[CMSG_SPACE(sizeof(struct in6_pktinfo))];
-    } control = {.room = {0}};
-    struct in6_pktinfo from = {.ipi6_addr = source->sin6_addr, .ipi6_ifindex = interface};
+static bool send_v6(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, const uv_buf_t *bytes) {
+    struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(LAN_PORT)};
+    to.sin6_scope_id = interface_index(at->name);
     to.sin6_addr.s6_addr[0] = 0xff; /* ff02::1 */
     to.sin6_addr.s6_addr[1] = 0x02;
     to.sin6_addr.s6_addr[15] = 0x01;
-    control.head.cmsg_level = IPPROTO_IPV6;
-    control.head.cmsg_type = IPV6_PKTINFO;
-    control.head.cmsg_len = CMSG_LEN(sizeof from);
-    memcpy(CMSG_DATA(&control.head), &from, sizeof from);
-    struct msghdr message = {.msg_name = &to,
-                             .msg_namelen = sizeof to,
-                             .msg_iov = bytes,
-                             .msg_iovlen = 1,
-                             .msg_control = &control,
-                             .msg_controllen = sizeof control.room};
-    return sendmsg(inner->socket, &message, 0) >= 0;
+    return socket_send_from(inner->socket, bytes->base, bytes->len, &at->address.address6.sin6_addr, &to);
 }
 
 /* A /31 or /32 network has no broadcast address. */
-static bool send_v4(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, const struct iovec *bytes) {
+static bool send_v4(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, const uv_buf_t *bytes) {
     struct sockaddr_in to = at->address.address4;
     struct selkie_inet all;
     uint32_t others = ~at->netmask.netmask4.sin_addr.s_addr;
     to.sin_addr.s_addr |= others;
     to.sin_port = htons(LAN_PORT);
     return ntohl(others) > 1 && selkie_inet_from_sockaddr(&all, (struct sockaddr *)&to, sizeof to) &&
-           selkie_inet_send(inner->socket, &all, bytes->iov_base, bytes->iov_len);
+           selkie_inet_send(inner->socket, &all, bytes->base, bytes->len);
 }
 
 /* Other members must be able to reach this node at the address. `is_last_resort` selects addresses of last resort, such
  * as container bridges, instead of regular addresses. */
 static bool is_usable(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, bool is_last_resort) {
-    struct local_address local = {.interface = ""};
+    struct local_address local = {.interface_name = ""};
     if (at->is_internal ||
         !selkie_inet_from_sockaddr(&local.address, (const struct sockaddr *)&at->address, sizeof at->address) ||
         (inner->family == AF_INET && !selkie_inet_is_v4(&local.address))) {
         return false;
     }
-    strncat(local.interface, at->name, sizeof local.interface - 1);
+    strncat(local.interface_name, at->name, sizeof local.interface_name - 1);
     selkie_inet_set_port(&local.address, 1); /* a valid address needs a port */
     bool is_bound = selkie_inet_is_unspecified(&inner->bound) ||
                     memcmp(local.address.ip, inner->bound.ip, sizeof local.address.ip) == 0;
@@ -151,7 +129,7 @@ static bool is_usable(const struct selkie_uv_inner *inner, const uv_interface_ad
 
 /* Sends one IPv6 request per interface. This relies on an interface's IPv6 addresses being adjacent in `all`. */
 static bool send_to_all(const struct selkie_uv_inner *inner, const uv_interface_address_t *all, int count,
-                        bool is_last_resort, struct iovec *bytes) {
+                        bool is_last_resort, const uv_buf_t *bytes) {
     const char *done = "";
     bool sent = false;
     for (int i = 0; i < count; i++) {
@@ -160,8 +138,7 @@ static bool send_to_all(const struct selkie_uv_inner *inner, const uv_interface_
         if (!is_usable(inner, at, is_last_resort) || (!is_v4 && strcmp(at->name, done) == 0)) {
             continue;
         }
-        bool good =
-            is_v4 ? send_v4(inner, at, bytes) : send_v6(inner, &at->address.address6, if_nametoindex(at->name), bytes);
+        bool good = is_v4 ? send_v4(inner, at, bytes) : send_v6(inner, at, bytes);
         done = good && !is_v4 ? at->name : done;
         sent = sent || good;
     }
@@ -169,8 +146,7 @@ static bool send_to_all(const struct selkie_uv_inner *inner, const uv_interface_
 }
 
 int lan_search(struct selkie_uv_inner *inner, const void *bytes, size_t size) {
-    static const int on = 1;
-    struct iovec content = {(void *)bytes, size};
+    const uv_buf_t content = uv_buf_init((char *)bytes, (unsigned)size);
     uv_interface_address_t *all;
     int count;
     if (selkie_inet_is_loopback(&inner->bound)) { /* other machines cannot reach this node */
@@ -180,7 +156,7 @@ int lan_search(struct selkie_uv_inner *inner, const void *bytes, size_t size) {
     if (uv_interface_addresses(&all, &count) != 0) {
         return ENOMEM;
     }
-    (void)setsockopt(inner->socket, SOL_SOCKET, SO_BROADCAST, &on, sizeof on);
+    (void)socket_set_option(inner->socket, SOL_SOCKET, SO_BROADCAST, 1);
     errno = ENETUNREACH;
     bool sent = send_to_all(inner, all, count, false, &content) || send_to_all(inner, all, count, true, &content);
     int error = errno;

@@ -1,6 +1,5 @@
 #include "uv/lookup.h"
 
-#include <netdb.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -8,6 +7,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "platform/sockets.h"
 #include "uv/address.h"
 #include "uv/background.h"
 #include "uv/inner.h"
@@ -55,7 +55,8 @@ static void unref_and_unlock(struct lookups *lookups) {
 static void keep_addresses(struct lookup *lookup, const struct addrinfo *found, uint16_t port) {
     for (; found != NULL && lookup->count < ADDRESSES_MAX; found = found->ai_next) {
         struct selkie_inet *address = &lookup->addresses[lookup->count];
-        if (selkie_inet_from_sockaddr(address, found->ai_addr, found->ai_addrlen) && !address_is_link_local(address)) {
+        if (selkie_inet_from_sockaddr(address, found->ai_addr, (socklen_t)found->ai_addrlen) &&
+            !address_is_link_local(address)) {
             selkie_inet_set_port(address, port);
             lookup->count++;
         }

@@ -1,9 +1,11 @@
-#define _GNU_SOURCE /* for base/files.h */
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/revocation_file.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-#include "base/files.h"
+#include "platform/files.h"
 #include "uv/inner.h"
 
 enum { FILE_MAX = 256 << 20 }; /* several times the revocations of four authorities */
@@ -37,47 +39,66 @@ void revocation_file_report_damage(const struct selkie_uv_inner *inner) {
 }
 
 /* An editor or a power failure may have left the last line without its newline. */
-static int end_last_line(int file, off_t size) {
+static int end_last_line(int file, uint64_t size) {
     char last = '\n';
-    if (size > 0 && pread(file, &last, 1, size - 1) < 0) {
-        return -errno;
+    size_t count;
+    int error = size > 0 ? file_seek(file, size - 1) : 0;
+    if (error == 0) {
+        error = file_read(file, &last, 1, &count);
     }
-    return last == '\n' ? 0 : file_write_fully(file, "\n", 1);
+    return error != 0 || last == '\n' ? error : file_write(file, "\n", 1);
+}
+
+static int finish_batch(struct revocation_file *state, int file) {
+    int error = file_sync(file);
+    if (error == 0) {
+        error = path_sync_directory(state->path);
+    }
+    if (error == 0) {
+        (void)file_describe(file, &state->complete);
+    }
+    return error;
 }
 
 /* The node repeats all lines of a batch that has failed. So a failure removes them, and any partial line. */
-static int append_lines(struct revocation_file *state, const char *lines, bool has_more) {
-    const int file = open(state->path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    if (file < 0) {
-        return -errno;
+static int append_to_open(struct revocation_file *state, int file, const char *lines, bool has_more) {
+    struct file_info before;
+    int error = file_describe(file, &before);
+    if (error != 0) {
+        return error;
     }
-    const off_t size = lseek(file, 0, SEEK_END);
     if (!state->is_in_batch) {
-        state->size_before_batch = size;
+        state->size_before_batch = before.size;
     }
-    int error = size >= 0 ? end_last_line(file, size) : -errno;
+    error = end_last_line(file, before.size);
     if (error == 0) {
-        error = file_write_fully(file, lines, strlen(lines));
+        error = file_write(file, lines, strlen(lines));
     }
     if (error == 0 && !has_more) {
-        error = fsync(file) == 0 ? file_sync_directory(state->path) : -errno;
+        error = finish_batch(state, file);
     }
-    if (error == 0 && !has_more) {
-        (void)fstat(file, &state->complete);
+    if (error != 0 && before.size >= state->size_before_batch) {
+        (void)file_truncate(file, state->size_before_batch);
     }
-    if (error != 0 && size >= state->size_before_batch && ftruncate(file, state->size_before_batch) != 0) {
-        error = -errno;
+    return error;
+}
+
+static int append_lines(struct revocation_file *state, const char *lines, bool has_more) {
+    const int file = file_open(state->path, OPEN_READ | OPEN_WRITE | OPEN_APPEND | OPEN_CREATE | OPEN_PUBLIC);
+    if (file < 0) {
+        return file;
     }
-    close(file);
+    const int error = append_to_open(state, file, lines, has_more);
+    (void)file_close(file);
     return error;
 }
 
 /* ---- A file that was deleted or changed ---- */
 
 static bool is_unchanged(const struct revocation_file *state) {
-    struct stat now;
-    return stat(state->path, &now) == 0 && file_is_same(&now, &state->complete) &&
-           now.st_size == state->complete.st_size && now.st_mtime == state->complete.st_mtime;
+    struct file_info now;
+    return path_describe(state->path, &now) == 0 && file_is_same(&now, &state->complete) &&
+           now.size == state->complete.size && now.modified == state->complete.modified;
 }
 
 static int compare_lines(const void *a, const void *b) {
@@ -114,7 +135,8 @@ static char *list_missing(const selkie_node *node, const char *text) {
     char *missing = lines != NULL ? calloc(size, 1) : NULL, *end = missing;
     for (struct selkie_cursor cursor = {0}; missing != NULL && selkie_node_next_revocation(node, &cursor, &held);) {
         if (bsearch(&line, lines, count, sizeof *lines, compare_lines) == NULL) {
-            end = stpcpy(end, line);
+            memcpy(end, line, strlen(line) + 1);
+            end += strlen(line);
         }
     }
     free(lines);
@@ -124,9 +146,9 @@ static char *list_missing(const selkie_node *node, const char *text) {
 /* The other lines stay: they may be of an authority that will be trusted again, or from another process. */
 static int append_missing(struct selkie_uv_inner *inner) {
     struct revocation_file *state = &inner->revocations;
-    struct stat before = {0};
+    struct file_info before;
     char *text;
-    (void)stat(state->path, &before);
+    (void)path_describe(state->path, &before);
     int error = revocation_file_load(state->path, &text);
     if (error != 0) {
         return error;

@@ -3,9 +3,9 @@
 #ifndef SELKIE_UV_REVOCATION_FILE_H
 #define SELKIE_UV_REVOCATION_FILE_H
 
-#include <sys/stat.h>
-
 #include "selkie/node.h"
+
+#include "platform/file_info.h"
 
 struct selkie_uv_inner;
 
@@ -14,9 +14,9 @@ struct revocation_file {
     int error;  /* the libuv error of the last batch, or 0. A batch is the lines up to one without has_more */
     bool is_in_batch;
     int batch_error;
-    off_t size_before_batch;
-    bool is_comparing;    /* the file may lack earlier lines, so this batch ends with a comparison */
-    struct stat complete; /* the file when it last had all revocations */
+    uint64_t size_before_batch;
+    bool is_comparing;         /* the file may lack earlier lines, so this batch ends with a comparison */
+    struct file_info complete; /* the file when it last had all revocations */
     uint64_t check_after_ms;
 };
 

@@ -9,7 +9,8 @@
  * a static error message if no host was found. */
 const char *srv_look_up(struct hosts *hosts, const char *name);
 
-/* Adds the hosts in a DNS response, up to the first malformed record. Returns the same as srv_look_up. */
+/* Adds the hosts in a DNS response, up to the first malformed record. Returns the same as srv_look_up. Only on
+ * POSIX. */
 const char *srv_read_answer(struct hosts *hosts, const unsigned char *answer, size_t size);
 
 #endif

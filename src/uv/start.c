@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/versioned.h"
+#include "platform/sockets.h"
 #include "uv/address.h"
 #include "uv/host.h"
 #include "uv/inner.h"
@@ -76,7 +76,8 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
     }
     if (inner->socket < 0) {
         inner->start_cause = SELKIE_UV_CAUSE_BIND;
-        return set_error(inner, -errno, "bind: %s: %s", selkie_inet_format(&at, text), uv_strerror(-errno));
+        error = platform_error(errno);
+        return set_error(inner, error, "bind: %s: %s", selkie_inet_format(&at, text), uv_strerror(error));
     }
     (void)selkie_inet_enable_icmp_errors(inner->socket); /* optional: ICMP errors speed up crash detection */
     inner->family = selkie_inet_is_v4(&at) ? AF_INET : AF_INET6;
@@ -90,7 +91,7 @@ static int find_address(struct selkie_uv_inner *inner, bool can_wait, struct sel
     char text[SELKIE_INET_TEXT_SIZE];
     if (advertise_init(inner, address)) {
         inner_log(inner, SELKIE_LOG_INFO, "advertising %s, the address of %s", selkie_inet_format(address, text),
-                  inner->advertised.interface);
+                  inner->advertised.interface_name);
         return 0;
     }
     if (!can_wait) {
@@ -262,7 +263,7 @@ static int load_credential(struct selkie_uv_inner *inner, const struct selkie_uv
 
 static int watch_socket(struct selkie_uv_inner *inner) {
     uv_poll_t *poll = malloc(sizeof *poll);
-    int error = poll != NULL ? uv_poll_init(inner->handle->loop, poll, inner->socket) : UV_ENOMEM;
+    int error = poll != NULL ? uv_poll_init_socket(inner->handle->loop, poll, (uv_os_sock_t)inner->socket) : UV_ENOMEM;
     if (error != 0) {
         free(poll);
         return set_error(inner, error, "%s", uv_strerror(error));
@@ -355,7 +356,7 @@ static void undo_start(struct selkie_uv_inner *inner) {
         inner->open_handles--;
     }
     if (inner->socket >= 0) {
-        close(inner->socket);
+        socket_close(inner->socket);
     }
     inner->socket = -1;
 }

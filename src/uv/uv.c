@@ -2,8 +2,8 @@
 #include "selkie/uv.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "platform/sockets.h"
 #include "uv/inner.h"
 
 int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) {
@@ -96,6 +96,6 @@ void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     if (inner->socket >= 0) {
         datagrams_uncork(&inner->outgoing); /* this may be a callback of the node */
         uv_close((uv_handle_t *)inner->poll, on_closed);
-        close(inner->socket);
+        socket_close(inner->socket);
     }
 }

@@ -18,10 +18,11 @@ MAY = {
     "src/base": ({"base"} | PUBLIC, FREESTANDING),
     "src/engine": ({"engine", "base"} | PUBLIC, FREESTANDING),
     "src/codec": ({"codec", "base"} | PUBLIC, FREESTANDING),
-    "src/parts": ({"base"} | PUBLIC, None),
+    "src/platform": ({"platform"} | PUBLIC, None),
+    "src/parts": ({"platform", "base"} | PUBLIC, None),
     "src/node": ({"node", "base"} | PUBLIC, None),
-    "src/uv": ({"uv", "base"} | PUBLIC, None),
-    "src/thread": ({"thread", "base"} | PUBLIC, None),
+    "src/uv": ({"uv", "platform", "base"} | PUBLIC, None),
+    "src/thread": ({"thread", "platform", "base"} | PUBLIC, None),
     "src/sim": ({"sim/", "base"} | PUBLIC, None),
     "src/sim_node": ({"sim_node", "base"} | PUBLIC, None),
     "src/sim/checks": ({"sim/", "sim/checks", "base"} | PUBLIC, None),
@@ -65,7 +66,6 @@ USERS = (PUBLIC | {"common"}, None)
 # The doors through which a folder sees more of the system than others of its kind.
 DOORS = {
     "src/base/allocator.h": {"stdlib.h"},
-    "src/base/files.h": {"errno.h", "fcntl.h", "string.h", "sys/file.h", "sys/stat.h", "unistd.h"},
     "src/base/memory.h": {"string.h"},
     "include/selkie/inet.h": {"sys/socket.h"},
     "include/selkie/sim.h": {"stdio.h"},

@@ -7,7 +7,7 @@
 
 static bool is_last_resort(const char *interface, const char *address) {
     struct local_address local;
-    snprintf(local.interface, sizeof local.interface, "%s", interface);
+    snprintf(local.interface_name, sizeof local.interface_name, "%s", interface);
     assert_true(selkie_inet_parse(&local.address, address));
     return interfaces_is_last_resort(&local);
 }

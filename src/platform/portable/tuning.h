@@ -1,0 +1,38 @@
+/* The fallbacks of platform/tuning.h. */
+#ifndef SELKIE_PLATFORM_PORTABLE_TUNING_H
+#define SELKIE_PLATFORM_PORTABLE_TUNING_H
+
+#define PLATFORM_CLOCK_WITH_SLEEP CLOCK_MONOTONIC
+
+static inline void socket_prefer_stable_source(int socket) {
+    (void)socket;
+}
+
+static inline bool socket_enable_refusals(int socket) {
+    (void)socket;
+    return false;
+}
+
+static inline bool socket_next_refusal(int socket, struct selkie_inet *by) {
+    (void)socket, (void)by;
+    return false;
+}
+
+static inline bool socket_enable_batches(int socket) {
+    (void)socket;
+    return false;
+}
+
+static inline bool socket_send_batch(int socket, const void *bytes, size_t size, size_t datagram_size,
+                                     const struct sockaddr_storage *to, socklen_t to_size) {
+    (void)socket, (void)bytes, (void)size, (void)datagram_size, (void)to, (void)to_size;
+    return false;
+}
+
+static inline ptrdiff_t socket_receive_batch(int socket, void *bytes, size_t size, size_t *datagram_size,
+                                             struct sockaddr_storage *from, socklen_t *from_size) {
+    *datagram_size = 0;
+    return socket_receive(socket, bytes, size, from, from_size);
+}
+
+#endif

@@ -1,0 +1,74 @@
+/* platform/threads.h on POSIX. */
+#ifndef SELKIE_PLATFORM_POSIX_THREADS_H
+#define SELKIE_PLATFORM_POSIX_THREADS_H
+
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <string.h>
+
+struct signal_mask {
+    sigset_t signals;
+};
+
+static inline void signals_block(struct signal_mask *before) {
+    static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+    sigset_t others;
+    sigfillset(&others);
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        sigdelset(&others, faults[i]);
+    }
+    (void)pthread_sigmask(SIG_SETMASK, &others, &before->signals);
+}
+
+static inline void signals_restore(const struct signal_mask *before) {
+    (void)pthread_sigmask(SIG_SETMASK, &before->signals, NULL);
+}
+
+static inline int process_on_fork(void (*prepare)(void), void (*in_parent)(void), void (*in_child)(void)) {
+    return -pthread_atfork(prepare, in_parent, in_child);
+}
+
+static inline void wakeup_close(const struct wakeup *wakeup) {
+    close(wakeup->reader);
+    close(wakeup->writer);
+}
+
+static inline int wakeup_open(struct wakeup *wakeup) {
+    int ends[2];
+    if (pipe(ends) != 0) {
+        return -errno;
+    }
+    *wakeup = (struct wakeup){.reader = ends[0], .writer = ends[1]};
+    for (unsigned i = 0; i < 2; i++) {
+        if (fcntl(ends[i], F_SETFL, O_NONBLOCK) != 0 || fcntl(ends[i], F_SETFD, FD_CLOEXEC) != 0) {
+            const int error = -errno;
+            wakeup_close(wakeup);
+            return error;
+        }
+    }
+    return 0;
+}
+
+static inline bool wakeup_set(const struct wakeup *wakeup, bool is_readable) {
+    char byte = 0;
+    return (is_readable ? write(wakeup->writer, &byte, 1) : read(wakeup->reader, &byte, 1)) == 1;
+}
+
+static inline bool wakeup_wait(int reader, int timeout_ms) {
+    struct pollfd readable = {reader, POLLIN, 0};
+    return poll(&readable, 1, timeout_ms) >= 0;
+}
+
+static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {
+    (void)wakeup_wait(uv_backend_fd(loop), timeout_ms);
+}
+
+static inline void stderr_try_write(const char *text) {
+    struct pollfd output = {STDERR_FILENO, POLLOUT, 0};
+    if (poll(&output, 1, 0) == 1 && output.revents == POLLOUT) {
+        (void)!write(STDERR_FILENO, text, strlen(text));
+    }
+}
+
+#endif

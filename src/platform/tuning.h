@@ -1,0 +1,41 @@
+/* What only Linux has. Each function has a fallback that is correct, but slower or less informed. */
+#ifndef SELKIE_PLATFORM_TUNING_H
+#define SELKIE_PLATFORM_TUNING_H
+
+#include <time.h>
+
+#include "platform/sockets.h"
+
+/* PLATFORM_CLOCK_WITH_SLEEP is a monotonic clock that also counts while the machine sleeps. The fallback is the
+ * ordinary monotonic clock, which may stand still then. */
+
+/* Prefers a stable IPv6 source address to a temporary one (RFC 5014). */
+static inline void socket_prefer_stable_source(int socket);
+
+/* ---- ICMP "port unreachable". The fallback reports none ---- */
+
+static inline bool socket_enable_refusals(int socket);
+
+/* Returns the next address whose machine has said that no program receives there. */
+static inline bool socket_next_refusal(int socket, struct selkie_inet *by);
+
+/* ---- Batches: datagrams of one size, of which only the last may be shorter ---- */
+
+/* Returns true if socket_send_batch may work. From then on, only socket_receive_batch may read from the socket. */
+static inline bool socket_enable_batches(int socket);
+
+/* After a failure, send the datagrams one by one. */
+static inline bool socket_send_batch(int socket, const void *bytes, size_t size, size_t datagram_size,
+                                     const struct sockaddr_storage *to, socklen_t to_size);
+
+/* Like socket_receive. *datagram_size becomes 0 for a single datagram. */
+static inline ptrdiff_t socket_receive_batch(int socket, void *bytes, size_t size, size_t *datagram_size,
+                                             struct sockaddr_storage *from, socklen_t *from_size);
+
+#if defined(__linux__) && !defined(SELKIE_PORTABLE)
+#include "platform/linux/tuning.h"
+#else
+#include "platform/portable/tuning.h"
+#endif
+
+#endif

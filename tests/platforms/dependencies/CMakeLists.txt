@@ -1,0 +1,51 @@
+# Builds the libraries that selkie needs for another system, from Debian's sources in SOURCES (scripts/sources). This is
+# for tests only: except for libuv and cmocka, it compiles the portable sources without their own configuration, which
+# would take minutes.
+cmake_minimum_required(VERSION 3.20)
+project(dependencies C)
+add_compile_options(-w)
+foreach(name libuv1 libsodium jansson http-parser cmocka)
+    file(GLOB ${name} ${SOURCES}/${name}-*)
+endforeach()
+
+# library(<name> <source>...)
+function(library name)
+    add_library(${name} STATIC ${ARGN})
+    set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    install(TARGETS ${name})
+endfunction()
+
+set(LIBUV_BUILD_SHARED ${WIN32} CACHE BOOL "Several of selkie's DLLs use libuv, so it is a DLL too")
+add_subdirectory(${libuv1} libuv)
+
+set(sodium ${libsodium}/src/libsodium)
+file(GLOB_RECURSE sources ${sodium}/*.c)
+library(sodium ${sources})
+target_compile_definitions(sodium PRIVATE CONFIGURED SODIUM_STATIC)
+target_include_directories(sodium PRIVATE ${sodium}/include/sodium ${libsodium}/builds/msvc)
+install(DIRECTORY ${sodium}/include/ TYPE INCLUDE)
+install(FILES ${libsodium}/builds/msvc/version.h DESTINATION include/sodium)
+
+if(WIN32)
+    library(cmocka ${cmocka}/src/cmocka.c)
+    target_include_directories(cmocka PRIVATE ${cmocka}/include)
+    target_compile_definitions(cmocka PRIVATE __USE_MINGW_ANSI_STDIO=1 HAVE_INTTYPES_H HAVE_MALLOC_H HAVE_SIGNAL_H)
+    install(FILES ${cmocka}/include/cmocka.h TYPE INCLUDE)
+    return()
+endif()
+
+file(GLOB sources ${jansson}/src/*.c)
+library(jansson ${sources})
+file(TOUCH ${PROJECT_BINARY_DIR}/jansson_private_config.h)
+target_compile_definitions(jansson PRIVATE HAVE_STDINT_H HAVE_UNISTD_H)
+target_include_directories(jansson PRIVATE ${jansson}/android ${PROJECT_BINARY_DIR})
+install(FILES ${jansson}/src/jansson.h ${jansson}/android/jansson_config.h TYPE INCLUDE)
+
+library(http_parser ${http-parser}/http_parser.c)
+install(FILES ${http-parser}/http_parser.h TYPE INCLUDE)
+
+if(APPLE)
+    library(resolv macos/resolv.c)
+    install(FILES macos/resolv.h TYPE INCLUDE)
+    install(FILES macos/nameser.h DESTINATION include/arpa)
+endif()
