@@ -19,6 +19,7 @@ function(selkie_compile_options target)
     target_compile_definitions(${target} PRIVATE SELKIE_NO_DEPRECATED)
     target_compile_options(${target} PRIVATE
         -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes
+        $<$<BOOL:${MINGW}>:-Wno-format> # GCC checks formats against Microsoft's printf, which is not the one in use
         $<$<BOOL:${SELKIE_WERROR}>:-Werror>)
 endfunction()
 
@@ -52,6 +53,20 @@ function(selkie_freestanding target)
             OUTPUT_VARIABLE own_headers OUTPUT_STRIP_TRAILING_WHITESPACE)
         target_compile_options(${target} PRIVATE -nostdinc -isystem ${own_headers})
     endif()
+endfunction()
+
+# On Windows, removes the programs that include a header of POSIX from a list of sources.
+function(selkie_remove_posix_programs list)
+    if(NOT WIN32)
+        return()
+    endif()
+    foreach(source IN LISTS ${list})
+        file(STRINGS ${source} posix_headers REGEX "^#include <(err|netdb|poll|unistd|(arpa|netinet|sys)/.*)\\.h>")
+        if(posix_headers)
+            list(REMOVE_ITEM ${list} ${source})
+        endif()
+    endforeach()
+    set(${list} ${${list}} PARENT_SCOPE)
 endfunction()
 
 # selkie_layer(<folder> [FREESTANDING] [STANDS_ON <folder>...]) makes the target selkie_<folder>.

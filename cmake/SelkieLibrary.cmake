@@ -13,15 +13,17 @@ function(selkie_join target layers objects)
     set(localize --localize-hidden)
     if(WIN32) # its objects do not record what is hidden
         set(localize --wildcard --keep-global-symbol=selkie_* --keep-global-symbol=.refptr.selkie_*)
+        set(separate "$<FILTER:${objects},INCLUDE,/parts/panic>") # that file says why
+        set(objects "$<FILTER:${objects},EXCLUDE,/parts/panic>")
     endif()
     add_custom_command(OUTPUT ${target}.o
-        COMMAND ${compiler} -r -nostdlib -o ${target}.o ${objects}
+        COMMAND ${compiler} -r -nostdlib -o ${target}.o "${objects}"
         COMMAND ${CMAKE_OBJCOPY} ${localize} ${target}.o
-        DEPENDS ${layers} ${objects}
+        DEPENDS ${layers} "${objects}"
         COMMENT "Joining the layers into ${target}.o"
         COMMAND_EXPAND_LISTS VERBATIM)
     set_source_files_properties(${target}.o PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
-    add_library(${target} STATIC ${target}.o)
+    add_library(${target} STATIC ${target}.o "${separate}")
 endfunction()
 
 # A linked program asks the loader for lib<name>.so.<soversion>. By default each major version has a soversion of its

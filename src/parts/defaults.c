@@ -1,9 +1,6 @@
-/* What the engine needs from the operating system and the C library: memory, random numbers, a clock, and
- * selkie_panic. */
+/* What the engine needs from the operating system and the C library: memory, random numbers and a clock. */
 #define _GNU_SOURCE /* for the platform layer */
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 #include "base/allocator.h"
@@ -34,10 +31,4 @@ uint64_t selkie_clock_us(void) {
 uint64_t selkie_clock_with_sleep_us(void *ctx) {
     (void)ctx;
     return read_clock(PLATFORM_CLOCK_WITH_SLEEP);
-}
-
-/* Weak, so that a program can define its own. */
-PLATFORM_WEAK void selkie_panic(const char *what) {
-    fprintf(stderr, "selkie: panic: %s\n", what);
-    abort();
 }

@@ -131,8 +131,7 @@ static void a_sleep_is_never_longer_than_poll_can_take(void **state) {
 static void fixed_memory_has_room_for_exactly_the_stated_timers(void **state) {
     (void)state;
     size_t size = selkie_schedule_memory_size(5);
-    void *memory = aligned_alloc(SELKIE_MEMORY_ALIGN,
-                                 (size + SELKIE_MEMORY_ALIGN - 1) / SELKIE_MEMORY_ALIGN * SELKIE_MEMORY_ALIGN);
+    void *memory = malloc(size);
     struct selkie_schedule *schedule;
     assert_int_equal(selkie_schedule_new_in(&schedule, memory, size - 1, 5), SELKIE_E_NO_MEMORY);
     assert_int_equal(selkie_schedule_new_in(&schedule, memory, size, 5), SELKIE_OK);

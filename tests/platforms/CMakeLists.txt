@@ -1,0 +1,15 @@
+# Programs that need no test framework, so that users and cross-compilers can build them.
+
+add_executable(selftest_program EXCLUDE_FROM_ALL selftest.c)
+target_compile_definitions(selftest_program PRIVATE _POSIX_C_SOURCE=200809L)
+target_link_libraries(selftest_program PRIVATE selkie::selkie-thread)
+add_custom_target(selftest COMMAND selftest_program USES_TERMINAL)
+
+add_executable(peer EXCLUDE_FROM_ALL peer.c)
+target_link_libraries(peer PRIVATE selkie::selkie-thread)
+add_executable(peer_shared EXCLUDE_FROM_ALL peer.c)
+target_link_libraries(peer_shared PRIVATE selkie::selkie-thread_shared)
+
+foreach(target selftest_program peer peer_shared)
+    selkie_compile_options(${target})
+endforeach()
