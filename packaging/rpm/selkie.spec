@@ -16,9 +16,9 @@ Requires(postun): systemd
 %description
 The selkie agent tracks the members of a cluster and detects failures with the
 SWIM gossip protocol, without a central server. It also provides health checks,
-service discovery over DNS, leader election, events, queries and event handlers.
-Traffic between members is encrypted with a shared key, or with a credential for
-each member.
+service discovery over DNS and a Consul-compatible API, leader election, a
+key-value store, events, queries and event handlers. Traffic between members is
+encrypted with a shared key, or with a credential for each member.
 
 %install
 cp -a %{content}/. %{buildroot}
