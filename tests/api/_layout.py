@@ -9,6 +9,13 @@ import subprocess
 from collections.abc import Iterator
 
 ALLOCATED_BY_LIBRARY = {"selkie_news", "selkie_members"}  # so they can grow, although they have no struct_size
+PRINTER = r"""#include <stdio.h>
+static const struct { const char *name; long long value; } rows[] = {ROWS};
+int main(void) {
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        printf("%s = %lld\n", rows[i].name, rows[i].value);
+}
+"""
 
 
 def includes(headers: pathlib.Path) -> str:
@@ -55,5 +62,5 @@ def expressions(text: str) -> Iterator[str]:
 
 def program(headers: pathlib.Path) -> str:
     """A C program that prints the layout of all that these headers declare, with the headers that it is built with."""
-    lines = (f'printf("{value} = %lld\\n", (long long)({value}));\n' for value in expressions(preprocessed(headers)))
-    return f"{includes(headers)}#include <stdio.h>\nint main(void) {{\n{''.join(lines)}}}\n"
+    rows = "".join(f'{{"{value}", (long long)({value})}},\n' for value in expressions(preprocessed(headers)))
+    return includes(headers) + PRINTER.replace("ROWS", rows)

@@ -20,6 +20,7 @@ from _loopback import free_address
 FOLDER = pathlib.Path(__file__).resolve().parent
 VERSIONS = sorted(path for path in FOLDER.iterdir() if (path / "headers").is_dir())
 FLAGS = ["-std=c11", "-O0", "-pipe", "-Wall", "-Wextra", "-Werror", "-Wno-error=deprecated-declarations"]
+LINKER = ["-fuse-ld=gold"] if shutil.which("ld.gold") else []  # which takes half the time
 SECONDS = 120  # far more than anything here takes
 AT_ONCE = 4  # programs, most of which wait for each other or for timers
 
@@ -35,7 +36,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2"}  # of versions whose headers are in include/
+SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "0.4": "0.2"}  # of versions with headers in include/, oldest first
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 FORMER_NAMES = """
 struct selkie_news;
@@ -81,7 +82,7 @@ class Api(unittest.TestCase):
         libraries += [f"-Wl,-rpath,{self.libdir}"] * is_shared
         libraries += " ".join(flags for name, flags in SYSTEM_LIBRARIES.items() if name in names).split()
         headers = headers or self.prefix / "include"
-        must(os.environ.get("SELKIE_CC", "cc"), *FLAGS, "-I", headers, source, *libraries, "-o", program)
+        must(os.environ.get("SELKIE_CC", "cc"), *FLAGS, *LINKER, "-I", headers, source, *libraries, "-o", program)
         return program
 
     def for_each(self, pattern, check, versions=VERSIONS):
@@ -100,7 +101,8 @@ class Headers(Api):
         self.for_each("headers/*.c", lambda source: must(self.build(source, is_shared=False), cwd=source.parents[1]))
 
     def test_each_header_alone_still_declares_its_names(self):
-        for header in sorted((FOLDER / "b6a0e4a6/include/selkie").iterdir()):
+        """The headers of the latest release have the names of all earlier releases."""
+        for header in sorted((FOLDER / list(SONAMES)[-1] / "include/selkie").iterdir()):
             old, new = (_layout.names(tree, header.name) for tree in (header.parents[1], self.prefix / "include"))
             self.assertEqual(old - new, set(), header.name)
 
@@ -258,6 +260,23 @@ class Examples(Api):
         member.send_signal(signal.SIGINT)
         self.assertEqual(member.wait(SECONDS), 0)
 
+    def drive_tour(self, program):
+        first, second, _ = self.start_pair(program)
+        for member in (first, second):
+            self.until_printed(member, "^deploy v2")
+
+    def drive_certified(self, program):
+        files = {}
+        for name in ("db-1", "web-1"):
+            credential = self.file_of(program, name)
+            credential.touch(0o600)
+            credential.write_bytes((FOLDER / f"0.4/state/{name}.credential").read_bytes())
+            files[name] = (credential, f"{credential}.revocations", free_address())
+        restricted = self.start(program, *files["web-1"])
+        self.until_printed(restricted, "^missing right: event:hello")
+        self.start(program, *files["db-1"], files["web-1"][-1])
+        self.until_printed(restricted, "^hello from db-1")
+
     def drive_tutorial(self, program):
         a, b = free_address(), free_address()
         first = self.start(program, a)
@@ -296,11 +315,14 @@ class Examples(Api):
         program = self.build(source)
         expected = source.parent.parent / "output" / f"{source.stem}.txt"
         if expected.exists():
-            self.compare_output(program, expected)
+            run = (program.read_bytes(), expected.read_text())
+            if self.runs.setdefault(run, source) == source:  # sources that differ in comments give the same program
+                self.compare_output(program, expected)
         elif source.stem not in ONLY_BUILT:
             getattr(self, f"drive_{source.stem}")(program)
 
     def test_each_example_does_what_it_did(self):
+        self.runs = {}
         self.for_each("examples/*.c", self.check_example)
 
 

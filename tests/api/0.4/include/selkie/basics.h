@@ -1,0 +1,123 @@
+/* The basics that all of selkie's headers share: version, durations, errors, and structs that can grow.
+ * selkie/selkie.h includes this file. */
+#ifndef SELKIE_BASICS_H
+#define SELKIE_BASICS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* The version of these headers. selkie_version returns that of the library. */
+#define SELKIE_VERSION_MAJOR 0
+#define SELKIE_VERSION_MINOR 4
+#define SELKIE_VERSION_PATCH 0
+
+#if defined(__GNUC__)
+#define SELKIE_API __attribute__((visibility("default")))
+#else
+#define SELKIE_API
+#endif
+
+#if defined(__GNUC__)
+#define SELKIE_CHECK __attribute__((warn_unused_result)) /* calls whose result must be checked */
+#else
+#define SELKIE_CHECK
+#endif
+
+/* Names that earlier versions had keep working (selkie/deprecated.h). Define SELKIE_NO_DEPRECATED to hide them. */
+#ifdef SELKIE_NO_DEPRECATED
+#define SELKIE_RENAMED_(field, former_field) field
+#else
+#define SELKIE_RENAMED_(field, former_field)                                                                           \
+    union {                                                                                                            \
+        field;                                                                                                         \
+        former_field;                                                                                                  \
+    }
+#endif
+
+/* A field that has taken the place of a reserved one, which is larger on some machines. */
+#define SELKIE_IN_RESERVED_(field, reserved_field)                                                                     \
+    union {                                                                                                            \
+        field;                                                                                                         \
+        reserved_field;                                                                                                \
+    }
+
+typedef struct selkie selkie; /* an engine */
+
+/* Convert milliseconds and seconds to microseconds, the unit of all times and durations. */
+#define SELKIE_MS(n) ((uint64_t)(n)*1000u)
+#define SELKIE_S(n) ((uint64_t)(n)*1000000u)
+
+/* The size of a buffer for an error message, with its terminating zero. */
+#define SELKIE_ERRMSG_SIZE 512u
+
+/* All errors: name, value, class, text. The class tells what to do:
+ *   PEER      another member, or a program outside the cluster, sent something wrong: count it and continue
+ *   RUNTIME   a timer was lost or came twice: the engine recovers, but check how you keep timers
+ *   CALLER    the call was wrong and had no effect (ENCODE: only that packet is missing)
+ *   RESOURCE  something ran out: free some and retry (TIMER_LOST: call selkie_restart_timers) */
+#define SELKIE_ERRORS(X)                                                                                               \
+    X(DATA_TOO_BIG, -1, PEER, "packet or broadcast over its size limit")                                               \
+    X(DECODE, -2, PEER, "packet does not decode")                                                                      \
+    X(MALFORMED_PACKET, -3, PEER, "packet has stray or missing bytes")                                                 \
+    X(DATA_FROM_OURSELVES, -4, PEER, "packet claims our own address as its source")                                    \
+    X(INDIRECT_FOR_OURSELVES, -5, PEER, "indirect probe that names us as its own far end")                             \
+    X(CUSTOM_BROADCAST, -6, PEER, "the broadcast handler refused a broadcast")                                         \
+    X(VERSION, -7, PEER, "packet of a format version that we do not speak")                                            \
+    X(NOT_CONNECTED, -8, RUNTIME, "probe timer while not connected")                                                   \
+    X(INCOMPLETE_PROBE_CYCLE, -9, RUNTIME, "a timer of the last probe cycle never came")                               \
+    X(REENTRANT, -10, CALLER, "called from inside one of the engine's own callbacks")                                  \
+    X(NOT_UNDEAD, -11, CALLER, "our identity is not down")                                                             \
+    X(SAME_IDENTITY, -12, CALLER, "that is our identity already")                                                      \
+    X(INVALID_CONFIG, -13, CALLER, "an option or argument is out of range")                                            \
+    X(ENCODE, -14, CALLER, "the codec could not write into max_packet_size bytes")                                     \
+    X(NO_MEMORY, -15, RESOURCE, "out of memory")                                                                       \
+    X(FULL, -16, RESOURCE, "the broadcast backlog is full")                                                            \
+    X(TIMER_LOST, -17, RESOURCE, "the runtime could not keep a timer")                                                 \
+    X(UNKNOWN_MEMBER, -18, CALLER, "no active member has that very identity")                                          \
+    X(UNSUPPORTED, -19, CALLER, "the configuration or the codec has that turned off")
+
+enum selkie_error {
+    SELKIE_OK = 0,
+#define SELKIE_X(name, value, class_, text) SELKIE_E_##name = value,
+    SELKIE_ERRORS(SELKIE_X)
+#undef SELKIE_X
+};
+
+/* The classes of SELKIE_ERRORS, which tell what to do about an error. */
+enum selkie_error_class {
+    SELKIE_CLASS_NONE, /* SELKIE_OK, and numbers that are not in enum selkie_error */
+    SELKIE_CLASS_PEER,
+    SELKIE_CLASS_RUNTIME,
+    SELKIE_CLASS_CALLER,
+    SELKIE_CLASS_RESOURCE
+};
+
+/* Returns the text of an error: static, never NULL, for any number. */
+SELKIE_API const char *selkie_strerror(int error);
+
+/* Returns the name of an error ("NO_MEMORY"; "OK" for 0): static, never NULL. */
+SELKIE_API const char *selkie_error_name(int error);
+
+/* Returns the class of an error. */
+SELKIE_API enum selkie_error_class selkie_error_class(int error);
+
+/* Returns the version of the running library: "MAJOR.MINOR.PATCH". */
+SELKIE_API const char *selkie_version(void);
+
+/* Clears a struct and sets its struct_size: SELKIE_INIT(&options). */
+#define SELKIE_INIT(object) selkie_init_((object), sizeof *(object))
+SELKIE_API void selkie_init_(void *object, size_t struct_size);
+
+/* Called when an assertion inside the library fails, which no input and no wrong call can cause. The default prints
+ * `what` and aborts. Define a function with this name to replace it; freestanding programs have to. It must not
+ * return. */
+SELKIE_API void selkie_panic(const char *what);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,31 @@
+/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On Windows, paths are UTF-8. */
+#ifndef SELKIE_FILE_H
+#define SELKIE_FILE_H
+
+#include <stdbool.h>
+
+#include "selkie/basics.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Replaces the contents of a file, or creates a file that only its owner can read. After a power failure the file has
+ * the old or the new contents. It keeps its owner and access rights, and a symbolic link keeps its target. Returns 0 or a libuv
+ * error: uv_strerror. After an error the file has its old contents, or, if only the fsync of its directory failed, new
+ * contents that a power failure may undo. Several threads and processes may replace one file at the same time.
+ *
+ * The new contents first go to a temporary file with the suffix ".new", which is then renamed. Some files cannot be
+ * replaced atomically, for example one that is mounted into a container by itself, or has several names (hard links).
+ * They are written in place, and *is_in_place becomes true, unless it is NULL: a power failure can damage such a
+ * file. */
+SELKIE_API int selkie_file_replace(const char *path, const void *bytes, size_t size, bool *is_in_place) SELKIE_CHECK;
+
+/* Like selkie_file_replace, but a file with hard links is replaced atomically too. Its other names, such as those in a
+ * backup, keep the old contents. Prefer this function for snapshots and key files. */
+SELKIE_API int selkie_file_save(const char *path, const void *bytes, size_t size, bool *is_in_place) SELKIE_CHECK;
+
+#ifdef __cplusplus
+}
+#endif
+#endif

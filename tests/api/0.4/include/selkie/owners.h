@@ -1,0 +1,62 @@
+/* Sharding: which member owns a key, by rendezvous hashing. selkie/node.h includes this file.
+ *
+ * Each key has one owner. Members with the same member list compute the same owner, without communication. When a
+ * member joins or fails, only its own share of the keys moves. A suspect member keeps its keys:
+ *
+ *     struct selkie_inet owner;
+ *     if (selkie_node_owners(node, "user:42", 7, "service=cache", &owner, 1) == 1)
+ *
+ * selkie_node_send_to_owner (selkie/messages.h) sends a message to the owner. */
+#ifndef SELKIE_OWNERS_H
+#define SELKIE_OWNERS_H
+
+#include "selkie/inet.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct selkie_node selkie_node;
+struct selkie_node_member;
+
+/* The maximum number of owners that one call returns. */
+#define SELKIE_NODE_OWNERS_MAX 16u
+
+/* Writes the addresses of up to `count` owners of a key: the current owner, and then its successors in failover order.
+ * Returns their number, at most SELKIE_NODE_OWNERS_MAX. This node can be one of them.
+ *
+ * `among` filters the members that can own keys. Pass the same filter everywhere:
+ *   service=web   members with this service, while it passes its health checks and is not draining
+ *   role=cache    members with this tag
+ *   role          members with this tag, whatever its value
+ *   NULL          all members
+ *
+ * Members that accept messages rank before members that do not, such as agents. A member's tag `weight`, 0 to 100,
+ * sets its relative share of the keys. The default is 1.
+ *
+ * Keys stay with an address, or with the tag `owner-id` if the member has it. Of two candidates with the same ID, the
+ * later generation counts.
+ *
+ * The result follows from the members that this node knows now, which are few while it is joining. host.owners_changed
+ * tells when it may have changed.
+ *
+ * A lookup takes time in proportion to the sum of the candidates' weights. The node caches the candidates of 8 filters,
+ * with about 100 bytes for each candidate. A lookup that has to fill the cache takes 30 times as long. */
+SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
+                                     struct selkie_inet *owners, size_t count);
+
+/* Like selkie_node_owners, for a job of `selkie run`. Only members with the option `runs_jobs`, such as agents, can own
+ * jobs. *alive is set to the number of members
+ * that can own the job and are considered alive, which members beyond a new network partition still are. */
+SELKIE_API size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
+                                         struct selkie_inet *owners, size_t count, size_t *alive);
+
+/* Returns true if selkie_node_job_owners counts this member as a candidate: it is alive or suspect, runs jobs, matches
+ * `among`, and has a weight above 0. For a quorum, count the candidates that answer selkie_node_ping. */
+SELKIE_API bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_member *member,
+                                         const char *among);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,161 @@
+/* Runs a node (selkie/node.h) on a libuv loop.
+ *
+ * The handle follows the conventions of libuv: init, start, close with a callback, and a `data` field that is yours. It
+ * installs no signal handlers and never blocks the loop. A complete member:
+ *
+ *     struct selkie_uv_options options = {.struct_size = sizeof options, .key_file = path, .seeds = "host1,host2"};
+ *     selkie_uv member;
+ *     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
+ *         errx(1, "%s", selkie_uv_errmsg(&member));
+ *     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+ *
+ * Functions that return int return 0 on success, or a negative error of libuv (UV_E...). */
+#ifndef SELKIE_UV_H
+#define SELKIE_UV_H
+
+#include <uv.h>
+
+#include "selkie/node.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct selkie_uv selkie_uv;
+/* The callback of selkie_uv_close. It may free the handle. */
+typedef void (*selkie_uv_close_cb)(selkie_uv *handle);
+
+/* The caller provides the memory, which must stay in place until the close callback. */
+struct selkie_uv {
+    void *data;                    /* for your program: the library does not use it */
+    uv_loop_t *loop;               /* read-only */
+    selkie_node *node;             /* read-only: use it for all calls of selkie/node.h. NULL: not started, or closed */
+    struct selkie_uv_inner *inner; /* private */
+};
+
+/* The default port. */
+#define SELKIE_UV_PORT 7946u
+
+/* Addresses are written "10.0.0.5", "10.0.0.5:7946", "2001:db8::5", "[2001:db8::5]:7946" or ":7946". */
+struct selkie_uv_options {
+    size_t struct_size;
+
+    /* The address to listen on. "[::]" and "0.0.0.0" stand for all addresses of the machine; "[::]" includes IPv4.
+     * NULL: all addresses if the node has a key or a certificate or the network is trusted, otherwise 127.0.0.1. The
+     * default port is SELKIE_UV_PORT. Port 0 selects a free port; seeds without a port then use SELKIE_UV_PORT. */
+    const char *bind;
+
+    /* The address at which other members reach the node. The default port is the bound port. NULL: the bind address. If
+     * that is a wildcard, the node uses the source address of its route to seeds and members, or else of the default
+     * route, or else the best address of its interfaces. The node logs its choice, and moves when the choice changes:
+     * immediately if the machine lost the old address or the node is alone, otherwise after 30 s. */
+    const char *advertise;
+
+    /* The snapshot file, which speeds up restarts (see struct selkie_node_options). selkie_uv_start reads it if it
+     * exists, and a background thread replaces it as a whole. A failed write, for example to a full disk, is logged
+     * once and retried every 10 s. A file that is not a snapshot is never overwritten: the node logs an error, and runs
+     * without a snapshot. NULL: none. */
+    const char *snapshot_path;
+
+    /* All other options of the node, or NULL. `address` is not used. `host` may be NULL. Its `now`, `send`, `discover`
+     * and `wake_at` are not used, and its `write_snapshot` replaces the snapshot file. Its `resolve` gets only seeds of
+     * the form find:NAME, and answers with selkie_uv_resolved or selkie_node_resolve_failed. The `ctx` of its callbacks
+     * is the handle.
+     *
+     * `allocator` is called only on the loop's thread, so it need not be thread-safe. The handle itself uses malloc and
+     * free, also on background threads. An allocator that you give to uv_replace_allocator must be thread-safe, because
+     * libuv uses it on all threads. */
+    const struct selkie_node_options *node;
+
+    /* If no interface has an address that others can reach, start anyway, and join when there is one. Until then
+     * the node has the address selkie_inet_placeholder. false: selkie_uv_start returns UV_EADDRNOTAVAIL. */
+    bool wait_for_address;
+
+    /* A file from `selkie keygen`, instead of the keys in `node`. `selkie keys` updates it, unless the host has its own
+     * store_keys. NULL: none. */
+    const char *key_file;
+
+    /* As for selkie_node_join, which selkie_uv_start then calls. NULL: the program calls it, for example after it has
+     * set its tags; until then, other members can join this node. */
+    const char *seeds;
+
+    /* The file of the key-value store (selkie/kv.h), which needs kv_size in `node`. NULL: none. selkie_uv_start loads
+     * or creates it, and a background thread writes it. It gets mode 0600, and its directory must be writable, for
+     * PATH.lock and PATH.new. The start fails if another node uses the file (UV_EBUSY), if it is not the file of a
+     * store (UV_EINVAL), or if a later version wrote it (UV_ENOTSUP). A damaged file is loaded up to the damage, and
+     * kept as PATH.damaged. A file of version 0.3 is kept as PATH.v1, and a file older than 30 days as PATH.stale. A
+     * file with another cluster name or key is not loaded, and kept as PATH.aside: see selkie_node_kv_set_aside. If
+     * such a name is taken, it gets a number. */
+    const char *kv_path;
+
+    /* A file from `selkie credential new`, instead of the credential in `node`. It is read once. With either, a member
+     * of a group that has no name is called LABEL.GROUP, with the first label of the host name. NULL: none. */
+    const char *credential_file;
+
+    /* The file that keeps revocations across restarts, instead of those in `node`. selkie_uv_start reads it if it
+     * exists. New revocations are appended, and the loop waits until they are on disk. A failed write is logged once and
+     * retried. host.revoked is called too, once for each, but its result is not used. NULL: none. */
+    const char *revocations_path;
+};
+
+/* Prepares a handle. After success selkie_uv_close is required, even if selkie_uv_start fails. UV_ENOMEM, UV_EMFILE. */
+SELKIE_API int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) SELKIE_CHECK;
+
+/* Opens the socket, creates the node and starts to join. On failure nothing has changed, and the
+ * call can be repeated with other options. UV_EACCES: others can reach the address, and there is no key. */
+SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *options) SELKIE_CHECK;
+
+/* Returns the error message of the last selkie_uv_start, which names the option, or of the last
+ * selkie_uv_kv_merge. Valid until the next such call. */
+SELKIE_API const char *selkie_uv_errmsg(const selkie_uv *handle);
+
+/* Tells apart failures of selkie_uv_start that return the same libuv error, such as UV_EACCES. Later versions may add
+ * values: treat an unknown value like SELKIE_UV_CAUSE_OTHER. */
+enum selkie_uv_cause {
+    SELKIE_UV_CAUSE_OTHER,      /* none of the following, or no failure */
+    SELKIE_UV_CAUSE_INSECURE,   /* the node would accept plaintext from a network that is not declared trusted */
+    SELKIE_UV_CAUSE_BIND,       /* the operating system refused to open or bind the socket */
+    SELKIE_UV_CAUSE_KEY_FILE,   /* the key file cannot be read, or is not valid */
+    SELKIE_UV_CAUSE_KV_FILE,    /* the file of the key-value store cannot be used */
+    SELKIE_UV_CAUSE_CREDENTIAL, /* the credential is not valid, or its file or revocations_path cannot be read */
+    SELKIE_UV_CAUSE_NOT_ALLOWED /* the options exceed the name or the rights of the credential */
+};
+
+/* Returns the cause of the failure of the last selkie_uv_start. */
+SELKIE_API enum selkie_uv_cause selkie_uv_start_cause(const selkie_uv *handle);
+
+/* Returns the address and port that the node listens on. The handle must be started. */
+SELKIE_API struct selkie_inet selkie_uv_bound(const selkie_uv *handle);
+
+/* Resolves a seed of the form find:NAME, in reply to the call of host.resolve with this `lookup`. `hosts` lists names
+ * and addresses, with or without a port, separated by commas or white space. */
+SELKIE_API void selkie_uv_resolved(selkie_uv *handle, uint32_t lookup, const char *hosts);
+
+/* Returns how often the snapshot could not be written. */
+SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
+
+/* Returns 1 while the snapshot is being written, and otherwise the result of the last write: 0 or a libuv error.
+ * UV_EEXIST: the file at snapshot_path is not a snapshot. */
+SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
+
+/* Returns 0, or the libuv error because of which the file at revocations_path lacks a revocation. If the file was
+ * deleted or replaced, this first appends what it lacks, as the handle does every 5 seconds and when it closes. */
+SELKIE_API int selkie_uv_revocations_status(const selkie_uv *handle);
+
+/* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
+ * file stays locked until the child has ended, too. */
+SELKIE_API int selkie_uv_kv_lock_fd(const selkie_uv *handle);
+
+/* Merges a store's file, such as PATH.aside, into the running store, whatever its cluster is: see selkie_node_kv_merge.
+ * It blocks the loop while it reads the file. Returns 0, or a libuv error with a message in selkie_uv_errmsg. */
+SELKIE_API int selkie_uv_kv_merge(selkie_uv *handle, const char *path) SELKIE_CHECK;
+
+/* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may
+ * be NULL, runs after the last snapshot and the last changes of the key-value store have been written. Pending DNS
+ * lookups delay neither the loop nor the program's exit. */
+SELKIE_API void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed);
+
+#ifdef __cplusplus
+}
+#endif
+#endif
