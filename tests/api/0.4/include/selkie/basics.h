@@ -114,7 +114,7 @@ SELKIE_API void selkie_init_(void *object, size_t struct_size);
 
 /* Called when an assertion inside the library fails, which no input and no wrong call can cause. The default prints
  * `what` and aborts. Define a function with this name to replace it; freestanding programs have to. It must not
- * return. */
+ * return. A DLL keeps the default. */
 SELKIE_API void selkie_panic(const char *what);
 
 #ifdef __cplusplus

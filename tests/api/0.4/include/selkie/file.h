@@ -11,9 +11,9 @@ extern "C" {
 #endif
 
 /* Replaces the contents of a file, or creates a file that only its owner can read. After a power failure the file has
- * the old or the new contents. It keeps its owner and access rights, and a symbolic link keeps its target. Returns 0 or a libuv
- * error: uv_strerror. After an error the file has its old contents, or, if only the fsync of its directory failed, new
- * contents that a power failure may undo. Several threads and processes may replace one file at the same time.
+ * the old or the new contents. It keeps its owner and access rights, and a symbolic link keeps its target. Returns 0 or
+ * a libuv error: uv_strerror. After an error the file has its old contents, or, if only the fsync of its directory
+ * failed, new contents that a power failure may undo. Several threads and processes may replace one file at once.
  *
  * The new contents first go to a temporary file with the suffix ".new", which is then renamed. Some files cannot be
  * replaced atomically, for example one that is mounted into a container by itself, or has several names (hard links).
