@@ -147,6 +147,7 @@ int main(int argc, char **argv) {
     signals_record_inherited();
     guard_record_command_line(argv);
 #endif
+    other_program_record_start(argv[0]);
     standard_streams_prepare();
     return standard_streams_finish(run(argc, argv));
 }

@@ -1,31 +1,37 @@
-#define _GNU_SOURCE /* fgetpwent */
-
 #include "agent/api/audit.h"
 
 #include "agent/api/respond.h"
 
-#include <pwd.h>
 #include <stdio.h>
+#include <string.h>
 
-enum { USER_SIZE = 128, ACTION_SIZE = 640, SUMMARY_MS = 60000 };
+enum { USER_SIZE = 128, PASSWD_LINE_SIZE = 4096, ACTION_SIZE = 640, SUMMARY_MS = 60000 };
+
+/* A line of /etc/passwd begins with NAME:PASSWORD:UID: */
+static bool is_line_of_user(const char *line, uid_t uid) {
+    char field[sizeof ":18446744073709551615:"];
+    const int length = snprintf(field, sizeof field, ":%lu:", (unsigned long)uid);
+    const char *name_end = strchr(line, ':');
+    const char *password_end = name_end != NULL ? strchr(name_end + 1, ':') : NULL;
+    return line[0] != '#' && password_end != NULL && strncmp(password_end, field, (size_t)length) == 0;
+}
 
 /* getpwuid may ask a directory server, and the event loop must not wait for that. */
 static void describe_user(char text[USER_SIZE], uid_t uid) {
+    char line[PASSWD_LINE_SIZE];
     snprintf(text, USER_SIZE, "uid %lu", (unsigned long)uid);
-#ifdef __linux__
     FILE *file = fopen("/etc/passwd", "re");
     if (file == NULL) {
         return;
     }
-    const struct passwd *user = fgetpwent(file);
-    while (user != NULL && user->pw_uid != uid) {
-        user = fgetpwent(file);
-    }
-    if (user != NULL) {
-        snprintf(text, USER_SIZE, "uid %lu (%.64s)", (unsigned long)uid, user->pw_name);
+    while (fgets(line, sizeof line, file) != NULL) {
+        if (is_line_of_user(line, uid)) {
+            line[strcspn(line, ":")] = '\0';
+            snprintf(text, USER_SIZE, "uid %lu (%.64s)", (unsigned long)uid, line);
+            break;
+        }
     }
     (void)fclose(file);
-#endif
 }
 
 struct client_socket *client_socket_of(const struct http_request *request) {

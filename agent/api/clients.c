@@ -238,7 +238,7 @@ static bool is_view_query(const struct agent *agent, const json_t *body) {
     const bool has_no_payload = json_string_length(json_object_get(body, "payload")) == 0;
     const bool has_tags = json_array_size(json_object_get(body, "tags")) > 0;
     return strcmp(json_text_of(body, "name"), "selkie:view") == 0 && (is_about_self || has_no_payload) && !has_tags &&
-           timeout_s > 0 && timeout_s <= QUERY_TIMEOUT_S;
+           timeout_s > 0 && timeout_s <= (double)QUERY_TIMEOUT_S;
 }
 
 bool clients_admit_query(struct http_request *request, const json_t *body) {

@@ -6,6 +6,7 @@
 #include "agent/client/credential_view.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
+#include "cli/platform/sockets.h"
 #include "cli/text_file.h"
 #include "selkie/file.h"
 #include "selkie/schedule.h"
@@ -195,7 +196,7 @@ static uid_t find_agent_user(const struct installation *install) {
     uid_t uid = 0;
     const int agent = control_socket_connect(install->options->socket, &no_agent, &ignored);
     if (agent >= 0) {
-        uid = control_socket_peer_uid(agent, &uid) ? uid : 0;
+        uid = socket_peer_uid(agent, &uid) ? uid : 0;
         close(agent);
     } else if (strncmp(install->path, PACKAGED_SETTINGS, strlen(PACKAGED_SETTINGS)) == 0) {
         const struct passwd *user = getpwnam(PACKAGED_USER);

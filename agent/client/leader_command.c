@@ -5,14 +5,15 @@
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/error.h"
+#include "cli/platform/processes.h"
 #include "selkie/schedule.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -24,60 +25,6 @@
 #define TERM_MARGIN_US SELKIE_MS(1100)
 #define KILL_MARGIN_US SELKIE_MS(500)
 #define SELF_KILL_MARGIN_US SELKIE_MS(100) /* the supervisor has not run, so the kernel kills it and the command */
-
-/* ---- The kill timer ----
- *
- * A timer with which the kernel kills this process, even if it is stopped. Its command dies with it. Linux only. */
-
-struct kill_timer {
-#ifdef __linux__
-    timer_t timer;
-#else
-    int unused;
-#endif
-};
-
-#ifdef __linux__
-
-#include <errno.h>
-#include <signal.h>
-#include <string.h>
-
-static bool kill_timer_init(struct kill_timer *timer, struct error *error) {
-    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
-    if (timer_create(CLOCK_BOOTTIME, &event, &timer->timer) != 0) {
-        return error_set(error, "cannot supervise a command: %s", strerror(errno));
-    }
-    return true;
-}
-
-static void kill_timer_free(struct kill_timer *timer) {
-    (void)timer_delete(timer->timer);
-}
-
-/* `deadline_us` is a time of selkie_clock_with_sleep_us. 0: never. */
-static void kill_timer_set(const struct kill_timer *timer, uint64_t deadline_us) {
-    const struct itimerspec time = {
-        .it_value = {.tv_sec = (time_t)(deadline_us / 1000000), .tv_nsec = (long)(deadline_us % 1000000 * 1000)}};
-    (void)timer_settime(timer->timer, TIMER_ABSTIME, &time, NULL);
-}
-
-#else
-
-bool kill_timer_init(struct kill_timer *timer, struct error *error) {
-    (void)timer;
-    return error_set(error, "--leader is only supported on Linux");
-}
-
-void kill_timer_free(struct kill_timer *timer) {
-    (void)timer;
-}
-
-void kill_timer_set(const struct kill_timer *timer, uint64_t deadline_us) {
-    (void)timer, (void)deadline_us;
-}
-
-#endif
 
 /* ---- The supervisor ---- */
 
@@ -92,7 +39,6 @@ struct leader {
     bool is_exiting; /* a signal has asked the supervisor to exit */
     bool has_result; /* the supervisor exits as its command did */
     struct wrapper command;
-    struct kill_timer kill_timer;
     uint64_t term;        /* in which the command runs; 0 unless there is a command */
     uint64_t lease_ends;  /* of that term */
     bool is_lease_final;  /* the command was stopped for lack of a renewal, so a late renewal must not keep it alive */
@@ -119,12 +65,12 @@ static void report_problem(struct leader *leader, const struct error *problem) {
 static void extend_lease(struct leader *leader, uint64_t lease_ends) {
     if (lease_ends > leader->lease_ends && !leader->is_lease_final) {
         leader->lease_ends = lease_ends;
-        kill_timer_set(&leader->kill_timer, lease_ends - SELF_KILL_MARGIN_US);
+        kill_timer_set(lease_ends - SELF_KILL_MARGIN_US);
     }
 }
 
 static void forget_term(struct leader *leader, enum state next) {
-    kill_timer_set(&leader->kill_timer, 0);
+    kill_timer_set(0);
     leader->term = leader->lease_ends = 0;
     leader->is_lease_final = false;
     leader->state = next;
@@ -339,6 +285,16 @@ static int supervise(struct leader *leader, struct error *error) {
     return wrapper_exit_status(&leader->command);
 }
 
+/* Without the timer, the command of a frozen supervisor would outlive its lease. */
+static bool init_kill_timer(struct error *error) {
+    const int why = kill_timer_init();
+    if (why == ENOSYS) {
+        return error_set(error,
+                         "--leader needs Linux: this system cannot guarantee that the command ends with its lease");
+    }
+    return why == 0 || error_set(error, "cannot supervise a command: %s", strerror(why));
+}
+
 int leader_command_run(const struct client_options *options, const char *election, const struct arguments *arguments,
                        struct error *error) {
     struct leader leader = {.options = options, .election = election, .arguments = arguments, .request = -1};
@@ -351,10 +307,5 @@ int leader_command_run(const struct client_options *options, const char *electio
         return EXIT_FAILURE;
     }
     leader.id = leader.id >> 11 | 1;
-    if (!kill_timer_init(&leader.kill_timer, error)) {
-        return EXIT_FAILURE;
-    }
-    int code = supervise(&leader, error);
-    kill_timer_free(&leader.kill_timer);
-    return code;
+    return init_kill_timer(error) ? supervise(&leader, error) : EXIT_FAILURE;
 }

@@ -4,6 +4,7 @@
 #include "agent/commands.h"
 #include "agent/settings/key_file.h"
 #include "cli/human.h"
+#include "cli/platform/processes.h"
 #include "selkie/schedule.h"
 #include "selkie/selkie.h"
 
@@ -41,10 +42,6 @@ struct demo_agents {
     struct demo_agent agents[DEMO_AGENT_COUNT];
 };
 
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
-
 #define START_SECONDS 20
 #define START_POLL_MS 10
 
@@ -77,9 +74,7 @@ static _Noreturn void execute(const struct demo_agents *demo, const struct demo_
     char key[128], log[128];
     path_of(demo, key, sizeof key, "cluster", ".key");
     path_of(demo, log, sizeof log, agent->name, ".log");
-#ifdef __linux__
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* no agent is left if the demo is killed */
-#endif
+    process_die_with_parent(); /* on Linux, no agent is left even after SIGKILL for the demo */
     int file = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
     if (getppid() != parent || file < 0 || dup2(file, STDOUT_FILENO) < 0 || dup2(file, STDERR_FILENO) < 0) {
         _exit(1);

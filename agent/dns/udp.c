@@ -2,6 +2,7 @@
 #include "agent/dns/udp.h"
 
 #include "cli/memory.h"
+#include "cli/platform/sockets.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -27,36 +28,10 @@ struct datagram {
 
 /* ---- The destination address of a query ---- */
 
-/* For IPv4, systems have one of two options. */
-#ifdef IP_PKTINFO
-
-enum { DESTINATION_OPTION = IP_PKTINFO };
-
-static struct in_addr read_asked_v4(unsigned char *data) {
-    struct in_pktinfo info;
-    memcpy(&info, data, sizeof info);
-    info.ipi_spec_dst = info.ipi_addr;
-    info.ipi_ifindex = 0;
-    memcpy(data, &info, sizeof info);
-    return info.ipi_addr;
-}
-
-#else /* FreeBSD: the same bytes set the source address of a response */
-
-enum { DESTINATION_OPTION = IP_RECVDSTADDR };
-
-static struct in_addr read_asked_v4(const unsigned char *data) {
-    struct in_addr address;
-    memcpy(&address, data, sizeof address);
-    return address;
-}
-
-#endif
-
 static void enable_destination_address(int socket, const struct selkie_inet *at) {
     static const int yes = 1;
     if (selkie_inet_is_v4(at)) {
-        (void)setsockopt(socket, IPPROTO_IP, DESTINATION_OPTION, &yes, sizeof yes);
+        socket_enable_destination_v4(socket);
     } else {
         (void)setsockopt(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, &yes, sizeof yes);
     }
@@ -69,8 +44,8 @@ static void read_asked(struct msghdr *message, struct selkie_inet *asked) {
     if (control == NULL) {
         return;
     }
-    if (control->cmsg_level == IPPROTO_IP && control->cmsg_type == DESTINATION_OPTION) {
-        struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = read_asked_v4(CMSG_DATA(control))};
+    struct sockaddr_in address = {.sin_family = AF_INET};
+    if (socket_read_destination_v4(control, &address.sin_addr)) {
         (void)!selkie_inet_from_sockaddr(asked, (const struct sockaddr *)&address, sizeof address);
     } else if (control->cmsg_level == IPPROTO_IPV6 && control->cmsg_type == IPV6_PKTINFO) {
         struct in6_pktinfo info;

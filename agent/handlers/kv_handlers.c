@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
+#include "cli/platform/processes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -128,6 +129,11 @@ static struct kv_handler *new_kv_handler(struct agent *agent, const char *text) 
     kv_feed_open(agent, &handler->feed);
     (void)uv_timer_init(&agent->loop, &handler->timer);
     handler->timer.data = handler;
+    if (!process_control_is_complete()) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "on this system, a running kv handler survives if the agent is killed, and can undo the full run of "
+                  "the next start");
+    }
     return handler;
 }
 

@@ -1,6 +1,4 @@
-#define _GNU_SOURCE      /* struct ucred */
-#define _DARWIN_C_SOURCE /* getpeereid */
-
+#define _DEFAULT_SOURCE /* lchown */
 #include "agent/http/control_socket.h"
 
 #include "agent/base/systemd.h"
@@ -195,19 +193,6 @@ int control_socket_open_for_clients(const char *path, const char *group, struct 
     (void)unlink(path);
     close(file);
     return -1;
-}
-
-bool control_socket_peer_uid(int client, uid_t *uid) {
-#ifdef __linux__
-    struct ucred peer = {.uid = 0};
-    socklen_t size = sizeof peer;
-    const bool is_known = getsockopt(client, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
-    *uid = peer.uid;
-    return is_known;
-#else
-    gid_t gid;
-    return getpeereid(client, uid, &gid) == 0;
-#endif
 }
 
 /* ---- Connecting ---- */

@@ -4,6 +4,7 @@
 #define SELKIE_AGENT_HTTP_CONTROL_SOCKET_H
 
 #include "cli/error.h"
+#include "cli/platform/sockets.h"
 
 #include <sys/types.h>
 #include <sys/un.h>
@@ -11,7 +12,7 @@
 #define SOCKET_PATH_SIZE (sizeof((struct sockaddr_un *)0)->sun_path)
 
 #define SOCKET_GROUP "selkie"
-#define SOCKET_OF_SYSTEM "/run/selkie/agent.sock"
+#define SOCKET_OF_SYSTEM PLATFORM_RUN_DIRECTORY "/selkie/agent.sock"
 
 /* The default socket path for the agent of this user. Root uses the system's path. */
 void control_socket_default(char path[SOCKET_PATH_SIZE]);
@@ -24,9 +25,6 @@ int control_socket_open_for_clients(const char *path, const char *group, struct 
 
 /* Looks up the name or number of a group. "" yields -1, which chown ignores. */
 bool control_socket_find_group(const char *group, gid_t *gid, struct error *error);
-
-/* Gets the user at the other end of an accepted connection. */
-bool control_socket_peer_uid(int client, uid_t *uid);
 
 /* Connects to an agent. An empty path means the agent of this user, or else the system's agent. Returns -1 on error,
  * and sets *no_agent if the reason is that no agent is running. */

@@ -7,9 +7,8 @@
 #include "agent/http/parser.h"
 #include "agent/http/target.h"
 #include "base/minmax.h"
+#include "cli/platform/sockets.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,19 +60,9 @@ static uint64_t evictable_idle_ms(struct http_connection *connection) {
 
 /* Returns true if nobody reads the response. Over TCP only writing shows that. */
 static bool is_gone(const struct http_connection *connection) {
-    struct pollfd client = {.fd = -1};
+    struct pollfd client = {.fd = -1, .events = POLLOUT}; /* macOS reports nothing without an event to wait for */
     return uv_fileno((const uv_handle_t *)&connection->client.stream, &client.fd) != 0 ||
            (poll(&client, 1, 0) > 0 && (client.revents & (POLLHUP | POLLERR)) != 0);
-}
-
-/* The kernel buffers megabytes for a TCP client that has stalled or vanished, and only the kernel can tell. */
-static void limit_unacknowledged_time(int client) {
-#ifdef TCP_USER_TIMEOUT
-    static const unsigned timeout_ms = RESPONSE_MS;
-    (void)setsockopt(client, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
-#else
-    (void)client;
-#endif
 }
 
 /* ---- Closing ---- */
@@ -445,9 +434,9 @@ static void open_connection(struct http_server *server, int client) {
         return;
     }
     if (server->is_tcp) {
-        limit_unacknowledged_time(client);
+        socket_expose_stalls(client, RESPONSE_MS);
     } else {
-        connection->request.has_uid = control_socket_peer_uid(client, &connection->request.uid);
+        connection->request.has_uid = socket_peer_uid(client, &connection->request.uid);
     }
     int failed =
         server->is_tcp ? uv_tcp_open(&connection->client.tcp, client) : uv_pipe_open(&connection->client.pipe, client);

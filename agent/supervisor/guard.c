@@ -1,7 +1,7 @@
-#define _GNU_SOURCE /* F_SETSIG */
 #include "agent/supervisor/guard.h"
 
 #include "agent/supervisor/process_tree.h"
+#include "cli/platform/processes.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,24 +16,14 @@
 
 /* ---- Lifelines ---- */
 
-static void arm(int end, pid_t target) {
-#ifdef F_SETSIG
-    (void)fcntl(end, F_SETOWN, target);
-    (void)fcntl(end, F_SETSIG, SIGKILL);
-    (void)fcntl(end, F_SETFL, O_ASYNC);
-#else
-    (void)end, (void)target;
-#endif
-}
-
 int lifeline_open(struct lifeline *lifeline, pid_t target) {
     int error = uv_pipe(lifeline->ends, 0, 0);
     if (error != 0) {
         return -error;
     }
     lifeline->is_open = true;
-    arm(lifeline->ends[0], target);
-    arm(lifeline->ends[1], target);
+    pipe_kill_on_close(lifeline->ends[0], target);
+    pipe_kill_on_close(lifeline->ends[1], target);
     return 0;
 }
 
@@ -54,10 +44,6 @@ void lifeline_close_copy(struct lifeline *lifeline) {
 }
 
 /* ---- The guard ---- */
-
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
 
 enum {
     REPLY_MS = 1000,
@@ -182,9 +168,7 @@ static void rename_guard(void) {
     for (char **word = command_line; word != NULL && *word != NULL; word++) {
         memset(*word, 0, strlen(*word));
     }
-#ifdef __linux__
-    (void)prctl(PR_SET_NAME, "job-guard");
-#endif
+    process_set_name("job-guard");
 }
 
 /* In a shared group the guard keeps the lifeline: it can find the descendants only while the command lives. */

@@ -1,4 +1,4 @@
-/* Finds the children and descendants of processes. Without the /proc of Linux, it finds none. */
+/* Finds the children and descendants of processes. It finds them only on Linux. */
 #ifndef SELKIE_AGENT_SUPERVISOR_PROCESS_TREE_H
 #define SELKIE_AGENT_SUPERVISOR_PROCESS_TREE_H
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-enum { LAST_SIGNAL = 64 };
+enum { LAST_SIGNAL = 128 }; /* FreeBSD has the most */
 
 struct received_signal {
     int number;

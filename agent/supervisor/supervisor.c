@@ -1,6 +1,7 @@
 #include "agent/supervisor/supervisor.h"
 
 #include "base/panic.h"
+#include "cli/platform/processes.h"
 #include "selkie/schedule.h"
 
 #include <errno.h>
@@ -8,9 +9,6 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
 
 #define NEVER UINT64_MAX
 
@@ -39,9 +37,7 @@ static bool adopts_orphans(const struct supervisor *supervisor) {
 }
 
 static void begin_adopting(struct supervisor *supervisor) {
-#ifdef __linux__
-    (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
-#endif
+    process_adopt_orphans();
     supervisor->strangers = process_list_children();
 }
 
@@ -94,7 +90,7 @@ static bool signal_shared_group(const struct supervisor *supervisor, int number)
     struct process_list processes = list_own_children(supervisor);
     bool has_members = supervisor->is_command_alive;
     process_list_add_descendants(&processes);
-    supervisor_signal_command(supervisor, number); /* also without /proc */
+    supervisor_signal_command(supervisor, number); /* also without a process table */
     for (size_t i = 0; i < processes.count; i++) {
         pid_t process = processes.pids[i];
         if (process != supervisor->pid && is_in_our_group(process)) {

@@ -2,19 +2,18 @@
 
 #include "agent/supervisor/executable.h"
 #include "cli/memory.h"
+#include "cli/platform/processes.h"
 #include "selkie/schedule.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
 
 enum { EXIT_SIGNAL = 128 };
 
@@ -66,6 +65,20 @@ static bool check_program(struct wrapper *wrapper, struct error *error) {
     return true;
 }
 
+/* The variable exists because cron mails whatever a job prints. */
+static void warn_if_unprotected(const struct wrapper *wrapper) {
+    const char *silence = getenv("SELKIE_NO_PLATFORM_WARNING");
+    if (process_control_is_complete() || (silence != NULL && *silence != '\0')) {
+        return;
+    }
+    const bool shares_group = wrapper->supervisor.policy.group == GROUP_SHARED;
+    fprintf(stderr,
+            "selkie %s: warning: on this system, %sthe command survives if all selkie processes are killed at once: "
+            "SELKIE_NO_PLATFORM_WARNING=1 hides this warning\n",
+            wrapper->kind == WRAPPER_SERVICE ? "register" : "run",
+            shares_group ? "selkie cannot kill the processes that the command starts, and " : "");
+}
+
 bool wrapper_start(struct wrapper *wrapper, struct error *error) {
     struct supervisor *supervisor = &wrapper->supervisor;
     if (!check_program(wrapper, error)) {
@@ -78,6 +91,7 @@ bool wrapper_start(struct wrapper *wrapper, struct error *error) {
     if (is_in_foreground()) {
         supervisor->policy.group = GROUP_SHARED;
     }
+    warn_if_unprotected(wrapper);
     int why = supervisor_start(supervisor, &(struct launch){.words = wrapper->words});
     if (why != 0) {
         return fail_to_start(wrapper, why, error);
@@ -260,9 +274,7 @@ int wrapper_exit_status(const struct wrapper *wrapper) {
 /* The command's core dump is the one that matters. */
 static void disable_core_dump(void) {
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
-#ifdef __linux__
-    (void)prctl(PR_SET_DUMPABLE, 0); /* a core_pattern with a pipe ignores the limit */
-#endif
+    process_set_undumpable();
 }
 
 void wrapper_die_like_command(const struct wrapper *wrapper) {

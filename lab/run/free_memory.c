@@ -123,9 +123,5 @@ static uint64_t limit_of(int resource) {
 }
 
 uint64_t free_memory_of_a_process(void) {
-    uint64_t limit = limit_of(RLIMIT_DATA);
-#ifdef RLIMIT_AS
-    limit = least(limit, limit_of(RLIMIT_AS));
-#endif
-    return limit;
+    return least(limit_of(RLIMIT_DATA), limit_of(RLIMIT_AS));
 }

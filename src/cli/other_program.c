@@ -1,4 +1,7 @@
+#define _XOPEN_SOURCE 700 /* for realpath */
 #include "cli/other_program.h"
+
+#include "cli/platform/processes.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -16,11 +19,26 @@ static void exec_from_directory(const char *directory, char **argv) {
     }
 }
 
+static const char *started_as = "";
+
+void other_program_record_start(const char *first_argument) {
+    started_as = first_argument != NULL ? first_argument : "";
+}
+
+/* Writes "" if it is unknown. A program that was started without a slash is in PATH, which is searched later. */
+static void find_own_path(char path[PATH_MAX]) {
+    process_own_path(path, PATH_MAX);
+    if (path[0] == '\0' && strchr(started_as, '/') != NULL && realpath(started_as, path) == NULL) {
+        path[0] = '\0';
+    }
+}
+
 int other_program_become(const char *name, char **argv) {
-    char own_path[PATH_MAX] = "", argument[NAME_MAX];
+    char own_path[PATH_MAX], argument[NAME_MAX];
     snprintf(argument, sizeof argument, "%s", name);
     argv[0] = argument;
-    if (readlink("/proc/self/exe", own_path, sizeof own_path - 1) > 0) {
+    find_own_path(own_path);
+    if (own_path[0] != '\0') {
         exec_from_directory(dirname(own_path), argv);
     }
     exec_from_directory(SELKIE_INSTALLED_IN, argv);

@@ -2,6 +2,9 @@
 #ifndef SELKIE_CLI_OTHER_PROGRAM_H
 #define SELKIE_CLI_OTHER_PROGRAM_H
 
+/* Records argv[0], for systems that do not tell a program its own path. */
+void other_program_record_start(const char *first_argument);
+
 /* Executes the named program with these arguments, replacing argv[0]. Searches the running executable's directory, then
  * selkie's installation directory, then PATH. If the program cannot be started, prints a message and returns the exit
  * status. */

@@ -1,0 +1,57 @@
+/* What only Linux can do with processes. processes_portable.c has the fallbacks, and docs/processes.md says what users
+ * lose with them. */
+#ifndef SELKIE_CLI_PLATFORM_PROCESSES_H
+#define SELKIE_CLI_PLATFORM_PROCESSES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/* False with the fallbacks. A command that promises to kill processes must then refuse or warn. */
+bool process_control_is_complete(void);
+
+/* ---- This process. The fallbacks do nothing ---- */
+
+/* Writes the path of the running program, or "". */
+void process_own_path(char *path, size_t size);
+
+/* Sets the name by which `ps` and `killall` know this process. */
+void process_set_name(const char *name);
+
+/* Makes this process the parent of its orphaned descendants. */
+void process_adopt_orphans(void);
+
+/* Makes the kernel kill this process when its parent exits. */
+void process_die_with_parent(void);
+
+/* Prevents a core dump even where RLIMIT_CORE does not. */
+void process_set_undumpable(void);
+
+/* Makes the kernel send SIGKILL to `target`, which is as for kill(2), when the other end of a pipe is closed. Clearing
+ * the status flags of `end` cancels that. */
+void pipe_kill_on_close(int end, pid_t target);
+
+/* ---- The process table. The fallback is empty ---- */
+
+struct process_info {
+    pid_t parent;
+    bool is_stopped;
+    bool is_zombie;
+};
+
+/* False also if the table is that of another PID namespace. */
+bool process_table_is_ours(void);
+
+bool process_table_find(pid_t process, struct process_info *info);
+void process_table_each(void (*visit)(void *context, pid_t process), void *context);
+
+/* ---- A timer with which the kernel kills this process, even if it is stopped ---- */
+
+/* Returns 0 or an errno. The fallback returns ENOSYS. The timer lasts as long as the process. */
+int kill_timer_init(void);
+
+/* `deadline_us` is a time of selkie_clock_with_sleep_us. 0: never. */
+void kill_timer_set(uint64_t deadline_us);
+
+#endif

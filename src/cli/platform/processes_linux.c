@@ -1,0 +1,106 @@
+/* processes.h on Linux. */
+#define _GNU_SOURCE /* F_SETSIG */
+#include "cli/platform/processes.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <time.h>
+#include <unistd.h>
+
+bool process_control_is_complete(void) {
+    return true;
+}
+
+/* ---- This process ---- */
+
+void process_own_path(char *path, size_t size) {
+    const ssize_t length = readlink("/proc/self/exe", path, size - 1);
+    path[length > 0 ? length : 0] = '\0';
+}
+
+void process_set_name(const char *name) {
+    (void)prctl(PR_SET_NAME, name);
+}
+
+void process_adopt_orphans(void) {
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
+}
+
+void process_die_with_parent(void) {
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+}
+
+/* A core_pattern with a pipe ignores the limit. */
+void process_set_undumpable(void) {
+    (void)prctl(PR_SET_DUMPABLE, 0);
+}
+
+void pipe_kill_on_close(int end, pid_t target) {
+    (void)fcntl(end, F_SETOWN, target);
+    (void)fcntl(end, F_SETSIG, SIGKILL);
+    (void)fcntl(end, F_SETFL, O_ASYNC);
+}
+
+/* ---- The process table ---- */
+
+bool process_table_is_ours(void) {
+    char self[sizeof "4294967295"] = "";
+    return readlink("/proc/self", self, sizeof self - 1) > 0 && strtol(self, NULL, 10) == getpid();
+}
+
+/* The format is "PID (NAME) STATE PARENT ...", and the name can contain any character. */
+bool process_table_find(pid_t process, struct process_info *info) {
+    enum { STAT_SIZE = 128 }; /* enough for the fields up to the parent */
+    char path[sizeof "/proc/-2147483648/stat"], text[STAT_SIZE];
+    snprintf(path, sizeof path, "/proc/%d/stat", (int)process);
+    FILE *file = fopen(path, "r");
+    if (file == NULL) {
+        return false;
+    }
+    text[fread(text, 1, sizeof text - 1, file)] = '\0';
+    (void)fclose(file);
+    const char *name_end = strrchr(text, ')');
+    if (name_end == NULL || strlen(name_end) < strlen(") S 1")) {
+        return false;
+    }
+    const char state = name_end[2];
+    *info = (struct process_info){.parent = (pid_t)strtol(name_end + 3, NULL, 10),
+                                  .is_stopped = state == 'T' || state == 't',
+                                  .is_zombie = state == 'Z'};
+    return true;
+}
+
+void process_table_each(void (*visit)(void *context, pid_t process), void *context) {
+    DIR *processes = opendir("/proc");
+    if (processes == NULL) {
+        return;
+    }
+    for (const struct dirent *entry; (entry = readdir(processes)) != NULL;) {
+        const pid_t process = (pid_t)strtol(entry->d_name, NULL, 10);
+        if (process > 0) {
+            visit(context, process);
+        }
+    }
+    (void)closedir(processes);
+}
+
+/* ---- The kill timer ---- */
+
+static timer_t kill_timer;
+
+int kill_timer_init(void) {
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+    return timer_create(CLOCK_BOOTTIME, &event, &kill_timer) == 0 ? 0 : errno;
+}
+
+void kill_timer_set(uint64_t deadline_us) {
+    const struct itimerspec time = {
+        .it_value = {.tv_sec = (time_t)(deadline_us / 1000000), .tv_nsec = (long)(deadline_us % 1000000 * 1000)}};
+    (void)timer_settime(kill_timer, TIMER_ABSTIME, &time, NULL);
+}
