@@ -39,6 +39,12 @@ def build_library(build: pathlib.Path) -> None:
             sys.exit("selkie: the C library cannot be built: see the errors above")
 
 
+def dependency_directories(build: pathlib.Path) -> list[str]:
+    """Where CMake has found libuv and libsodium. Linkers do not search the directories of Homebrew or the ports."""
+    paths = re.findall(r"^(?:UV|SODIUM)_LIBRARY:\w+=(.+)$", (build / "CMakeCache.txt").read_text(), re.M)
+    return [os.path.dirname(path) for path in paths]
+
+
 class BuildWithLibrary(build_ext):
     def run(self) -> None:
         if not pathlib.Path(sysconfig.get_path("include"), "Python.h").is_file():
@@ -49,6 +55,7 @@ class BuildWithLibrary(build_ext):
             build_library(build)
         for extension in self.extensions:
             extension.extra_objects = [str(build / "src" / f"lib{name}.a") for name in LIBRARIES]
+            extension.library_dirs = dependency_directories(build)
             extension.depends = extension.extra_objects  # so that a second build links the new library
         super().run()
 

@@ -51,7 +51,9 @@ function(selkie_freestanding target)
         selkie_compiler(compiler)
         execute_process(COMMAND ${compiler} -print-file-name=include
             OUTPUT_VARIABLE own_headers OUTPUT_STRIP_TRAILING_WHITESPACE)
-        target_compile_options(${target} PRIVATE -nostdinc -isystem ${own_headers})
+        if(EXISTS ${own_headers}/stddef.h) # on FreeBSD they belong to the system
+            target_compile_options(${target} PRIVATE -nostdinc -isystem ${own_headers})
+        endif()
     endif()
 endfunction()
 

@@ -14,6 +14,8 @@ int memcmp(const void *a, const void *b, size_t size);
 
 /* A freestanding compiler does not know these functions. As built-ins, those for a few bytes need no call. */
 #if defined(__GNUC__)
+#undef memcpy /* the string.h of macOS has macros */
+#undef memset
 #define memcpy(to, from, size) __builtin_memcpy((to), (from), (size))
 #define memset(to, byte, size) __builtin_memset((to), (byte), (size))
 #define memcmp(a, b, size) __builtin_memcmp((a), (b), (size))
