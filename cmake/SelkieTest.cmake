@@ -2,12 +2,13 @@
 
 # scripts/test runs each of these, except `manual`.
 set(selkie_sets check test network consul containers upgrades packages install docs sanitizers
-    clang fuzz swarm large manual)
+    clang fuzz swarm large platforms portable manual)
 
 # The programs that the tests of a set run, so that a phase builds nothing else.
 add_custom_target(set_check)
 add_custom_target(set_test)
 add_custom_target(set_sanitizers)
+add_custom_target(set_portable)
 foreach(target product selkie_sim_program manual_pages)
     if(TARGET ${target} AND NOT SELKIE_TEST_PREFIX STREQUAL "tsan/")
         add_dependencies(set_check ${target})
@@ -15,6 +16,11 @@ foreach(target product selkie_sim_program manual_pages)
     endif()
 endforeach()
 add_dependencies(set_test set_check)
+foreach(target selkie_program keyed_node member)
+    if(TARGET ${target})
+        add_dependencies(set_portable ${target})
+    endif()
+endforeach()
 
 # selkie_test_set(<set> <seconds> <pattern>...): tests whose <preset>/<directory>/<name> matches one of the patterns
 # belong to the set, and fail after so many seconds. The first match decides; tests/sets.cmake has all patterns.

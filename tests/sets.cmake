@@ -22,6 +22,7 @@ selkie_test_set(containers 1800 "release/(discovery|systemd)/.*")
 selkie_test_set(upgrades 1800 release/upgrade/with_.*)
 selkie_test_set(packages 3600 "release/(packages|static)/.*")
 selkie_test_set(test 600 release/install/make)
+selkie_test_set(platforms 1800 release/platforms/.*)
 selkie_test_set(docs 900 release/site/.*)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
@@ -34,6 +35,12 @@ list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
 selkie_test_set(manual 7200 ".*/(${large}|convergence/large_.*)") # too slow in other builds, or in any
+
+# The fallbacks of other systems, on Linux. `run --leader` refuses there, as agent/test_leader_command checks. The
+# completions and manual pages are the same in all builds, and need the lab.
+selkie_test_set(manual 900 "portable/agent/test_(supervised_failover|completions|pages)")
+selkie_test_set(portable 900 "portable/(agent|thread|uv)/.*")
+selkie_test_set(manual 900 portable/.*)
 
 # ---- make check and make test ----
 

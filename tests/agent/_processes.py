@@ -76,6 +76,18 @@ def ignore_nothing():
         signal.signal(number, signal.SIG_DFL)
 
 
+def needs_linux(*, in_terminal=False, except_for=""):
+    """In the portable build, the test checks instead that selkie warns. `except_for`: a user that needs no Linux."""
+
+    def decorate(test):
+        def portable_test(self):
+            return test(self) if type(self).__name__ == except_for else self.check_warning(in_terminal)
+
+        return portable_test if _selkie.PORTABLE else test
+
+    return decorate
+
+
 class Command:
     """What holds for every command. `self.parent` is the selkie process that runs it."""
 
@@ -153,16 +165,19 @@ class Command:
         until(lambda: name_of(command) == "sleep" and process_state(command) == "S")
         self.assertEqual(sorted(os.listdir(f"/proc/{command}/fd")), list("012"))
 
+    @needs_linux(except_for="Register")
     def test_sigkill_by_pid_kills_the_children_of_the_command(self):
         child = self.start(PARENT)
         self.parent.kill()
         until_gone(child)
 
+    @needs_linux()
     def test_sigkill_by_name_kills_the_children_of_the_command(self):
         child = self.start(PARENT)
         kill_together([pid for pid in self.selkie_processes() if name_of(pid) == name_of(self.parent.pid)])
         until_gone(child)
 
+    @needs_linux()
     def test_sigkill_for_all_selkie_processes_kills_a_command_that_has_dropped_its_privileges(self):
         self.require(*AS_NOBODY.split())
         command = self.start(NOBODY_SLEEPER)
@@ -195,6 +210,7 @@ class OwnGroup:
         self.status()
         self.assertEqual(self.log()[1:], ["flushed"])
 
+    @needs_linux()
     def test_sigkill_for_all_selkie_processes_kills_the_group(self):
         child = self.start(PARENT)
         kill_together(self.selkie_processes())
@@ -223,11 +239,21 @@ class Wrapper(Command):
             self.start_agent()
         self.name = self.unused_names.pop()
 
-    def start_in_terminal(self, text):
+    def start_in_terminal(self, text, **options):
         self.terminal, device = pty.openpty()
         self.addCleanup(os.close, self.terminal)
         self.addCleanup(os.close, device)
-        return self.start(text, before=("setsid", "--ctty"), stdin=device, process_group=None)
+        return self.start(text, before=("setsid", "--ctty"), stdin=device, process_group=None, **options)
+
+    def check_warning(self, in_terminal):
+        start = self.start_in_terminal if in_terminal else self.start
+        command = start(SLEEPER, stderr=subprocess.PIPE, env={**os.environ, "SELKIE_NO_PLATFORM_WARNING": ""})
+        shares_group = os.getpgid(command) != command
+        self.parent.kill()
+        until_gone(command)  # the guard still kills the command itself
+        warning = self.parent.stderr.read().decode()
+        self.assertRegex(warning, f"^selkie {self.arguments([])[0]}: warning: on this system, .* killed at once: .*\n$")
+        self.assertEqual("cannot kill the processes that the command starts" in warning, shares_group)
 
     def until_reported(self, *numbers):
         until(lambda: len(self.log()) > len(numbers))
@@ -317,6 +343,7 @@ class Wrapper(Command):
         os.write(self.terminal, b"\x03")
         self.assertEqual(self.status(), -signal.SIGINT)
 
+    @needs_linux(in_terminal=True)
     def test_sigkill_in_a_terminal_kills_the_children_of_the_command(self):
         child = self.start_in_terminal(f"trap '' HUP; {PARENT}")
         self.parent.kill()
@@ -334,7 +361,7 @@ class Wrapper(Command):
     def test_the_guard_has_another_name_and_signals_are_forwarded_without_it(self):
         self.start(SLEEPER)
         _, guard = self.selkie_processes()
-        self.assertEqual(name_of(guard), "job-guard")
+        self.assertEqual(name_of(guard), "selkie" if _selkie.PORTABLE else "job-guard")
         self.assertEqual(pathlib.Path(f"/proc/{guard}/cmdline").read_bytes().strip(b"\0"), b"")
         os.kill(guard, signal.SIGKILL)
         self.parent.terminate()
@@ -352,11 +379,13 @@ class Service(Wrapper, OwnGroup):
         self.status()
         until_gone(child)
 
+    @needs_linux(in_terminal=True)
     def test_the_group_ends_with_the_command_in_a_terminal(self):
         child = self.start_in_terminal("trap '' HUP; sleep 1000 & echo $! >>log; read line")
         os.write(self.terminal, b"\n")
         self.assertEqual((self.status(), process_state(child)), (0, "Z"))
 
+    @needs_linux(in_terminal=True)
     def test_the_server_of_a_start_script_has_time_to_stop_in_a_terminal(self):
         self.start_in_terminal(f"{self.script(SERVER)}; true")
         self.parent.terminate()
@@ -398,6 +427,7 @@ class Job(Wrapper, unittest.TestCase):
         last = until_state(self.agent, self.name, "failed")["last"]
         self.assertEqual((last["signal"], last["exit_status"]), (signal.SIGTERM, 128 + signal.SIGTERM))
 
+    @needs_linux()
     def test_the_wrapper_follows_a_stopped_command(self):
         command = self.start(SLEEPER)
         for number, continued in ((signal.SIGSTOP, self.parent.pid), (signal.SIGTTIN, command)):
@@ -415,6 +445,7 @@ class Job(Wrapper, unittest.TestCase):
         self.start(f"exec >&-; {SLEEPER}", stdout=subprocess.PIPE)
         self.assertEqual(self.parent.stdout.read(), b"")
 
+    @needs_linux()
     def test_sigkill_kills_descendants_in_other_groups_and_the_run_is_lost(self):
         descendant = self.start(f"setsid {self.script(PARENT)}; true")
         self.parent.kill()
@@ -424,7 +455,8 @@ class Job(Wrapper, unittest.TestCase):
     def test_a_process_that_cannot_be_killed_still_counts_as_running(self):
         without_kill = ("setpriv", "--bounding-set", "-kill")
         self.require(*without_kill, *AS_NOBODY.split())
-        for text in (NOBODY_SLEEPER, f"({NOBODY_SLEEPER}); true"):
+        descendants = [] if _selkie.PORTABLE else [f"({NOBODY_SLEEPER}); true"]  # only Linux finds them
+        for text in (NOBODY_SLEEPER, *descendants):
             survivor = self.start(text, before=without_kill)
             self.parent.kill()
             self.assertEqual(self.agent.run("run", "--one", self.name, "--no-overlap", "echo", "x")[:2], (1, ""))
@@ -451,12 +483,19 @@ class Handler(Command, OwnGroup, unittest.TestCase):
 
     term_status = term_status_as_process_1 = 0
     child_count = 1
+    log_level = "error"
 
     def arguments(self, words):
         handler = " ".join(map(str, words))
-        flags = ("--bind", "127.0.0.1:0", "--socket", self.folder / "socket", "--log-level", "error")
+        flags = ("--bind", "127.0.0.1:0", "--socket", self.folder / "socket", "--log-level", self.log_level)
         seed = self.agents.start(program=self.program)
         return "agent", *flags, "--join", seed.address, "--handler-timeout", "1h", "--on", f"kv={handler}"
+
+    def check_warning(self, _):
+        self.log_level = "warning"
+        self.start(SLEEPER, stderr=subprocess.PIPE)
+        self.parent.terminate()
+        self.assertIn(b"a running kv handler survives if the agent is killed", self.parent.stderr.read())
 
     def test_no_signal_is_ignored_or_blocked(self):
         self.assertEqual(self.signal_settings(), [0, 0])

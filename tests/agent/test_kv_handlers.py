@@ -74,7 +74,9 @@ class Handlers(unittest.TestCase):
         self.assertTrue(is_running(self.handler))
         agent.signal(signal.SIGKILL)
         agent.exit_code()
-        until(lambda: not is_running(self.handler))
+        self.assertEqual("a running kv handler survives" in agent.text(), _agents._selkie.PORTABLE)
+        if not _agents._selkie.PORTABLE:
+            until(lambda: not is_running(self.handler))
         self.assertTrue(is_running(daemon))
 
     def test_the_example_of_the_manual_keeps_its_list(self):

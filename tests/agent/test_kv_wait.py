@@ -85,7 +85,7 @@ class Unsynced(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("is not confirmed: the agent is still catching up", err)
 
-    @unittest.skipUnless(_selkie.QUICK, "libfaketime does not work with sanitizers")
+    @unittest.skipUnless(_selkie.QUICK or _selkie.PORTABLE, "libfaketime does not work with sanitizers")
     def test_a_write_that_lost_to_a_value_from_the_future_fails_and_wins_when_it_is_repeated(self):
         clock = _clock.Clock(self.agents.folder / "clock")
         clock.set_error(_clock.HOUR)

@@ -107,5 +107,17 @@ class DelayedAnswers(unittest.TestCase):
         self.assertEqual([report["term"] for report in reports[:3]], [0, 0, 0])
 
 
+class Portable(unittest.TestCase):
+    def test_without_linux_the_command_is_refused(self):
+        agent = self.enterContext(_agents.Agents()).start("--election", "db quorum=1 supervised")
+        refusal = "selkie run: --leader needs Linux: this system cannot guarantee that the command ends with its lease"
+        self.assertEqual(agent.run("run", "--leader", "db", "--", "echo", "started"), (1, "", refusal + "\n"))
+
+
+if _selkie.PORTABLE:
+    del OneMember, DelayedAnswers
+else:
+    del Portable
+
 if __name__ == "__main__":
     unittest.main()

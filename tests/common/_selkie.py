@@ -9,6 +9,10 @@ SOURCE = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__)
 BUILD = pathlib.Path(os.environ.get("SELKIE_BUILD_DIR", SOURCE / "build" / "release"))
 SELKIE = BUILD / "selkie"
 QUICK = BUILD.name == "release"  # elsewhere what is large takes too long
+PORTABLE = BUILD.name == "portable"  # it has the fallbacks of other systems, instead of what only Linux has
+
+if PORTABLE:
+    os.environ["SELKIE_NO_PLATFORM_WARNING"] = "1"  # agent/_processes.py tests the warning
 
 
 def run(*arguments, **options):

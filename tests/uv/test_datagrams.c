@@ -78,10 +78,21 @@ static void expect_many(struct end *end, unsigned count, size_t expected_size) {
     }
 }
 
-static void require_offload(void) {
-    if (!sender.outgoing.has_offload) {
-        skip_because("the kernel has no UDP segmentation offload");
+/* The portable build must have neither the offloads nor ICMP errors. Returns false there. */
+static bool require(bool is_available, const char *why_not) {
+#ifdef SELKIE_PORTABLE
+    (void)why_not;
+    assert_false(is_available);
+#else
+    if (!is_available) {
+        skip_because(why_not);
     }
+#endif
+    return is_available;
+}
+
+static bool require_offload(void) {
+    return require(sender.outgoing.has_offload, "the kernel has no UDP segmentation offload");
 }
 
 /* ---- Sockets ---- */
@@ -120,7 +131,7 @@ static void all_arrive_on_a_kernel_without_offload(void **state) {
 /* Linux does not segment datagrams without checksums. */
 static void all_arrive_if_the_kernel_refuses_the_offload(void **state) {
     (void)state;
-    require_offload();
+    (void)require_offload();
 #ifdef SO_NO_CHECK
     assert_int_equal(setsockopt(sender.socket, SOL_SOCKET, SO_NO_CHECK, &(int){1}, sizeof(int)), 0);
 #endif
@@ -129,12 +140,12 @@ static void all_arrive_if_the_kernel_refuses_the_offload(void **state) {
 
 static void a_stream_takes_one_call_on_each_side(void **state) {
     (void)state;
-    require_offload();
+    const bool has_offload = require_offload();
     datagrams_cork(&sender.outgoing);
     send_many(&receiver, 20, FULL);
     datagrams_uncork(&sender.outgoing);
     expect_many(&receiver, 20, FULL);
-    assert_int_equal(receiver.incoming.count, 19); /* the first did not wait */
+    assert_int_equal(receiver.incoming.count, has_offload ? 19 : 1); /* the first did not wait */
 }
 
 static void only_the_middle_of_a_corked_stream_waits(void **state) {
@@ -154,9 +165,7 @@ static void only_the_middle_of_a_corked_stream_waits(void **state) {
 static void a_refused_batch_is_reported_and_does_not_harm_the_next(void **state) {
     struct selkie_inet by;
     (void)state;
-    if (!selkie_inet_enable_icmp_errors(sender.socket)) {
-        skip_because("the system does not report ICMP errors");
-    }
+    const bool has_errors = require(selkie_inet_enable_icmp_errors(sender.socket), "the system reports no ICMP errors");
     send_many(&older, 1, FULL);
     /* A connected socket refuses other senders, and keeps its port from other programs. */
     struct sockaddr_storage other;
@@ -166,10 +175,12 @@ static void a_refused_batch_is_reported_and_does_not_harm_the_next(void **state)
     send_many(&older, 5, FULL);
     send_many(&receiver, 5, FULL);
     assert_true(selkie_inet_send(sender.socket, &older.address, "", 1));
-    await_socket(sender.socket, 0);
+    if (has_errors) {
+        await_socket(sender.socket, 0);
+    }
     datagrams_uncork(&sender.outgoing);
     expect_many(&receiver, 5, FULL);
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < 2 && has_errors; i++) {
         await_socket(sender.socket, 0);
         assert_true(selkie_inet_next_icmp_error(sender.socket, &by));
         assert_true(selkie_inet_same_address(&by, &older.address));

@@ -1,6 +1,5 @@
 /* Nodes on real loops and sockets, on loopback. */
 #define _POSIX_C_SOURCE 200809L
-#include "common/skip.h"
 #include "selkie/schedule.h"
 #include "selkie/uv.h"
 #include "uv/inner.h"
@@ -284,12 +283,17 @@ static void a_member_is_suspect_when_its_machine_refuses_packets(void **state) {
     assert_int_equal(selkie_node_join(second.handle.node, address), 0);
     until(knows_another, &first, &loop);
     struct selkie_inet gone = selkie_uv_bound(&second.handle);
-    if (!selkie_inet_enable_icmp_errors(first.handle.inner->socket)) {
-        skip_because("only Linux tells of refusals");
-    }
+    const bool has_refusals = selkie_inet_enable_icmp_errors(first.handle.inner->socket);
+#if defined(__linux__) && !defined(SELKIE_PORTABLE)
+    assert_true(has_refusals);
+#else
+    assert_false(has_refusals);
+#endif
     end(&second, &loop);
     assert_int_equal(selkie_node_ping(first.handle.node, &gone), 0);
-    until(suspects_another, &first, &loop);
+    if (has_refusals) {
+        until(suspects_another, &first, &loop);
+    }
     assert_true(count_passes(&loop) < 100);
     assert_int_equal(start_with(&third, "127.0.0.1:0", NULL, &config), 0);
     assert_int_equal(selkie_node_join(third.handle.node, address), 0);

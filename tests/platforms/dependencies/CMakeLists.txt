@@ -4,6 +4,7 @@
 cmake_minimum_required(VERSION 3.20)
 project(dependencies C)
 add_compile_options(-w)
+set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 foreach(name libuv1 libsodium jansson http-parser cmocka)
     file(GLOB ${name} ${SOURCES}/${name}-*)
 endforeach()
@@ -11,16 +12,22 @@ endforeach()
 # library(<name> <source>...)
 function(library name)
     add_library(${name} STATIC ${ARGN})
-    set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ON)
     install(TARGETS ${name})
 endfunction()
 
 set(LIBUV_BUILD_SHARED ${WIN32} CACHE BOOL "Several of selkie's DLLs use libuv, so it is a DLL too")
 add_subdirectory(${libuv1} libuv)
+if(CMAKE_SYSTEM_NAME STREQUAL "FreeBSD") # only programs define it there, and our shared libraries must link without gaps
+    file(CONFIGURE OUTPUT environ.c CONTENT "char **environ;\n")
+    target_sources(uv_a PRIVATE ${PROJECT_BINARY_DIR}/environ.c)
+endif()
 
 set(sodium ${libsodium}/src/libsodium)
 file(GLOB_RECURSE sources ${sodium}/*.c)
+list(FILTER sources EXCLUDE REGEX # these are for other processors, or selkie does not use them
+    "(avx|avx2|avx512f|sse2|ssse3|sse41|sandy2x)\\.c$|/(crypto_(box|kx|secretbox|secretstream)|scrypt[^/]*|salsa208|salsa2012)/")
 library(sodium ${sources})
+target_compile_options(sodium PRIVATE -Wno-implicit-function-declaration) # getrandom on FreeBSD
 target_compile_definitions(sodium PRIVATE CONFIGURED SODIUM_STATIC)
 target_include_directories(sodium PRIVATE ${sodium}/include/sodium ${libsodium}/builds/msvc)
 install(DIRECTORY ${sodium}/include/ TYPE INCLUDE)
