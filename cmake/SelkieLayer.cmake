@@ -26,6 +26,10 @@ endfunction()
 # Make src/<layer>, or the folder of a program, reachable as "<layer>/x.h" for a target, and no other folder. The
 # headers of each of them may include those of base.
 function(selkie_reach target)
+    if(CMAKE_HOST_WIN32) # symbolic links need a privilege there
+        target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/src)
+        return()
+    endif()
     if(ARGN)
         list(APPEND ARGN base)
     endif()

@@ -35,6 +35,31 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the checkout belongs to another user
       - run: ${{ matrix.run }}
 
+  # These two have never run. Remove continue-on-error from a job once it has passed.
+  macos:
+    if: github.event_name != 'schedule'
+    runs-on: macos-latest
+    continue-on-error: true
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - run: brew install libuv libsodium jansson llhttp
+      - run: CMAKE_PREFIX_PATH="$(brew --prefix)" scripts/selftest
+
+  windows:
+    if: github.event_name != 'schedule'
+    runs-on: windows-latest
+    continue-on-error: true
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: msys2/setup-msys2@v2
+        with:
+          msystem: MINGW64
+          pacboy: gcc:p cmake:p ninja:p libuv:p libsodium:p
+      - run: scripts/selftest
+        shell: msys2 {0}
+
   slow:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest

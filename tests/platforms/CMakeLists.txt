@@ -4,6 +4,11 @@ add_executable(selftest_program EXCLUDE_FROM_ALL selftest.c)
 target_compile_definitions(selftest_program PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(selftest_program PRIVATE selkie::selkie-thread)
 add_custom_target(selftest COMMAND selftest_program USES_TERMINAL)
+if(SELKIE_BUILD_AGENT)
+    add_custom_command(TARGET selftest POST_BUILD
+        COMMAND selkie_program demo
+        COMMAND ${CMAKE_COMMAND} -E echo "selkie's agent works on this system" VERBATIM)
+endif()
 
 add_executable(peer EXCLUDE_FROM_ALL peer.c)
 target_link_libraries(peer PRIVATE selkie::selkie-thread)

@@ -1,5 +1,5 @@
-/* Tells whether the libraries work on this system: `cmake --build BUILD --target selftest`. Two members on threads
- * form a cluster on loopback. It needs no test framework, and writes its files into the current directory. */
+/* Tells whether the libraries work on this system: see scripts/selftest. Two members on threads form a cluster on
+ * loopback. It needs no test framework, and writes its files into the current directory. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
