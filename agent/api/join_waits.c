@@ -32,7 +32,7 @@ bool join_expects_members(const struct agent *agent) {
             return true;
         }
     }
-    return agent->remembers_members;
+    return agent->remembers_members && selkie_node_absent_count(agent->member.node, UINT64_MAX) > 0;
 }
 
 bool join_is_complete(const struct agent *agent) {

@@ -11,7 +11,7 @@ typedef void join_wait_ready(struct agent *agent, struct http_request *request);
 /* Returns true if the agent has joined, or knows that it is a cluster of one. */
 bool join_is_complete(const struct agent *agent);
 
-/* Returns true if the agent has seeds other than itself, or remembers members. */
+/* Returns true if the agent has seeds other than itself, or remembers members that have not left. */
 bool join_expects_members(const struct agent *agent);
 
 /* Calls `ready` now, or when the agent has joined or knows that it is a cluster of one. Responds with an error instead

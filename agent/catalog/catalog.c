@@ -345,15 +345,15 @@ static size_t count_members_without_data(const selkie_node *node) {
 }
 
 /* The instances of members that were there before a restart are not known until those members are back. */
-static size_t count_absent(const struct agent *agent) {
+static size_t count_absent(const struct agent *agent, uint64_t failed_within_ms) {
     const bool still_waits = uv_now(&agent->loop) - agent->joined_ms < ISOLATION_MS;
-    return still_waits ? selkie_node_absent_count(agent->member.node, SELKIE_MS(ISOLATION_MS)) : 0;
+    return still_waits ? selkie_node_absent_count(agent->member.node, SELKIE_MS(failed_within_ms)) : 0;
 }
 
 /* One absent member is never enough, and a later failure does not begin this hold again. */
 static bool lacks_most_members(const struct agent *agent, struct service_catalog *catalog) {
     if (!catalog->has_met_most) {
-        const size_t absent = count_absent(agent);
+        const size_t absent = count_absent(agent, ISOLATION_MS);
         catalog->has_met_most = absent < 2 || absent <= catalog->live_count;
     }
     return !catalog->has_met_most;
@@ -366,8 +366,10 @@ static bool has_everything_arrived(const struct agent *agent, struct service_cat
     if (arrival->is_over) {
         return true;
     }
-    const size_t missing = count_members_without_data(agent->member.node) + catalog->incomplete_count +
-                           count_absent(agent) + (arrival->follows_isolation ? catalog->failed_count : 0);
+    /* An ordinary restart does not wait for members that had failed before it. */
+    const size_t expected_back =
+        arrival->follows_isolation ? catalog->failed_count + count_absent(agent, ISOLATION_MS) : count_absent(agent, 0);
+    const size_t missing = count_members_without_data(agent->member.node) + catalog->incomplete_count + expected_back;
     if (arrival->fewest_missing == 0 || missing < arrival->fewest_missing) {
         arrival->fewest_missing = missing;
         arrival->progress_ms = uv_now(&agent->loop);
@@ -405,8 +407,9 @@ static const char *find_obstacle(const struct agent *agent, struct service_catal
         return "all other members have failed, so this agent is probably cut off from its cluster";
     }
     if (lacks_most_members(agent, catalog)) {
-        return "half or more of the members from before this agent's restart are missing: if they are gone, see "
-               "`selkie force-leave`";
+        catalog->arrival = (struct arrival){.follows_isolation = true};
+        return "half or more of the members from before this agent's restart are missing: if they are gone, run "
+               "`selkie force-leave` once `selkie members` lists them as failed";
     }
     const char *obstacle = find_store_obstacle(agent, catalog);
     if (obstacle == NULL && !has_everything_arrived(agent, catalog)) {

@@ -87,7 +87,7 @@ class Completeness(_consul_api.Case):
         for other in far:
             other.signal(signal.SIGSTOP)
         until(lambda: list(near.members().values()).count("failed") == 2, near)
-        agent = self.start("m1", *snapshot, join=near, bind=bind)
+        agent = self.start("m1", *_consul_api.EVERYTHING, *snapshot, join=near, bind=bind)
         until(lambda: ask(agent, "kv/a").status == 404, agent)
         until(lambda: "half or more" in ask(agent, "catalog/service/web").text, agent)
         far[0].signal(signal.SIGCONT)
@@ -95,6 +95,33 @@ class Completeness(_consul_api.Case):
         self.assertIsNone(self.services(agent))
         far[1].signal(signal.SIGCONT)
         self.assertEqual(until(lambda: self.services(agent), agent), [("m2", "w"), ("m3", "w")])
+
+    def restart(self, agent, *flags, **options):
+        bind = agent.address
+        agent.signal(signal.SIGTERM)
+        agent.exit_code()
+        return self.start("m0", *_consul_api.EVERYTHING, *flags, bind=bind, **options)
+
+    def test_a_member_that_failed_before_a_restart_does_not_delay_the_catalog(self):
+        snapshot = ["--snapshot", self.agents.folder / "snapshot"]
+        agent, near, _, crashed = self.cluster(snapshot, [], [], [])
+        crashed.signal(signal.SIGKILL)
+        until(lambda: "failed" in agent.members().values(), agent)
+        agent = self.restart(agent, *snapshot, join=near)
+        until(lambda: ask(agent, "kv/a").status == 404, agent)
+        start = time.monotonic()
+        until(lambda: self.services(agent) == [], agent)
+        self.assertLess(time.monotonic() - start, 8)  # a missing member takes 10 s
+
+    def test_the_last_member_of_a_cluster_serves_after_a_restart(self):
+        snapshot = ["--snapshot", self.agents.folder / "snapshot"]
+        agent, other = self.cluster(snapshot, [])
+        agent = self.restart(agent, *snapshot)
+        until(lambda: list(agent.members().values()) == ["alive", "alive"], agent)
+        self.assertEqual(other.run("leave")[0], 0)
+        until(lambda: "left" in agent.members().values(), agent)
+        agent = self.restart(agent, *snapshot)
+        until(lambda: self.services(agent) == [] and ask(agent, "kv/a").status == 404, agent)
 
     def test_an_instance_stays_listed_while_it_gets_its_first_record(self):
         reader, *owners = self.cluster(*5 * [[]])

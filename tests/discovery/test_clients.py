@@ -111,7 +111,7 @@ class Clients(unittest.TestCase):
         self.machine.write("/etc/prometheus/prometheus.yml", "global: {scrape_interval: 1s}\n")
         self.use(_manual.file("docs/dns.md", "/etc/dnsmasq.d/selkie.conf"), "dnsmasq")
         self.resolve_with("127.0.0.1")
-        self.use(_manual.file("docs/discovery.md", "/etc/prometheus/prometheus.yml"), "prometheus")
+        self.use(_manual.blocks("docs/discovery.md", "scrape_configs:")[1], "prometheus")  # the one for DNS
         self.check("curl -sS '127.0.0.1:9090/api/v1/query?query=is_here' | grep -o 'web-[0-9]*' | sed s/web-/10.0.0./")
 
 
