@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/own_member.h"
+#include "agent/registry/registry.h"
 #include "agent/settings/member.h"
 #include "cli/memory.h"
 
@@ -109,4 +110,26 @@ void maintenance_wait_until_stored(struct agent *agent, writer_done *done, void 
     (void)uv_timer_init(&agent->loop, &wait->timer);
     wait->timer.data = wait;
     (void)uv_timer_start(&wait->timer, poll_snapshot, 0, SNAPSHOT_POLL_MS);
+}
+
+struct drain_wait {
+    struct agent *agent;
+    writer_done *done;
+    void *context;
+};
+
+static void on_registered_drains_stored(void *context, const char *problem) {
+    struct drain_wait *wait = context;
+    if (problem != NULL && wait->agent->options.snapshot[0] != '\0') {
+        wait->done(wait->context, problem);
+    } else {
+        maintenance_wait_until_stored(wait->agent, wait->done, wait->context);
+    }
+    free(wait);
+}
+
+void maintenance_wait_for_drains(struct agent *agent, writer_done *done, void *context) {
+    struct drain_wait *wait = memory_zeroed(1, sizeof *wait);
+    *wait = (struct drain_wait){.agent = agent, .done = done, .context = context};
+    registry_wait_until_stored(agent, on_registered_drains_stored, wait);
 }

@@ -22,6 +22,9 @@ bool maintenance_set(struct agent *agent, const char *reason, struct error *erro
  * in member data. An agent without --snapshot has no problem. */
 void maintenance_wait_until_stored(struct agent *agent, writer_done *done, void *context);
 
+/* The same for all drains: each is in the registrations, in the snapshot, or in both. */
+void maintenance_wait_for_drains(struct agent *agent, writer_done *done, void *context);
+
 /* Logs whether maintenance is on, and why. */
 void maintenance_log_state(const struct agent *agent);
 

@@ -213,7 +213,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {records: {type: boolean}}}}}
+          content: {application/json: {schema: {type: object, properties: {records: {type: boolean}, warning: {type: string}}}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/undrain:
     post:
@@ -226,7 +226,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {records: {type: boolean}}}}}
+          content: {application/json: {schema: {type: object, properties: {records: {type: boolean}, warning: {type: string}}}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/deregister:
     post:

@@ -2,6 +2,7 @@
 #include "agent/api/clients.h"
 #include "agent/api/requests.h"
 #include "agent/kv/waits.h"
+#include "agent/maintenance.h"
 #include "agent/registry/registry.h"
 
 /* Client sockets leave most of the slots for waiting requests to the operator. */
@@ -16,6 +17,23 @@ static void confirm_records(struct agent *agent, struct http_request *request, c
     }
 }
 
+static void respond_when_stored(struct http_request *request, json_t *object, const char *problem) {
+    if (problem != NULL) {
+        json_put(object, "warning", json_text(problem));
+    }
+    respond(request, 200, object);
+}
+
+static void on_drain_stored(void *request, const char *problem) {
+    respond_when_stored(request, json_object(), problem);
+}
+
+static void on_drain_with_records_stored(void *request, const char *problem) {
+    json_t *object = json_object();
+    json_put(object, "records", json_true());
+    respond_when_stored(request, object, problem);
+}
+
 static void change_drain(struct agent *agent, struct http_request *request, const char *instances, bool is_draining) {
     struct instance_id selector;
     struct error error;
@@ -26,11 +44,8 @@ static void change_drain(struct agent *agent, struct http_request *request, cons
     }
     registry_save_drains(agent);
     clients_record_change(agent, requester_of(request), instances);
-    json_t *object = json_object();
-    if (services_have_record(agent, &selector)) {
-        json_put(object, "records", json_true());
-    }
-    respond(request, 200, object);
+    const bool has_records = services_have_record(agent, &selector);
+    maintenance_wait_for_drains(agent, has_records ? on_drain_with_records_stored : on_drain_stored, request);
 }
 
 static void drain(struct agent *agent, struct http_request *request, bool is_draining) {

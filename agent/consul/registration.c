@@ -5,10 +5,8 @@
 #include "agent/maintenance.h"
 #include "agent/registry/by_id.h"
 #include "agent/registry/registry.h"
-#include "cli/memory.h"
 #include "cli/value.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Returns the translated body, or NULL after an error response. */
@@ -198,22 +196,6 @@ static bool read_maintenance(const struct consul_call *call, const char **reason
     return true;
 }
 
-struct pending_drain {
-    struct agent *agent;
-    struct http_request *request;
-};
-
-/* A drain is in the registrations, in the snapshot, or in both. */
-static void on_drain_stored(void *context, const char *problem) {
-    struct pending_drain *drain = context;
-    if (problem != NULL && drain->agent->options.snapshot[0] != '\0') {
-        respond_with_fate(drain->request, problem);
-    } else {
-        maintenance_wait_until_stored(drain->agent, respond_with_fate, drain->request);
-    }
-    free(drain);
-}
-
 void consul_set_service_maintenance(const struct consul_call *call) {
     struct error error;
     const char *reason = NULL;
@@ -224,9 +206,7 @@ void consul_set_service_maintenance(const struct consul_call *call) {
         consul_fail(call->request, result, error.text);
         return;
     }
-    struct pending_drain *drain = memory_zeroed(1, sizeof *drain);
-    *drain = (struct pending_drain){.agent = call->agent, .request = call->request};
-    registry_wait_until_stored(call->agent, on_drain_stored, drain);
+    maintenance_wait_for_drains(call->agent, respond_with_fate, call->request);
 }
 
 void consul_set_node_maintenance(const struct consul_call *call) {

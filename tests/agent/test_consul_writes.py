@@ -248,6 +248,12 @@ class Durability(Case):
         self.crash()
         self.assertNotIn("_node_maintenance", get(self.agent, "agent/checks"))
 
+    def test_an_acknowledged_drain_survives_a_crash(self):
+        for route, is_drained in ("drain", True), ("undrain", False):
+            self.post(route, service="fixed")
+            self.crash()
+            self.assertEqual("_service_maintenance:fixed:1" in get(self.agent, "agent/checks"), is_drained)
+
     def test_an_acknowledged_status_survives_a_crash(self):
         register(self.agent, Name="job", Check={**TTL, "Status": "passing"})
         self.post("report", service="job", status="failing")
@@ -269,6 +275,7 @@ class Durability(Case):
     def test_a_client_learns_that_maintenance_is_not_stored(self):
         until(lambda: not _agents.request(self.agent, "GET", "agent")[1]["snapshot"]["writing"])
         self.break_file("snapshot")
+        self.assertIn("snapshot", self.post("drain", service="fixed")["warning"])
         for route in "maintenance", "service/maintenance/fixed:1":
             self.assertRefused(call(self.agent, "PUT", f"agent/{route}?enable=true"), 500, "snapshot")
         self.assertIn("snapshot", self.post("maintenance", enabled=False)["warning"])
