@@ -52,7 +52,8 @@ function(selkie_library name)
         VERSION ${PROJECT_VERSION} SOVERSION ${soversion} INSTALL_RPATH_USE_LINK_PATH ON)
     if(WIN32)
         file(CONFIGURE OUTPUT exports.map CONTENT "{ global: selkie_*; local: *; };\n")
-        target_link_options(${name}_shared PRIVATE LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)
+        target_link_options(${name}_shared PRIVATE -static-libgcc # one DLL less to ship
+            LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)
     endif()
     if(arg_NEEDS) # which a program may use only through this one, and then the loader looks for it from here
         set_target_properties(${name}_shared PROPERTIES INSTALL_RPATH "$<IF:$<PLATFORM_ID:Darwin>,@loader_path,$ORIGIN>")

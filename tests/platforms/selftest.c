@@ -84,7 +84,8 @@ static void prepare_files(void) {
     uv_fs_req_cleanup(&request);
     (void)uv_fs_unlink(NULL, &request, STORE, NULL);
     uv_fs_req_cleanup(&request);
-    check(selkie_file_replace(KEY_FILE, key, strlen(key), NULL) == 0, "a file is written to a path with non-ASCII letters");
+    check(selkie_file_replace(KEY_FILE, key, strlen(key), NULL) == 0,
+          "a file is written to a path with non-ASCII letters");
 }
 
 static bool is_echoed(selkie_thread *requester, selkie_thread *responder, size_t size) {

@@ -40,7 +40,7 @@ class Peer:
         with open(self.log, "w") as log:
             self.process = subprocess.Popen(
                 ["nsenter", f"--net=/run/netns/{self.host}", *self.command, self.name, seeds],
-                cwd=self.files.parent, env=WINE, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                cwd=self.files.parent, env=WINE, umask=0, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.test.addCleanup(self.process.wait)
         self.test.addCleanup(self.process.kill)
         self.until(lambda: self.status() == "alive")
@@ -138,9 +138,9 @@ class Cluster(Case):
 
         new_key = self.network.agents.folder / "new.key"
         new_key.write_text(_selkie.run("keygen")[1])
-        old = self.agent.json("keys")["keys"][0]["fingerprint"]
+        old, = self.agent.json("keys")[0]["keys"]
         self.succeed("keys", "install", new_key)
-        new, = {key["fingerprint"] for key in self.agent.json("keys")["keys"]} - {old}
+        new, = set(self.agent.json("keys")[0]["keys"]) - {old}
         self.succeed("keys", "use", new)
         self.succeed("keys", "remove", old)
         self.assertEqual(re.findall(r"^\w+$", (windows.files / "key").read_text(), re.M), new_key.read_text().split())
@@ -148,7 +148,8 @@ class Cluster(Case):
         windows.leave()
         windows.start("10.0.0.99")  # its snapshot has the agent
         self.assertIn("stored: 16003 bytes", windows.text())
-        self.assertEqual([path.name for path in windows.files.iterdir() if path.stat().st_mode & 0o077], [])
+        for path in windows.files.iterdir():  # Wine gives the user's rights to the file's group too
+            self.assertEqual(path.stat().st_mode & 0o007, 0, f"{path} has the mode {path.stat().st_mode:o}")
         windows.leave()
 
 
