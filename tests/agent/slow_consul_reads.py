@@ -114,7 +114,7 @@ class Completeness(_consul_api.Case):
         self.assertLess(time.monotonic() - start, 8)  # a missing member takes 10 s
 
     def test_the_last_member_of_a_cluster_serves_after_a_restart(self):
-        snapshot = ["--snapshot", self.agents.folder / "snapshot"]
+        snapshot = ["--snapshot", self.agents.folder / "snapshot", "--kv-file", self.agents.folder / "kv"]
         agent, other = self.cluster(snapshot, [])
         agent = self.restart(agent, *snapshot)
         until(lambda: list(agent.members().values()) == ["alive", "alive"], agent)

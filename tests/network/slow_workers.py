@@ -19,6 +19,8 @@ import _install
 
 LIMIT = 5  # of the rate limiter
 users = (f"user{number}" for number in itertools.count())
+# Not the one that asyncio prints when a worker of gunicorn gets a signal after its loop has closed.
+TRACEBACK = r"(?<!signal wakeup fd:\n)Traceback"
 
 
 def setUpModule():
@@ -158,7 +160,7 @@ class RateLimiter(Case):
         self.assertEqual({status for status, _ in load.errors()} - {503}, set())
         self.network.filter()
         self.must_limit("after the partition", 1, 2, 3)
-        self.assertNotIn("Traceback", self.log.read_text())
+        self.assertNotRegex(self.log.read_text(), TRACEBACK)
 
 
 class Recipes(Case):
@@ -173,7 +175,7 @@ class Recipes(Case):
             self.reload()
             self.must_reach_all_workers()
         self.terminate()
-        self.assertNotIn("Traceback", self.log.read_text())
+        self.assertNotRegex(self.log.read_text(), TRACEBACK)
 
     def test_wsgi_under_gunicorn(self):
         self.check("gunicorn -w 2 -b :8080 wsgi:app")
