@@ -11,5 +11,8 @@ function(selkie_find library header)
         add_library(selkie::lib${library} INTERFACE IMPORTED GLOBAL)
         set_target_properties(selkie::lib${library} PROPERTIES
             INTERFACE_INCLUDE_DIRECTORIES "${${name}_INCLUDE_DIR}" INTERFACE_LINK_LIBRARIES "${${name}_LIBRARY}")
+        if(WIN32 AND library STREQUAL "uv") # what a static libuv needs
+            target_link_libraries(selkie::libuv INTERFACE psapi iphlpapi userenv ws2_32 dbghelp ole32)
+        endif()
     endif()
 endfunction()

@@ -36,6 +36,9 @@ static inline bool wakeup_wait(int reader, int timeout_ms);
 
 /* ---- Others ---- */
 
+/* Keeps this code loaded for a thread that may outlast its plugin. With ELF, the linker's -z nodelete does that. */
+static inline void code_keep_loaded(void);
+
 /* Waits until a loop has events, without running it. A negative timeout never ends. */
 static inline void loop_wait(uv_loop_t *loop, int timeout_ms);
 

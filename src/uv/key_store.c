@@ -21,6 +21,8 @@ void key_store_wipe(struct secrets *secrets) {
     wipe(secrets, sizeof *secrets);
 }
 
+#define HAS_ZEROS "it has zero bytes, as UTF-16 does: save it as UTF-8"
+
 /* Returns the size of the text, or a libuv error. */
 static ssize_t read_text(const char *path, char text[SECRET_TEXT_MAX]) {
     const int file = file_open(path, OPEN_READ | OPEN_MAY_BLOCK);
@@ -44,8 +46,11 @@ int key_store_read(const char *path, struct selkie_keys *keys, char *error_text,
         return (int)text_size;
     }
     int error = selkie_keys_read(keys, text, (size_t)text_size);
+    const bool has_zeros = memchr(text, '\0', (size_t)text_size) != NULL;
     wipe(text, sizeof text);
-    if (error == SELKIE_NODE_E_TOO_MANY) {
+    if (error != 0 && has_zeros) {
+        snprintf(error_text, size, "key_file: %s: " HAS_ZEROS, path);
+    } else if (error == SELKIE_NODE_E_TOO_MANY) {
         snprintf(error_text, size, "key_file: %s:%u: at most %u keys are expected", path, keys->line, SELKIE_KEYS_MAX);
     } else if (error != 0 && keys->line > 0) {
         snprintf(
@@ -66,8 +71,7 @@ int key_store_read_credential(const char *path, char text[SECRET_TEXT_MAX], char
         return (int)text_size;
     }
     text[text_size] = '\0';
-    const char *error = strlen(text) < (size_t)text_size ? "it has a zero byte: expected text"
-                                                         : selkie_credential_read(&info, text, NULL);
+    const char *error = strlen(text) < (size_t)text_size ? HAS_ZEROS : selkie_credential_read(&info, text, NULL);
     if (error != NULL && info.line > 0) {
         snprintf(error_text, size, "credential_file: %s:%u: %s", path, info.line, error);
     } else if (error != NULL) {

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/list.h"
-#include "platform/sockets.h"
+#include "platform/threads.h"
 #include "uv/address.h"
 #include "uv/background.h"
 #include "uv/inner.h"
@@ -185,6 +185,7 @@ void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *ho
         inner->lookups->references++;
         pthread_mutex_unlock(&inner->lookups->lock);
         pthread_t thread;
+        code_keep_loaded();
         if (background_thread_start(&thread, run_resolver, lookup) == 0) {
             (void)pthread_detach(thread);
             return;

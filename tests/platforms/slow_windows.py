@@ -91,6 +91,9 @@ class Programs(Case):
     def test_the_self_test(self):
         self.assertIn("work on this system", self.output("wine", PROGRAMS / "selftest_program.exe"))
 
+    def test_the_code_of_a_lookup_stays_loaded(self):
+        self.output("wine", PROGRAMS / "unload.exe")
+
     def test_the_dlls_export_only_names_with_the_prefix(self):
         for name in ("selkie", "selkie-node", "selkie-uv", "selkie-thread"):
             dump = self.output("x86_64-w64-mingw32-objdump", "-p", BUILD / f"src/lib{name}.dll")

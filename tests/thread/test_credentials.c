@@ -82,7 +82,7 @@ static void errors_name_the_file_and_the_line(void **state) {
     struct selkie_thread_options options = options_of("web-1", "all");
     (void)state;
     append(credential_file, "\0", 1);
-    assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "/credential: it has a zero byte");
+    assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "/credential: it has zero bytes");
     write_credential("\nsecret 1\n");
     assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "/credential:2: secret: expected 128");
     assert_int_equal(unlink(credential_file), 0);

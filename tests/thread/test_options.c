@@ -69,6 +69,14 @@ static void errors_in_key_files_name_the_line(void **state) {
              "key_file: %s:2: this is not a key: 64 hexadecimal digits are expected, as `selkie keygen` prints them",
              path);
     assert_complains(&options, text);
+    FILE *utf_16 = fopen(path, "wb");
+    assert_int_equal(fwrite("\xff\xfe"
+                            "a\0b\0",
+                            1, 6, utf_16),
+                     6);
+    assert_int_equal(fclose(utf_16), 0);
+    snprintf(text, sizeof text, "key_file: %s: it has zero bytes, as UTF-16 does: save it as UTF-8", path);
+    assert_complains(&options, text);
     write_file(KEY);
     options.node = &node;
     assert_complains(&options, "key_file: `node` has keys, too: give one of them");

@@ -2,6 +2,7 @@
 #ifndef SELKIE_PLATFORM_POSIX_THREADS_H
 #define SELKIE_PLATFORM_POSIX_THREADS_H
 
+#include <dlfcn.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -58,6 +59,16 @@ static inline bool wakeup_set(const struct wakeup *wakeup, bool is_readable) {
 static inline bool wakeup_wait(int reader, int timeout_ms) {
     struct pollfd readable = {reader, POLLIN, 0};
     return poll(&readable, 1, timeout_ms) >= 0;
+}
+
+static inline void code_keep_loaded(void) {
+#ifdef __APPLE__
+    static const char here = 0;
+    Dl_info module;
+    if (dladdr(&here, &module) != 0) {
+        (void)dlopen(module.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE);
+    }
+#endif
 }
 
 static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {

@@ -116,11 +116,13 @@ static inline int file_close(int file) {
 }
 
 static inline int file_read(int file, void *bytes, size_t size, size_t *count) {
+    struct file_info info;
     *count = 0;
     for (int part = 1; *count < size && part != 0; *count += (size_t)part) {
         part = _read(file, (char *)bytes + *count, size - *count < INT_MAX ? (unsigned)(size - *count) : INT_MAX);
         if (part < 0) {
-            return platform_error(errno);
+            const int error = errno;
+            return platform_error(file_describe(file, &info) == 0 && info.kind == FILE_KIND_DIRECTORY ? EISDIR : error);
         }
     }
     return 0;

@@ -36,14 +36,26 @@ static inline void wakeup_close(const struct wakeup *wakeup) {
     socket_close(wakeup->writer);
 }
 
-static inline bool wakeup_set(const struct wakeup *wakeup, bool is_readable) {
-    char byte = 0;
-    return (is_readable ? send((SOCKET)wakeup->writer, &byte, 1, 0) : recv((SOCKET)wakeup->reader, &byte, 1, 0)) == 1;
-}
-
 static inline bool wakeup_wait(int reader, int timeout_ms) {
     WSAPOLLFD readable = {(SOCKET)reader, POLLIN, 0};
     return WSAPoll(&readable, 1, timeout_ms) >= 0;
+}
+
+static inline bool wakeup_set(const struct wakeup *wakeup, bool is_readable) {
+    enum { TRANSIT_MS = 1000 };
+    char byte = 0;
+    if (!is_readable) {
+        return recv((SOCKET)wakeup->reader, &byte, 1, 0) == 1;
+    }
+    const bool is_sent = send((SOCKET)wakeup->writer, &byte, 1, 0) == 1;
+    (void)wakeup_wait(wakeup->reader, is_sent ? TRANSIT_MS : 0); /* unlike a pipe, a socket is not readable at once */
+    return is_sent;
+}
+
+static inline void code_keep_loaded(void) {
+    static const wchar_t here = 0;
+    HMODULE module;
+    (void)GetModuleHandleExW(GET_MODULE_HANDLE_EX_FLAG_FROM_ADDRESS | GET_MODULE_HANDLE_EX_FLAG_PIN, &here, &module);
 }
 
 /* A completion port cannot be polled, so this takes one packet and puts it back. */
