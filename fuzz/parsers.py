@@ -185,7 +185,7 @@ EXEMPT = {
     "agent/api/register.c": "bodies that respond.c and definition.c parse",
     "agent/client/client.c": "responses of the local agent",
     "agent/supervisor/executable.c": "PATH, and the name and first line of a program that the user has told us to run",
-    "agent/supervisor/process_tree.c": "what the kernel writes in /proc, after the name of the process",
+    "agent/api/audit.c": "the system's /etc/passwd",
     "agent/client/member_list.c": "responses of the local agent",
     "agent/authority/ledger.c:ledger_append": "a line that the command has issued",
     "agent/client/credential_install.c": "a credential that the library has accepted, and the agent's own file",
