@@ -197,12 +197,17 @@ static int send_to_self(selkie_node *node, struct message *message) {
     return 0;
 }
 
+/* P41.5. A hidden member that is alive may be a newcomer whose data is on its way. */
+static bool is_failed_for_host(const selkie_node *node, const struct selkie_member *member) {
+    return member->state == SELKIE_SUSPECT && changes_is_hidden(node, member);
+}
+
 int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct message *message) {
     struct selkie_member member;
     if (selkie_inet_same_address(to, node_self(node))) {
         return send_to_self(node, message);
     }
-    if (!node_find_active(node, to, &member)) {
+    if (!node_find_active(node, to, &member) || (message->kind == FRAME_MESSAGE && is_failed_for_host(node, &member))) {
         return SELKIE_NODE_E_UNKNOWN_MEMBER;
     }
     if (!peers_take_messages(node, to)) {
