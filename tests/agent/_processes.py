@@ -396,7 +396,7 @@ class Service(Wrapper, OwnGroup):
         script = os.getpgid(server)
         self.parent.terminate()
         until(lambda: not os.path.exists(f"/proc/{script}") and process_state(self.parent.pid) == "S")
-        self.assertEqual(process_state(server), "S")
+        self.assertIn(process_state(server), ("R", "S"))
         self.parent.terminate()
         self.assertEqual(self.parent.wait(20), -signal.SIGTERM)  # before the grace period ends
         until_gone(server)

@@ -236,9 +236,10 @@ class InBrowser(unittest.TestCase):
             browser.type("#search", word)
             browser.wait_for_text("1 of 3 members", selector="#found")
             browser.wait_for_text(name, word, selector="#table")
+        self.assertEqual(browser.errors, [])
         revoke("ops-1")
         browser.wait_for_text("The credential of this agent is revoked")
-        self.assertEqual(browser.errors, [])
+        self.assertEqual([error for error in browser.errors if "status of 403" not in str(error)], [])  # its queries
 
 
 if __name__ == "__main__":
