@@ -30,7 +30,7 @@ selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
 set(large agent/slow_credential_cluster agent/slow_credentials agent/slow_instance_ids agent/slow_processes
     agent/test_revoke cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning
     lab/test_help node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
-    agent/slow_consul_reads)
+    agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
@@ -69,16 +69,18 @@ foreach(test agent/test_authority agent/test_credential_install agent/test_crede
         agent/test_client_sockets agent/test_credential_settings agent/test_kv_credentials agent/test_settings
         agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
         agent/test_processes agent/test_run agent/test_troubles agent/test_wait lab/test_scenarios
-        agent/test_consul_reads agent/test_consul_writes agent/test_kv_wait agent/test_records)
+        agent/test_consul_reads agent/test_consul_writes agent/test_kv_wait agent/test_records agent/test_balancer
+        agent/test_handlers agent/test_instances agent/test_job_limits agent/test_keys agent/test_kv_faults
+        agent/test_metrics agent/test_secrets)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})
 endforeach()
 
 # Each other test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
-    cluster/test_codecs cluster/test_waiting convergence/.*
+    cluster/test_codecs convergence/.*
     examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
-    lab/pages lab/test_manual lab/test_program node/.*test_event_delivery node/.*test_owner_changes sim_node/test_nodes)
+    lab/test_manual node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(manual 900 "(asan|clang)/${test}")
@@ -92,7 +94,7 @@ selkie_test_set(manual 300
 selkie_test_set(test 900 release/.*)
 
 # Only programs with threads can have data races.
-selkie_test_set(test 900 tsan/thread/.*)
+selkie_test_set(sanitizers 900 tsan/thread/.*)
 selkie_test_set(manual 300 tsan/.*)
 
 # A second compiler, in `make slow`. The tests that drive whole programs in real time would add little there.
