@@ -8,6 +8,7 @@
 #include "node/members/data_review.h"
 #include "node/members/signed_data.h"
 #include "node/messages/inbox.h"
+#include "node/messages/outbox.h"
 #include "node/transport/pairwise/pairwise.h"
 
 /* ---- The credential ---- */
@@ -75,6 +76,7 @@ void credentials_review(selkie_node *node) {
     events_review(node);
     queries_review(node);
     inbox_review(node);
+    outbox_review(node);
     kv_review(node);
 }
 

@@ -283,7 +283,7 @@ void messages_on_lost(struct process *sender, unsigned address, int why, const s
                 sender->name, number);
         return;
     }
-    if (world->phase == PHASE_CALM && !intruders_explain_loss(sender, address, why)) {
+    if (world->phase == PHASE_CALM && intruder_at(world, address) == NULL) {
         violate(world, MESSAGE_CALM, about(number), "%s loses message %" PRIu32 " without any fault: %s", sender->name,
                 number, selkie_node_error_name(why));
     }

@@ -132,6 +132,20 @@ static void reset_channel(selkie_node *node, struct outbox *outbox) {
     node_lower_deadline(node, DEADLINE_MESSAGES, node->now);
 }
 
+void outbox_review(selkie_node *node) {
+    struct messages *messages = &node->messages;
+    if (messages->revocations_seen == node->revocations.added) {
+        return;
+    }
+    messages->revocations_seen = node->revocations.added;
+    LIST_EACH_SAFE (outbox, &messages->outboxes, struct outbox, link) {
+        const bool is_idle = outbox->state == OUTBOX_OPEN && outbox->queue.count == 0 && outbox->missed == NULL;
+        if (is_idle && outbox->kind != CHANNEL_LINKS) { /* P34.6 */
+            free_outbox(node, outbox);
+        }
+    }
+}
+
 void outbox_reset_all(selkie_node *node) {
     LIST_EACH (outbox, &node->messages.outboxes, struct outbox, link) {
         if (outbox->state == OUTBOX_OPEN) {

@@ -63,11 +63,6 @@ bool intruders_could_relay_since(const struct world *world, uint64_t since_us) {
     return can_relay_now(world) || (world->intruder_relayed_us != 0 && world->intruder_relayed_us >= since_us);
 }
 
-bool intruders_explain_loss(struct process *sender, unsigned address, int why) {
-    bool was_occupied = (sender->world->intruders[0].occupied & bit(sender->machine->address)) != 0;
-    return intruder_at(sender->world, address) != NULL || (why == SELKIE_NODE_E_RESET && was_occupied);
-}
-
 bool intruders_can_accuse(const struct world *world) {
     return world->intruders[INTRUDERS_MAX - 1].plan != NULL;
 }

@@ -61,9 +61,6 @@ struct intruder *intruder_of_member(struct world *world, const struct selkie_nod
 /* Returns true if some process may have linked its store with an intruder's since this time. */
 bool intruders_could_relay_since(const struct world *world, uint64_t since_us);
 
-/* Returns true if a message went to an intruder, or into a channel that one had closed from the sender's address. */
-bool intruders_explain_loss(struct process *sender, unsigned address, int why);
-
 /* Returns true if an accomplice has run in the settled cluster. It relays the suspicions of a principal that all refuse. */
 bool intruders_can_accuse(const struct world *world);
 
