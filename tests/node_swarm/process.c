@@ -41,6 +41,7 @@ static uint64_t read_wall_clock(void *ctx) {
 static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct process *process = ctx;
     process->datagrams_sent++;
+    process->datagrams_to_intruders += intruder_at(process->world, network_address(to)) != NULL;
     process->bytes_sent += size;
     network_send(process, to, bytes, size);
     return 0;

@@ -35,6 +35,7 @@ struct process {
 
     /* What the node did to its host, for the check of replays. */
     uint64_t notifications, datagrams_sent, bytes_sent;
+    uint64_t datagrams_to_intruders; /* of datagrams_sent */
 
     struct leader_view leader;
     struct member_view members;

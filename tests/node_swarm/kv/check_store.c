@@ -367,19 +367,21 @@ static void check_same_entries(struct process *process, const struct process *fi
     }
 }
 
-/* The member list and the digests take a few datagrams a second. Other runs also have elections and messages. */
+/* The member list and the digests take a few datagrams a second. Other runs also have elections and messages.
+ * The Retries and Resets that intruders draw are not traffic of the store. */
 static void check_quiet(struct process *process) {
     struct world *world = process->world;
     struct selkie_node_stats stats;
     selkie_node_get_stats(process->node, &stats);
     uint64_t activity = stats.kv_writes_received + stats.kv_links_opened + stats.kv_repairs;
-    bool sends_too_much = stats.datagrams_sent > process->kv.datagrams_sent + IDLE_DATAGRAMS_MAX;
+    uint64_t datagrams_sent = process->datagrams_sent - process->datagrams_to_intruders;
+    bool sends_too_much = datagrams_sent > process->kv.datagrams_sent + IDLE_DATAGRAMS_MAX;
     count_check(world, KV_QUIET);
     if (activity != process->kv.activity || (sends_too_much && world->plan->focus == FOCUS_STORE)) {
         report_unsettled(world, KV_QUIET, NO_SUBJECTS, "%s keeps exchanging records or opening links", process->name);
     }
     process->kv.activity = activity;
-    process->kv.datagrams_sent = stats.datagrams_sent;
+    process->kv.datagrams_sent = datagrams_sent;
 }
 
 static void check_process_settled(struct process *process, const struct process *first) {
