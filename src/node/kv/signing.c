@@ -48,8 +48,10 @@ enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_in
                                  const struct kv_signer *signer) {
     struct selkie_member active;
     struct signed_data data;
-    if (trust_accepts_unsigned(node)) {
-        return KV_OWNER_CONFIRMED;
+    if (trust_accepts_unsigned(node)) { /* a member with revoked data is still not listed (P41.5) */
+        const bool is_unlisted =
+            node->trust != NULL && kv_find_active(node, member, &active) && signed_data_is_missing(node, &active);
+        return is_unlisted ? KV_OWNER_UNKNOWN : KV_OWNER_CONFIRMED;
     }
     if (node_same_identity(member, &node->kv->own.identity)) {
         data.certificate = *trust_own(node);
