@@ -7,10 +7,12 @@
 
 /* What a node takes apart from messages. The figures have some headroom over what the swarm has measured. */
 enum { NODE_BYTES = 256 << 10, MEMBER_BYTES = 4 << 10, EVENT_OVERHEAD_BYTES = 256 };
+enum { EVENT_SIGNATURE_BYTES = 256 }; /* the signature, and a certificate of the swarm */
 
 /* An event is kept in the log and in the queue of broadcasts, whose buffers grow by doubling. */
 static uint64_t event_limit(const struct world *world) {
-    return 3 * (world->events.bytes + world->events.count * EVENT_OVERHEAD_BYTES);
+    uint64_t overhead = EVENT_OVERHEAD_BYTES + (world->plan->credentials.is_on ? EVENT_SIGNATURE_BYTES : 0);
+    return 3 * (world->events.bytes + world->events.count * overhead);
 }
 
 /* A queue accepts a message while it is below its limit, so it may exceed the limit by one message. Segments that
