@@ -22,6 +22,17 @@ void kv_review_init(selkie_node *node) {
     node->kv->review.state = current_trust_state(node);
 }
 
+/* P41.5. The review of all entries would do that too, but it can be delayed. */
+static void hide_unlisted_members(selkie_node *node) {
+    struct selkie_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_next(node->engine, &cursor, &member);) {
+        const struct selkie_inet identity = node_identity_of(&member);
+        if (!selkie_inet_same_address(&identity, node_self(node)) && signed_data_is_missing(node, &member)) {
+            kv_ephemeral_hide(node, &identity);
+        }
+    }
+}
+
 void kv_review(selkie_node *node) {
     struct kv *kv = node->kv;
     if (kv == NULL) {
@@ -37,6 +48,7 @@ void kv_review(selkie_node *node) {
     }
     if (has_trust_changed) {
         kv_file_rewrite(node); /* for its fingerprints */
+        hide_unlisted_members(node);
     }
 
     /* An update that we have refused, or that lost to what is now an orphan, may count now. */
