@@ -40,9 +40,12 @@ class Why(unittest.TestCase):
         self.assertRegex(text, rf"^two {stopped_address} failed since .*, suspected by .*, confirmed by ")
 
         stopped.signal(signal.SIGCONT)
-        until(lambda: first.members().get(stopped_address) == "alive", first)
-        member = first.json("why", "two")["members"][0]
-        self.assertEqual((member["suspected_by"], member["confirmed_by"]), (None, []))
+
+        def is_cleared():
+            member = first.json("why", "two")["members"][0]
+            return (member["status"], member["suspected_by"], member["confirmed_by"]) == ("alive", None, [])
+
+        until(is_cleared, first)
 
     def test_unknown_members_are_an_error(self):
         code, out, err = self.start("one").run("why", "two")
