@@ -44,6 +44,7 @@ static inline bool socket_connect(int socket, const struct sockaddr_storage *add
 
 static inline bool socket_get_address(int socket, struct sockaddr_storage *address, socklen_t *size) {
     *size = sizeof *address;
+    address->ss_family = AF_UNSPEC; /* the analyser does not see that getsockname writes it */
     return getsockname(socket, (struct sockaddr *)address, size) == 0;
 }
 
