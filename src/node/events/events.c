@@ -149,6 +149,10 @@ void events_note_missing(selkie_node *node) {
 
 /* ---- Receiving ---- */
 
+static bool is_alone(const selkie_node *node) {
+    return selkie_active_count(node->engine) == 0;
+}
+
 static bool is_out_of_reach(const selkie_node *node, uint64_t time) {
     return !trust_accepts_unsigned(node) && time > node->events.clock &&
            time > CLOCK_CEILING + node_date(node, node->now) * 1000;
@@ -231,6 +235,9 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
     if (!is_valid(head, &lifetime_us)) { /* P32.4 */
         return SELKIE_REFUSED;
     }
+    if (!events->knows_clock && events->joined_at == 0 && is_alone(node)) { /* P32.23: it may be for our predecessor */
+        return SELKIE_KNOWN;
+    }
     struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .signer = signer_bucket(head)};
     const enum selkie_verdict verdict = admit_event(node, head, &event, bytes, size);
     if (verdict != SELKIE_NEW) {
@@ -261,10 +268,6 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
 }
 
 /* ---- Sending ---- */
-
-static bool is_alone(const selkie_node *node) {
-    return selkie_active_count(node->engine) == 0;
-}
 
 /* Returns false if the log cannot take `count` more events. A lone member need not retain events for repair. */
 static bool make_log_space(selkie_node *node, uint32_t count, size_t bytes) {

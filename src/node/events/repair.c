@@ -14,7 +14,7 @@
 enum {
     KNOWN_ANSWER = 1,       /* this Known answers an Ask */
     KNOWN_GUESS = 2,        /* but the sender is still joining, or joined after the asker */
-    KNOWN_FLOOR = 4,        /* it answers ASK_FLOOR, and its base is the floor */
+    KNOWN_FLOOR = 4,        /* it answers ASK_FLOOR: its base is the floor, and its salt is from the Ask */
     ASK_MEMBERS = 3,        /* fan-out of Ask */
     ASK_ALL = 1,            /* list all events, not only recent events */
     REPLY_BYTES_MAX = 32768 /* bytes of events in reply to one Want */
@@ -71,15 +71,18 @@ static uint64_t recent_since(const selkie_node *node) {
     return node->now > recent_us ? node->now - recent_us : 1;
 }
 
-/* Lists the events that arrived at or after `since`, newest first. */
-static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t flags, uint64_t base, uint64_t since) {
+/* Lists the events that arrived at or after `since`, newest first. `echo` is for KNOWN_FLOOR. */
+static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t flags, uint64_t base, uint64_t since,
+                       uint64_t echo) {
     const struct event_log *log = &node->events.log;
     uint32_t left = log->count;
     do {
         unsigned char payload[PAYLOAD_MAX];
         struct selkie_writer writer = {payload, node->max_payload_size, false};
-        uint64_t salt;
-        node_random(node, &salt, sizeof salt);
+        uint64_t salt = echo;
+        if ((flags & KNOWN_FLOOR) == 0) {
+            node_random(node, &salt, sizeof salt);
+        }
         selkie_put_u8(&writer, PAYLOAD_KNOWN);
         selkie_put_u8(&writer, flags);
         selkie_put_u64(&writer, node->events.clock);
@@ -146,7 +149,7 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
         finish_clock_check(node, from);
     }
     if ((flags & KNOWN_FLOOR) != 0) {
-        event_sender_learn_floor(node, base);
+        event_sender_learn_floor(node, base, ours.salt);
     }
     for (uint32_t i = 0; i < events->log.count; i++) {
         hashes_add(&ours, short_hash(events->log.events[i]->id, ours.salt));
@@ -268,16 +271,17 @@ void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from,
     }
     uint64_t joined_at = node->now > joined_us ? node->now - joined_us : 0;
     if ((flags & ASK_FLOOR) != 0) { /* P42.22: we cannot speak for a former process at our address */
-        uint64_t generation;
-        if (selkie_get_u64(&reader, &generation) && generation == selkie_inet_generation(node_self(node))) {
-            send_known(node, from, KNOWN_FLOOR, event_sender_own_floor(node, joined_at), recent_since(node));
+        uint64_t generation = 0, echo;
+        selkie_get_u64(&reader, &generation);
+        if (selkie_get_u64(&reader, &echo) && generation == selkie_inet_generation(node_self(node))) {
+            send_known(node, from, KNOWN_FLOOR, event_sender_own_floor(node, joined_at), recent_since(node), echo);
         }
         return;
     }
     bool is_authoritative =
         node->events.knows_clock && node->events.joined_at <= joined_at; /* else our base may be too high */
     send_known(node, from, is_authoritative ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS, clock_at(node, joined_at),
-               flags & ASK_ALL ? 0 : recent_since(node));
+               flags & ASK_ALL ? 0 : recent_since(node), 0);
 }
 
 /* ---- Timers ---- */
@@ -346,7 +350,7 @@ static void repair_periodically(selkie_node *node) {
             send_ask(node, &other);
         }
         if (has_recent) {
-            send_known(node, &other, 0, 0, recent_since(node));
+            send_known(node, &other, 0, 0, recent_since(node), 0);
         }
     }
     uint64_t next = events->repaired_at + EVENTS_REPAIR_INTERVAL;

@@ -7,6 +7,7 @@
 #include "node/transport/envelope.h"
 
 #define LOOK_BACK_MAX SELKIE_S(30) /* as far as repair does */
+#define ANSWER_WITHIN SELKIE_S(2)  /* a late Ask moves the floor past our join, for which P32.1 allows this much */
 
 enum { ASKS_AT_ONCE = 16 };
 
@@ -51,11 +52,13 @@ static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const 
     if (sender->asked_at == NEVER || (sender->asked_at != 0 && node->now - sender->asked_at < EVENTS_PULL_INTERVAL)) {
         return false;
     }
+    sender->first_asked_at = sender->asked_at == 0 ? node->now : sender->first_asked_at;
     sender->asked_at = node->now;
-    unsigned char payload[2 + 8 + 8] = {PAYLOAD_ASK, ASK_FLOOR};
+    unsigned char payload[2 + 8 + 8 + 8] = {PAYLOAD_ASK, ASK_FLOOR};
     struct selkie_writer writer = {payload + 2, sizeof payload - 2, false};
     selkie_put_u64(&writer, look_back_us(node));
     selkie_put_u64(&writer, selkie_inet_generation(identity));
+    selkie_put_u64(&writer, node->now);
     envelope_send(node, identity, payload, sizeof payload);
     return true;
 }
@@ -97,7 +100,13 @@ void event_senders_ask_again(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, events->floors_asked_at + EVENTS_PULL_INTERVAL);
 }
 
-void event_sender_learn_floor(selkie_node *node, uint64_t floor) {
+/* The answer to an Ask from before we forgot the floor would be below the events that we have evicted since. */
+static bool is_awaited(const selkie_node *node, const struct event_sender *sender, uint64_t asked_at) {
+    return sender->asked_at != NEVER && sender->asked_at != 0 && asked_at >= sender->first_asked_at &&
+           asked_at <= sender->asked_at && node->now - asked_at < ANSWER_WITHIN;
+}
+
+void event_sender_learn_floor(selkie_node *node, uint64_t floor, uint64_t asked_at) {
     struct event_log *log = &node->events.log;
     struct selkie_member member;
     struct event_header head;
@@ -106,7 +115,7 @@ void event_sender_learn_floor(selkie_node *node, uint64_t floor) {
     }
     const struct selkie_inet identity = node_identity_of(&member);
     struct event_sender *sender = find_sender(node, &identity, node->peer->certificate.name);
-    if (sender == NULL || sender->asked_at == 0 || sender->asked_at == NEVER) {
+    if (sender == NULL || !is_awaited(node, sender, asked_at)) {
         return;
     }
     sender->asked_at = NEVER;

@@ -9,13 +9,14 @@
 #include "node/events/head.h"
 #include "node/events/log.h"
 
-enum { ASK_FLOOR = 2 }; /* a flag of Ask: the generation of the member that is asked follows */
+enum { ASK_FLOOR = 2 }; /* a flag of Ask: the generation of the member that is asked, and our time, follow */
 
 /* Is part of a member's slot. */
 struct event_sender {
     uint64_t hash; /* of the identity and certified name whose floor this is */
     uint64_t floor;
     uint64_t asked_at; /* 0: we have not asked for the floor; NEVER: the sender has answered */
+    uint64_t first_asked_at;
 };
 
 /* Returns true if an event is above the floor of its sender. Asks for a floor that we do not know. */
@@ -24,8 +25,8 @@ bool event_sender_confirms(selkie_node *node, const struct event_header *head);
 /* Timer: asks the senders of the events that are held back. */
 void event_senders_ask_again(selkie_node *node);
 
-/* Handles the answer of the session's peer, and releases its events that are held back. */
-void event_sender_learn_floor(selkie_node *node, uint64_t floor);
+/* Handles the answer of the session's peer to our Ask of that time, and releases its events that are held back. */
+void event_sender_learn_floor(selkie_node *node, uint64_t floor, uint64_t asked_at);
 
 /* Raises the floor of the sender of an event that leaves the log. */
 void event_sender_note_eviction(selkie_node *node, const struct event *event);

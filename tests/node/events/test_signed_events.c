@@ -466,6 +466,102 @@ static void a_revoked_certificate_leaves_no_floor_to_its_successor(void **state)
     }
 }
 
+static struct datagram delayed[64];
+static unsigned delayed_count, delayed_from;
+
+/* Both take the datagrams between the members 0 and 1, in one direction, off the network. */
+static bool drop_datagram(struct network *where, struct datagram *datagram) {
+    (void)where;
+    return member_number(&datagram->from) != delayed_from || member_number(&datagram->to) != 1 - delayed_from;
+}
+
+static bool delay_datagram(struct network *where, struct datagram *datagram) {
+    if (drop_datagram(where, datagram)) {
+        return true;
+    }
+    assert_true(delayed_count < sizeof delayed / sizeof *delayed);
+    delayed[delayed_count++] = *datagram;
+    return false;
+}
+
+/* Member 1 sends an event, for which member 0 needs the floor. */
+static void send_event_with_delays(unsigned from, uint64_t duration_us) {
+    memset(node_of(0)->events.log.signer_times, 0xff, sizeof node_of(0)->events.log.signer_times);
+    delayed_from = from;
+    delayed_count = 0;
+    network.on_datagram = delay_datagram;
+    assert_int_equal(send_event(1, "deploy"), 0);
+    network_run(&network, duration_us);
+    network.on_datagram = NULL;
+    assert_int_equal(network.members[0].events, 0);
+}
+
+static void release_delayed(void) {
+    for (const struct datagram *datagram = delayed; datagram < delayed + delayed_count; datagram++) {
+        network_send(&network, &datagram->from, &datagram->to, datagram->bytes, datagram->size);
+    }
+    network_run(&network, SELKIE_MS(20));
+}
+
+/* Rules: P42.22 */
+static void a_late_answer_about_a_floor_admits_no_replay(void **state) {
+    (void)state;
+    for (unsigned is_young = 0; is_young < 2; is_young++) { /* a full reserve evicts young events */
+        struct crafted copy;
+        form("none");
+        send_event_with_delays(1, SELKIE_MS(300));
+        copy.size = node_of(1)->events.log.events[0]->size;
+        memcpy(copy.bytes, node_of(1)->events.log.events[0]->bytes, copy.size);
+        for (unsigned i = 0; i < 20; i++) {
+            relay(RELAY, 0, &copy);
+        }
+        assert_int_equal(network.members[0].events, 1);
+        network_run(&network, is_young ? 0 : EVENT_RETENTION + SELKIE_S(12));
+        assert_true(event_log_make_space(node_of(0), EVENTS_MAX, 0, 0));
+        network.members[1].paused_until = network.now + SELKIE_MS(200);
+        signers_revoke(0, HOSTILE); /* so member 0 forgets the floor */
+        relay(RELAY, 0, &copy);
+        release_delayed();
+        relay(RELAY, 0, &copy);
+        network_run(&network, SELKIE_S(2));
+        assert_int_equal(network.members[0].events, 1);
+        network_free(&network);
+    }
+}
+
+/* Rules: P32.1, P42.22. The sender counts the duration back from when it reads the Ask. */
+static void a_late_ask_for_a_floor_loses_no_event(void **state) {
+    (void)state;
+    form("none");
+    send_event_with_delays(0, SELKIE_MS(100));
+    network.on_datagram = drop_datagram;
+    network_run(&network, network.now - node_of(0)->created_at + SELKIE_MS(200));
+    network.on_datagram = NULL;
+    release_delayed();
+    RUN_UNTIL(network.members[0].events == 1, SELKIE_S(20));
+}
+
+/* Rules: P32.23, P42.22 */
+static void a_process_that_restarts_at_once_does_not_get_the_events_of_its_predecessor(void **state) {
+    (void)state;
+    for (unsigned has_snapshot = 0; has_snapshot < 2; has_snapshot++) {
+        form("none");
+        const struct crafted event = send_and_copy(1);
+        network.members[0].snapshot_size *= has_snapshot;
+        network.options.name = "m0";
+        network_crash(&network, 0);
+        network_start(&network, 0, "10.0.0.3");
+        for (unsigned i = 0; i < 40; i++) {
+            relay(RELAY, 0, &event);
+            network_run(&network, SELKIE_MS(200));
+        }
+        assert_int_equal(network.members[0].events, 1);
+        (void)send_and_copy(1);
+        assert_int_equal(network.members[0].events, 2);
+        network_free(&network);
+    }
+}
+
 /* Makes member 0 wait for its base again, as when it has just joined. */
 static void rejoin(void) {
     node_of(0)->events.knows_clock = false;
@@ -551,6 +647,9 @@ int main(void) {
         NETWORK_TEST(evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay),
         NETWORK_TEST(an_event_that_was_evicted_while_its_sender_was_down_is_not_delivered_again),
         NETWORK_TEST(a_revoked_certificate_leaves_no_floor_to_its_successor),
+        NETWORK_TEST(a_late_answer_about_a_floor_admits_no_replay),
+        NETWORK_TEST(a_late_ask_for_a_floor_loses_no_event),
+        NETWORK_TEST(a_process_that_restarts_at_once_does_not_get_the_events_of_its_predecessor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
