@@ -133,12 +133,10 @@ static void reset_channel(selkie_node *node, struct outbox *outbox) {
 }
 
 void outbox_review(selkie_node *node) {
-    struct messages *messages = &node->messages;
-    if (messages->revocations_seen == node->revocations.added) {
+    if (node->trust == NULL) {
         return;
     }
-    messages->revocations_seen = node->revocations.added;
-    LIST_EACH_SAFE (outbox, &messages->outboxes, struct outbox, link) {
+    LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
         const bool is_idle = outbox->state == OUTBOX_OPEN && outbox->queue.count == 0 && outbox->missed == NULL;
         if (is_idle && outbox->kind != CHANNEL_LINKS) { /* P34.6 */
             free_outbox(node, outbox);

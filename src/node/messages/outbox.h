@@ -72,8 +72,8 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why);
 /* The member has left. Waits briefly for its last acks, and then closes the outbox. */
 void outbox_close_soon(selkie_node *node, struct outbox *outbox);
 
-/* Ends the idle channels if there is a new revocation. The revoked member may have claimed our address, which closed
- * our channels at their receivers, and the next message in such a channel would be lost. */
+/* Ends the idle channels when trust has changed. A member that is now excluded may have claimed our address, which
+ * closed our channels at their receivers, and the next message in such a channel would be lost. */
 void outbox_review(selkie_node *node);
 
 /* Starts new channels to all members after a change of our address, and loses the messages in flight. A receiver would

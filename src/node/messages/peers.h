@@ -59,7 +59,6 @@ struct messages {
     uint64_t first_generation;        /* and this was the node's generation then */
     uint64_t round;                   /* the number of the current 100 ms interval */
     uint32_t senders, senders_before; /* active senders in this interval, and in the previous interval */
-    uint64_t revocations_seen;        /* revocations.added at the last outbox_review */
 };
 
 /* Returns NULL if there is no state for this slot. */

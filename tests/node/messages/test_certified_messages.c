@@ -145,12 +145,78 @@ static void a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never
     assert_int_equal(lost_count, 1);
 }
 
+/* Rules: P41.5 */
+static void a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused(void **state) {
+    (void)state;
+    init(false);
+    signers_issue(2, 1, "all");
+    signers_trust(2, 0);
+    signers_trust(1, 1);
+    signers_trust(0, 1);
+    signers_start();
+    network_crash(&network, 2);
+    RUN_UNTIL(network_status(&network, 0, 2) == SELKIE_MEMBER_SUSPECT, SELKIE_S(10));
+    assert_int_equal(selkie_node_send(node_of(0), &network.members[2].address, &hello), 0);
+    assert_int_equal(selkie_node_set_credential(node_of(0), authority_credential(0, "m0", "all", 1)), 0);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 1);
+    assert_int_equal(selkie_node_send(node_of(0), &network.members[2].address, &hello), SELKIE_NODE_E_UNKNOWN_MEMBER);
+}
+
+/* A process with the credential of member 2 briefly has the address of member 1, and sends a message from there. */
+static void occupy_the_address_of_member_1(void) {
+    struct member *victim = &network.members[1];
+    selkie_node *node = victim->node;
+    network_crash(&network, 2);
+    victim->node = NULL;
+    memcpy(victim->credential, network.members[2].credential, sizeof victim->credential);
+    network.options.name = "m2";
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(1));
+    send_and_wait(1, 0, &hello);
+    network_crash(&network, 1);
+    victim->node = node;
+    victim->wake_at = network.now;
+    selkie_node_wake(node);
+    network_run(&network, SELKIE_S(20));
+}
+
+/* Rules: P34.6 */
+static void an_excluded_member_leaves_no_closed_channel_behind(void **state) {
+    (void)state;
+    for (unsigned issuer = 0; issuer < 2; issuer++) {
+        init(false);
+        network.confirms_messages = false;
+        signers_issue(2, issuer, "none");
+        for (unsigned i = 0; i < 3; i++) {
+            signers_trust(i, i == 2 ? 1 - issuer : 1);
+        }
+        signers_start();
+        send_and_wait(1, 0, &hello);
+        network_run(&network, SELKIE_S(1));
+        occupy_the_address_of_member_1();
+        if (issuer == 0) {
+            signers_revoke(0, 2);
+        } else {
+            assert_int_equal(selkie_node_set_credential(node_of(0), authority_credential(0, "m0", "all", 1)), 0);
+            assert_int_equal(selkie_node_set_credential(node_of(1), authority_credential(0, "m1", "all", 1)), 0);
+        }
+        network_run(&network, SELKIE_S(5));
+        assert_int_equal(selkie_node_send(node_of(1), &network.members[0].address, &hello), 0);
+        network_run(&network, SELKIE_S(1));
+        assert_int_equal(lost_count, 0);
+        assert_int_equal(kept_count, 3);
+        network_free(&network);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(messages_and_requests_have_the_name_of_their_sender),
         NETWORK_TEST(a_channel_survives_a_migration_and_a_reissue),
         NETWORK_TEST(nothing_arrives_in_the_name_of_another_or_of_a_revoked_member),
         NETWORK_TEST(a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never_listed),
+        NETWORK_TEST(a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused),
+        NETWORK_TEST(an_excluded_member_leaves_no_closed_channel_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
