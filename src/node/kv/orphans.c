@@ -89,6 +89,12 @@ void kv_review_run(selkie_node *node) {
         }
         const struct kv_cursor former = review->cursor;
         struct kv_entry *entry = kv_entries_next_by_hash(node, &review->cursor, UINT64_MAX);
+        if (entry == NULL && review->lacks_memory) {
+            review->cursor = review->retry_from;
+            review->lacks_memory = false;
+            kv_wake_at(node, node->now + KV_RETRY_US);
+            return;
+        }
         review->is_running = entry != NULL;
         if (entry == NULL || !entry->is_ephemeral) {
             continue;
@@ -97,11 +103,10 @@ void kv_review_run(selkie_node *node) {
             kv_ephemeral_review_entry(node, entry);
             continue;
         }
-        steps += KV_STEPS_PER_SIGNATURE;
-        if (!review_own_entry(node, entry)) {
-            review->cursor = former;
-            kv_wake_at(node, node->now + KV_RETRY_US);
-            return;
+        if (!review->lacks_memory) { /* after a failure we still go on, to hide the entries of others */
+            steps += KV_STEPS_PER_SIGNATURE;
+            review->lacks_memory = !review_own_entry(node, entry);
+            review->retry_from = former;
         }
     }
 }

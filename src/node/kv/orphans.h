@@ -15,7 +15,8 @@ struct kv_trust_state {
 struct kv_review {
     struct kv_trust_state state; /* at the last review */
     bool is_running;             /* it goes through the ephemeral entries */
-    struct kv_cursor cursor;
+    bool lacks_memory;           /* for our own entries from retry_from on */
+    struct kv_cursor cursor, retry_from;
 };
 
 void kv_review_init(selkie_node *node);

@@ -1,6 +1,8 @@
 /* The records of a revoked author, endorsements, and the migration of a store. */
 #include "node/kv/certified.h"
 
+#include "node/call.h"
+
 static void expect_records(unsigned member, uint64_t orphans, uint64_t unsigned_records, uint64_t unendorsed) {
     assert_int_equal(stores_status(member).orphans, orphans);
     assert_int_equal(stores_status(member).unsigned_records, unsigned_records);
@@ -380,6 +382,50 @@ static void an_ephemeral_entry_is_hidden_with_the_data_of_its_member(void **stat
     STORES_UNTIL(stores_status(0).entries == 1, SELKIE_S(30));
 }
 
+/* Rules: P43.12. Either member's entries come first in the review. */
+static void ephemeral_orphans_are_hidden_while_our_own_entries_wait_for_memory(void **state) {
+    (void)state;
+    for (unsigned own = 0; own < 2; own++) {
+        const unsigned other = 1 - own;
+        certified_form(RIGHTS_OF("all", "all"), LIMIT);
+        stores_set_ephemeral(own, "own", "1");
+        stores_set_ephemeral(other, "orphan", "1");
+        certified_issue(other, 0, "store:other", 2);
+        stores_run(SELKIE_S(2));
+        assert_int_equal(stores_status(own).entries, 2);
+        selkie_node *node = call_begin(stores_node(own));
+        certified_issue(own, 0, "all", 2);
+        certified_revoke(own, other);
+        stores.hosts[own].memory.chance = 100;
+        call_end(node, 0);
+        stores_run(SELKIE_MS(10));
+        assert_int_equal(stores_status(own).entries, 1);
+        stores.hosts[own].memory.chance = 0;
+        certified_revoke(own, own);
+        stores_run(SELKIE_S(5));
+        stores_expect_everywhere(own == 0 ? "own@0=1" : "own@1=1");
+    }
+}
+
+/* Rules: P41.5. The member has refuted that it is down, but its data is still revoked. */
+static void a_shared_key_does_not_show_the_entries_of_a_member_that_is_not_listed(void **state) {
+    (void)state;
+    struct selkie_node_member listed;
+    certified_form(RIGHTS_OF("all", "all"), LIMIT);
+    stores_set_ephemeral(1, "e", "1");
+    STORES_UNTIL(stores_status(0).entries == 1, SELKIE_S(1));
+    const struct selkie_inet identity = *node_self(stores_node(1));
+    const struct selkie_member alive = {
+        .struct_size = sizeof alive, .identity = &identity, .incarnation = 9, .state = SELKIE_ALIVE};
+    stores_crash(1);
+    certified_revoke(0, 1);
+    assert_int_equal(selkie_apply_many(stores_node(0)->engine, &alive, 1, false), 0);
+    certified_set_key(true);
+    stores_run(SELKIE_MS(10));
+    assert_false(selkie_node_find(stores_node(0), &identity, &listed) && listed.status == SELKIE_MEMBER_ALIVE);
+    assert_int_equal(stores_status(0).entries, 0);
+}
+
 /* Rules: P43.8 */
 static void a_member_that_trusts_a_key_has_no_orphans(void **state) {
     (void)state;
@@ -440,6 +486,8 @@ int main(void) {
         STORES_TEST(an_ephemeral_entry_is_hidden_with_the_data_of_its_member),
         STORES_TEST(a_member_that_trusts_a_key_has_no_orphans),
         STORES_TEST(the_file_of_a_lost_authority_is_merged_and_endorsed),
+        STORES_TEST(ephemeral_orphans_are_hidden_while_our_own_entries_wait_for_memory),
+        STORES_TEST(a_shared_key_does_not_show_the_entries_of_a_member_that_is_not_listed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
