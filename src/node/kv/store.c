@@ -13,6 +13,10 @@ enum {
     KV_PEER_INCOMPLETE = 4
 }; /* the flags in the section's first byte */
 
+bool kv_is_announced(const selkie_node *node) {
+    return node->kv != NULL && trust_allows(node, RIGHT_STORE_READ, NULL);
+}
+
 /* P43.2. Signed data only announces a store if it has the right (P41.2), and overdue data is not waited for (P41.5). */
 static bool is_excluded(const selkie_node *node, const void *identity, bool has_data) {
     struct selkie_member member;

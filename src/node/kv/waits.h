@@ -10,7 +10,7 @@
 struct kv_confirmation {
     struct selkie_inet member;
     uint64_t number, stored; /* of our mark: in its memory, and in its file */
-    bool has_answered;
+    bool has_answered, has_no_store;
     bool has_file; /* that works */
 };
 
@@ -18,6 +18,7 @@ struct kv_confirmation {
 struct kv_tally {
     uint64_t reached;                     /* the number that all of them have; UINT64_MAX: there is none */
     uint64_t stored[SELKIE_KV_DISKS_MAX]; /* the highest numbers in their files, in descending order */
+    uint32_t stores;                      /* that they may have */
     uint32_t files;                       /* that work */
 };
 

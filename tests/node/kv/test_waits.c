@@ -1,4 +1,5 @@
 /* Waiting until the writes of a member are on all members and on disks, and leaving. */
+#include "node/kv/certified.h"
 #include "node/kv/scripted.h"
 
 static void expect_missing(unsigned member, unsigned missing) {
@@ -421,6 +422,36 @@ static void a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_
     }
 }
 
+static bool drop_signed_data(struct network *network, struct datagram *datagram) {
+    (void)network;
+    return datagram->size < 200;
+}
+
+/* Rules: P39.25. Member 2 has no store, or no right to it, and its data does not arrive. The seed is silent. */
+static void a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy(void **state) {
+    (void)state;
+    for (unsigned lacks_right = 0; lacks_right < 2; lacks_right++) {
+        certified_init(RIGHTS_OF("", "", "all"), LIMIT);
+        certified_set_key(true);
+        stores.network.on_datagram = drop_signed_data;
+        stores.hosts[1].has_no_file = true;
+        stores_start(1, 0);
+        stores_set(1, "a", "1");
+        assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(30), NULL), 0);
+        STORES_UNTIL(selkie_node_kv_is_synced(stores_node(1)), SELKIE_S(20));
+        stores.seeds = "10.0.0.2";
+        stores.network.options.kv_size = lacks_right ? LIMIT : 0;
+        certified_start(2, 0);
+        certified_issue(2, 0, "none", 2);
+        STORES_UNTIL(stores.hosts[1].waits > 0, SELKIE_S(31));
+        assert_int_equal(stores.hosts[1].waited.error, SELKIE_NODE_E_KV_UNCONFIRMED);
+
+        assert_int_equal(kv_peer_of(stores_node(1), node_self(stores_node(2))).kind, KV_PEER_UNKNOWN);
+        assert_int_equal(network_status(&stores.network, 1, 2), SELKIE_MEMBER_ALIVE);
+        assert_int_equal(stores_wait(1, 0), 0); /* it is synced by now */
+    }
+}
+
 /* ---- Leaving ---- */
 
 /* Rules: P39.27 */
@@ -495,6 +526,7 @@ int main(void) {
         STORES_TEST(confirmations_do_not_overtake_the_update_that_supersedes_an_early_write),
         STORES_TEST(a_stream_of_waits_does_not_hold_up_the_echo),
         STORES_TEST(a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_silent),
+        STORES_TEST(a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy),
         STORES_TEST(a_member_that_leaves_at_once_stores_and_passes_on_its_writes),
         STORES_TEST(a_leaving_member_finishes_its_waits_and_starts_no_other),
         STORES_TEST(a_leaving_member_first_serves_a_neighbour_that_is_catching_up),
