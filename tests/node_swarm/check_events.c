@@ -101,6 +101,16 @@ void events_sample_isolation(struct world *world, uint64_t duration_us) {
 
 /* ---- Sending and receiving ---- */
 
+/* P42.7: the size of the body, the certificate and the signature. */
+static size_t signing_overhead(const struct process *sender) {
+    enum { SIGNATURE_BYTES = 64, CERTIFICATE_BYTES = 1 + 8 + 32 + 32 + 2 + SIGNATURE_BYTES }; /* without its texts */
+    struct selkie_credential_info own;
+    if (!selkie_node_find_credential(sender->node, NULL, &own) || own.name[0] == '\0') {
+        return 0;
+    }
+    return 2 + CERTIFICATE_BYTES + strlen(own.name) + strlen(own.rights) + SIGNATURE_BYTES;
+}
+
 uint32_t events_before_send(struct process *sender, uint32_t size) {
     struct event_history *history = &sender->world->events;
     history->items = grow_array(history->items, history->count, &history->capacity, sizeof *history->items);
@@ -109,7 +119,7 @@ uint32_t events_before_send(struct process *sender, uint32_t size) {
                                                       .size = size,
                                                       .sent_us = sender->world->now_us,
                                                       .outstanding = connected_processes(sender)};
-    history->bytes += size;
+    history->bytes += size + signing_overhead(sender);
     uint32_t number = (uint32_t)history->count;
     trace_about(sender, TOPIC_EVENTS, number, "sends event %" PRIu32 " (%" PRIu32 " bytes)", number, size);
     return number;

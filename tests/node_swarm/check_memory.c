@@ -7,12 +7,17 @@
 
 /* What a node takes apart from messages. The figures have some headroom over what the swarm has measured. */
 enum { NODE_BYTES = 256 << 10, MEMBER_BYTES = 4 << 10, EVENT_OVERHEAD_BYTES = 256 };
-enum { EVENT_SIGNATURE_BYTES = 256 }; /* the signature, and a certificate of the swarm */
+enum { WAITING_PAYLOADS_MAX = 16 }; /* P40.6 */
 
 /* An event is kept in the log and in the queue of broadcasts, whose buffers grow by doubling. */
 static uint64_t event_limit(const struct world *world) {
-    uint64_t overhead = EVENT_OVERHEAD_BYTES + (world->plan->credentials.is_on ? EVENT_SIGNATURE_BYTES : 0);
-    return 3 * (world->events.bytes + world->events.count * overhead);
+    return 3 * (world->events.bytes + world->events.count * EVENT_OVERHEAD_BYTES);
+}
+
+/* Payloads wait for the handshake with each other address. Their bookkeeping is smaller than the envelope they lack. */
+static uint64_t handshake_limit(const struct world *world) {
+    uint64_t others = world->plan->credentials.is_on ? world->network.address_count - 1 : 0;
+    return others * WAITING_PAYLOADS_MAX * world->plan->max_datagram_size;
 }
 
 /* A queue accepts a message while it is below its limit, so it may exceed the limit by one message. Segments that
@@ -39,7 +44,8 @@ static uint64_t request_limit(const struct process *process) {
 static void check_limit(struct process *process) {
     struct world *world = process->world;
     uint64_t limit = NODE_BYTES + (uint64_t)world->network.address_count * MEMBER_BYTES + event_limit(world) +
-                     message_limit(process) + request_limit(process) + kv_memory_limit(process);
+                     handshake_limit(world) + message_limit(process) + request_limit(process) +
+                     kv_memory_limit(process);
     count_check(world, MEMORY_LIMIT);
     if (process->memory.bytes > limit) {
         violate(world, MEMORY_LIMIT, NO_SUBJECTS, "%s uses %zu bytes, and the limit is %" PRIu64, process->name,

@@ -1,7 +1,7 @@
 /* The allocator of a node, which counts and fails on demand, and the invariants of memory.
  *
- *   memory-limit  A node uses no more than its options allow for messages and the store, plus what its members and
- *                 events take.
+ *   memory-limit  A node uses no more than its options allow for messages and the store, plus what its members,
+ *                 handshakes and events take.
  *   memory-freed  selkie_node_free, and a selkie_node_new that fails, release every byte. */
 #ifndef NODE_SWARM_CHECK_MEMORY_H
 #define NODE_SWARM_CHECK_MEMORY_H
