@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/keys/keys.h"
 #include "workload.h"
 #include "world.h"
 
@@ -41,7 +42,8 @@ static uint64_t read_wall_clock(void *ctx) {
 static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct process *process = ctx;
     process->datagrams_sent++;
-    process->datagrams_to_intruders += intruder_at(process->world, network_address(to)) != NULL;
+    const bool is_gated = size > 0 && *(const unsigned char *)bytes == SEALED_GATED; /* P40.2: it has no payload */
+    process->gated_to_intruders += is_gated && intruder_at(process->world, network_address(to)) != NULL;
     process->bytes_sent += size;
     network_send(process, to, bytes, size);
     return 0;

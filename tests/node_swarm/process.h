@@ -35,7 +35,7 @@ struct process {
 
     /* What the node did to its host, for the check of replays. */
     uint64_t notifications, datagrams_sent, bytes_sent;
-    uint64_t datagrams_to_intruders; /* of datagrams_sent */
+    uint64_t gated_to_intruders; /* of datagrams_sent: the messages of handshakes, and Resets */
 
     struct leader_view leader;
     struct member_view members;

@@ -374,7 +374,7 @@ static void check_quiet(struct process *process) {
     struct selkie_node_stats stats;
     selkie_node_get_stats(process->node, &stats);
     uint64_t activity = stats.kv_writes_received + stats.kv_links_opened + stats.kv_repairs;
-    uint64_t datagrams_sent = process->datagrams_sent - process->datagrams_to_intruders;
+    uint64_t datagrams_sent = process->datagrams_sent - process->gated_to_intruders;
     bool sends_too_much = datagrams_sent > process->kv.datagrams_sent + IDLE_DATAGRAMS_MAX;
     count_check(world, KV_QUIET);
     if (activity != process->kv.activity || (sends_too_much && world->plan->focus == FOCUS_STORE)) {
