@@ -1,6 +1,7 @@
 /* Records the shared writes, and orders them; history.h explains how. */
 #include "history.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "node_swarm/world.h"
@@ -12,6 +13,11 @@ const char *kv_key_text(unsigned key, char text[KV_KEY_TEXT_SIZE]) {
                            '\0'};
     memcpy(text, digits, sizeof digits); /* snprintf showed in the profile */
     return text;
+}
+
+unsigned kv_key_number(const struct world *world, const char *text) {
+    unsigned key = strncmp(text, "k/", 2) == 0 ? (unsigned)strtoul(text + 2, NULL, 10) : world->plan->kv.key_count;
+    return key < world->plan->kv.key_count ? key : world->plan->kv.key_count;
 }
 
 struct kv_write *kv_write_of(const struct world *world, unsigned key, uint64_t number) {

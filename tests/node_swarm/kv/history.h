@@ -8,6 +8,7 @@
 #define NODE_SWARM_KV_HISTORY_H
 
 #include "node_swarm/credentials/operator.h"
+#include "refusals.h"
 
 #define KV_SHORT_TTL_MAX_US SELKIE_S(20) /* other TTLs outlast the run */
 #define KV_SKEW_US SELKIE_S(1)           /* a member takes a time that is further ahead for a time from the future */
@@ -54,12 +55,16 @@ struct kv_key {
     struct kv_write writes[KV_WRITES_PER_KEY];
     unsigned count;
     uint64_t differs_since_us; /* between stores, after the faults */
+    struct kv_refusal refusal; /* the latest */
     uint64_t yielding;         /* the set of revoked writes that a member may have had in its future */
     uint64_t accepted;         /* the set of writes that were not refused */
 };
 
 /* Keys are "k/000" and so on. */
 const char *kv_key_text(unsigned key, char text[KV_KEY_TEXT_SIZE]);
+
+/* Returns the number of keys if the text is no key of the workload. */
+unsigned kv_key_number(const struct world *world, const char *text);
 
 struct kv_write *kv_write_of(const struct world *world, unsigned key, uint64_t number);
 

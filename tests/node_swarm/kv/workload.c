@@ -281,15 +281,38 @@ static void resolve_file_aside(struct process *process) {
     selkie_node_kv_set_aside(process->node, false);
 }
 
+void kv_workload_on_refusal(void *ctx, const char *key, struct kv_refusal refusal) {
+    struct world *world = ((struct process *)ctx)->world;
+    const unsigned number = kv_key_number(world, key);
+    if (number < world->plan->kv.key_count) {
+        refusal.at_us = world->now_us;
+        world->kv.keys[number].refusal = refusal;
+    }
+}
+
+/* Returns true if a record of this key was refused since that time, and no process vouches for that record. */
+static bool is_refused_without_writer(struct world *world, unsigned key, uint64_t since_us) {
+    const struct kv_refusal *refusal = &world->kv.keys[key].refusal;
+    char text[KV_KEY_TEXT_SIZE];
+    FOR_EACH_PROCESS(world, process) {
+        if (process->kv.keys != NULL && kv_vouches_for(process->node, kv_key_text(key, text), refusal)) {
+            return false;
+        }
+    }
+    return refusal->at_us > since_us;
+}
+
 /* P43.18. Returns true if the alert fires for a value that only a relay may have had, and that may be a replay. */
-static bool may_be_disputed(const struct world *world, unsigned key, unsigned number) {
+static bool may_be_disputed(struct world *world, unsigned key, unsigned number) {
     uint64_t writes = bit(number) | kv_rivals(world, key, number);
     bool may_be_old = world->plan->kv.lasting_tombstone_us != 0, may_be_relayed = false;
     FOR_EACH_WRITE(writes, other) {
         may_be_old |= kv_write_of(world, key, other)->ttl_us != 0;
         may_be_relayed |= intruders_could_relay_since(world, kv_write_of(world, key, other)->at_us);
     }
-    return may_be_old && may_be_relayed && world->kv.refused_us + DISPUTE_US / 2 > world->now_us;
+    const uint64_t since_us = world->now_us - DISPUTE_US / 2;
+    return may_be_old && may_be_relayed && world->kv.refused_us > since_us &&
+           is_refused_without_writer(world, key, since_us);
 }
 
 static bool do_stores_differ(struct world *world, unsigned key) {
@@ -312,7 +335,7 @@ static void note_refusals(struct world *world) {
     }
 }
 
-/* While refusals go on, the operator compares the stores, and deletes the keys that stay different. */
+/* While refusals go on, the operator compares the stores, and deletes the refused keys that stay different. */
 static void settle_disputes(struct world *world) {
     note_refusals(world);
     for (unsigned key = 0; world->kv.refused_us != 0 && key < world->plan->kv.key_count; key++) {
