@@ -8,21 +8,15 @@
 
 enum { PLATFORM_EDQUOT = -5000 }; /* never occurs: a full quota is ENOSPC */
 
-/* The numbers are those of uv/errno.h, which are part of libuv's ABI. */
+/* The numbers are those of uv/errno.h, which are part of libuv's ABI. EILSEQ becomes UV_ECHARSET. */
 static inline int platform_error(int number) {
-    static const int codes[][2] = {{EACCES, -4092},        {EADDRINUSE, -4091},
-                                   {EADDRNOTAVAIL, -4090}, {EAFNOSUPPORT, -4089},
-                                   {EAGAIN, -4088},        {EBADF, -4083},
-                                   {EBUSY, -4082},         {EEXIST, -4075},
-                                   {EHOSTUNREACH, -4073},  {EINVAL, -4071},
-                                   {EISDIR, -4068},        {ELOOP, -4067},
-                                   {EMFILE, -4066},        {EMSGSIZE, -4065},
-                                   {ENAMETOOLONG, -4064},  {ENOBUFS, -4060},
-                                   {ENOENT, -4058},        {ENOMEM, -4057},
-                                   {ENETUNREACH, -4062},   {ENOSPC, -4055},
-                                   {EPERM, -4048},         {EROFS, -4043},
-                                   {ETXTBSY, -4038},       {EXDEV, -4037},
-                                   {EILSEQ, -4080},        /* UV_ECHARSET */ {EIO, -4070}};
+    static const int codes[][2] = {
+        {EACCES, -4092},  {EADDRINUSE, -4091}, {EADDRNOTAVAIL, -4090}, {EAFNOSUPPORT, -4089}, {EAGAIN, -4088},
+        {EBADF, -4083},   {EBUSY, -4082},      {EEXIST, -4075},        {EHOSTUNREACH, -4073}, {EINVAL, -4071},
+        {EISDIR, -4068},  {ELOOP, -4067},      {EMFILE, -4066},        {EMSGSIZE, -4065},     {ENAMETOOLONG, -4064},
+        {ENOBUFS, -4060}, {ENOENT, -4058},     {ENOMEM, -4057},        {ENETUNREACH, -4062},  {ENOSPC, -4055},
+        {EPERM, -4048},   {EROFS, -4043},      {ETXTBSY, -4038},       {EXDEV, -4037},        {EILSEQ, -4080},
+        {EIO, -4070}};
     size_t i = 0;
     while (codes[i][0] != number && codes[i][0] != EIO) {
         i++;
