@@ -36,6 +36,7 @@ def source(folder, commit):
 def build(folder, tree, target, *flags):
     """Build a target of a source tree in this folder."""
     flags = ("-DCMAKE_BUILD_TYPE=Release", "-DSELKIE_BUILD_TESTS=OFF", "-DSELKIE_BUILD_EXAMPLES=OFF", *flags)
+    flags += ("-DCMAKE_C_FLAGS_RELEASE=-O1 -DNDEBUG",)  # compiles in half the time
     run("cmake", "-S", tree, "-B", folder, "-GNinja", *flags, stdout=subprocess.DEVNULL)
     run("cmake", "--build", folder, "--target", target, "-j", str(os.cpu_count()), stdout=subprocess.DEVNULL)
 
