@@ -124,6 +124,7 @@ trusted-network no
 QUERIES = {
     "members": ("status=gone", "x", "&".join(["tag=a"] * 65), "name=a+b%20c&&"),
     "services": ("state=gone", "x", "self=true"),
+    "targets": ("x", "&".join(["tag=a"] * 17), ""),
     "why": ("member=node", "member=10.0.0.1", "member=nobody", "x", ""),
     "owners": ("key=a&among=role&count=2", "key=a&job=true", "key=a&quorum=2", "job=maybe", "count=0", "x", ""),
     "reachability": ("from=me", "x"),
@@ -239,6 +240,10 @@ def requests() -> Seeds:
             "services",
         )
     )
+    instance = request("POST", "register", '{"service": "web:80", "tags": ["a", "b"], "meta": {"a-b": "c"}}')
+    targets = (request("GET", f"targets?{query}") for query in ("", "name=W*&tag=B&tag=a", "name=db", "tag=c"))
+    until_synced = request("GET", "kv/watch")
+    yield "targets", b"---\n".join((until_synced, request("PATCH", "tags", '{"role": "web"}'), instance, *targets))
     for number, answer in enumerate(("silent: <10.0.0.1:7946 10.0.0.9:1", "silent: x", "0123456789abcdef")):
         asked = request("GET", "reachability?from=all") + b"---\n" + request("GET", "views")
         yield f"answer-{number}", b"4" + answer.encode() + b"---\n" + asked

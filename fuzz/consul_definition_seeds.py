@@ -15,6 +15,8 @@ GOOD_FIELDS: list[Any] = [
 WRONG_FIELDS: list[Any] = [
     *({field: 1.5} for field in ("id", "port", "tags", "meta", "enable_tag_override", "check", "kind", "prot")),
     *({"check": check} for check in ({"args": ["x"]}, {"ttl": 5}, {"ttl": "x"}, {"notes": "n"}, [1])),
+    *({"check": {"ttl": ttl}} for ttl in ("0s", "1ms")),
+    {"check": {**TTL, "status": "x"}},
     {"checks": 2 * [{"id": "a", **TTL}]},
     {"checks": 1025 * [TTL]},
     {"connect": {"sidecar_service": {}}},

@@ -8,11 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     struct authority_file authority = {.path = "file"};
     struct ledger_line line;
     struct error error = {""};
-    char *text = calloc(size + 1, 1);
-    FUZZ_MUST(text);
-    if (size > 0) {
-        memcpy(text, bytes, size);
-    }
+    char *text = input_text(&(struct input){bytes, size});
     if (authority_parse(&authority, text, &error)) {
         FUZZ_MUST(strlen(authority.fingerprint) == SELKIE_FINGERPRINT_SIZE - 1);
     } else {

@@ -3,10 +3,11 @@
 #include <string.h>
 
 #include "agent/consul/translate.h"
+#include "agent/registry/definition.h"
 #include "fuzz/input.h"
 
 static void must_explain(const json_t *result, const struct error *error) {
-    FUZZ_MUST(result != NULL || (error->text[0] != '\0' && strpbrk(error->text, "\n\x1b") == NULL));
+    FUZZ_MUST(result != NULL || is_one_line(error->text));
     const struct consul_field *refused = result == NULL ? consul_find_refusal(error) : NULL;
     FUZZ_MUST(refused == NULL || refused->type == CONSUL_REFUSED);
 }
@@ -17,6 +18,18 @@ static void must_have_one_kind(const json_t *check) {
     FUZZ_MUST(kinds == 1 && json_text_of(check, "id")[0] != '\0');
 }
 
+/* As `selkie register` and the agent do after the translation. */
+static void validate_definition(json_t *translated) {
+    struct definition definition;
+    struct error error = {""};
+    if (definition_read(&definition, translated, &error)) {
+        instance_spec_free(&definition.spec);
+    } else {
+        consul_reword_error(&error);
+        FUZZ_MUST(is_one_line(error.text));
+    }
+}
+
 static void use_definition(json_t *definition) {
     const json_t *checks = json_object_get(definition, "checks");
     FUZZ_MUST(json_text_of(definition, "id")[0] != '\0' && json_is_array(checks));
@@ -24,6 +37,7 @@ static void use_definition(json_t *definition) {
         must_have_one_kind(json_array_get(checks, i));
         FUZZ_MUST(consul_index_of_id(checks, json_text_of(json_array_get(checks, i), "id")) == i);
     }
+    validate_definition(definition);
 }
 
 static void try_file(const char *text) {
@@ -49,17 +63,8 @@ static void try_body(const char *text) {
     json_decref(body);
 }
 
-/* The parser ends at the first error, so a zero byte starts another text. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
-    char *texts = calloc(size + 1, 1);
-    FUZZ_MUST(texts);
-    if (size > 0) {
-        memcpy(texts, bytes, size);
-    }
-    for (const char *text = texts; text <= texts + size; text += strlen(text) + 1) {
-        try_file(text);
-        try_body(text);
-    }
-    free(texts);
+    input_each_text((struct input){bytes, size}, try_file);
+    input_each_text((struct input){bytes, size}, try_body);
     return 0;
 }

@@ -103,13 +103,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     json_t *services = json_pack("[{ssssssssss}{ssssss}{ss}]", "name", "web", "id", "web:80", "address", "10.0.0.1:80",
                                  "state", "failing", "health", "starting", "name", "web", "id", "web:10.0.0.2:81",
                                  "address", "10.0.0.2:81", "name", "web");
-    char *text = calloc(size + 1, 1), *rest;
+    char *text = input_text(&(struct input){bytes, size}), *rest;
     struct error error;
     unsigned source = SOURCE_FILE;
-    FUZZ_MUST(text != NULL && services != NULL);
-    if (size > 0) {
-        memcpy(text, bytes, size);
-    }
+    FUZZ_MUST(services != NULL);
     options.services.texts[0] = options.checks.texts[0] = options.tags.text[0] = '\0';
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
         source = strcmp(line, "---") == 0 ? SOURCE_FLAGS : source;

@@ -26,23 +26,18 @@ static void must_survive_export(json_t *object) {
     json_decref(exported);
 }
 
-/* The parser ends at the first error, so a zero byte starts another file. */
+static void try_file(const char *text) {
+    struct error error = {""};
+    bool may_be_base64;
+    json_t *entries = kv_export_parse(text, &may_be_base64, &error);
+    FUZZ_MUST(entries != NULL || is_one_line(error.text));
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        must_survive_export(json_array_get(entries, i));
+    }
+    json_decref(entries);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
-    char *texts = calloc(size + 1, 1);
-    FUZZ_MUST(texts);
-    if (size > 0) {
-        memcpy(texts, bytes, size);
-    }
-    for (const char *text = texts; text <= texts + size; text += strlen(text) + 1) {
-        struct error error = {""};
-        bool may_be_base64;
-        json_t *entries = kv_export_parse(text, &may_be_base64, &error);
-        FUZZ_MUST(entries != NULL || (error.text[0] != '\0' && strpbrk(error.text, "\n\x1b") == NULL));
-        for (size_t i = 0; i < json_array_size(entries); i++) {
-            must_survive_export(json_array_get(entries, i));
-        }
-        json_decref(entries);
-    }
-    free(texts);
+    input_each_text((struct input){bytes, size}, try_file);
     return 0;
 }

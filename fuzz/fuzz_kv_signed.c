@@ -9,6 +9,8 @@
 #include "node/call.h"
 #include "node/kv/signing.h"
 
+#define FORBIDDEN_INSTANCE "selkie/services/db/1"
+
 enum { STEPS_MAX = 40, LIMIT = 4 << 10, KEY_COUNT = 8, FIRST_FORBIDDEN_KEY = 4 };
 
 static const char *const keys[KEY_COUNT] = {"a",
@@ -92,6 +94,22 @@ static void sign_anything(struct input *input) {
     call_end(node, 0);
 }
 
+/* The rights to the store allow both keys, but only the first describes a service of the hostile node. */
+static void publish_instance(struct input *input) {
+    const char *key = input_u8(input) % 2 == 0 ? "selkie/services/web/1" : FORBIDDEN_INSTANCE;
+    selkie_node *node = call_begin(world.hostile);
+    const struct kv_update update = {.key = key,
+                                     .key_size = strlen(key),
+                                     .value = "",
+                                     .time = kv_wall_clock(node),
+                                     .tag = kv_ephemeral_tag(node_self(node), 0),
+                                     .member = *node_self(node),
+                                     .is_ephemeral = true,
+                                     .signature = {.author = "hostile"}};
+    FUZZ_MUST(kv_put_signed(node, kv_entries_find_for(node, &update), update) != NULL);
+    call_end(node, 0);
+}
+
 static void send_anything(struct input *input) {
     const unsigned flags = input_u8(input);
     size_t size = input_u8(input);
@@ -127,7 +145,7 @@ static struct version version_of(unsigned key) {
 
 static void step(struct input *input) {
     static void (*const actions[])(struct input *) = {write_entry,   revoke, endorse, sign_anything,
-                                                      send_anything, replay, run};
+                                                      send_anything, replay, run,     publish_instance};
     const unsigned action = input_u8(input) % (sizeof actions / sizeof *actions);
     struct version before[KEY_COUNT];
     for (unsigned key = 0; key < KEY_COUNT; key++) {
@@ -140,10 +158,13 @@ static void step(struct input *input) {
         FUZZ_MUST(may_have_ended ? !after.is_value : after.time == before[key].time && after.tag == before[key].tag);
         FUZZ_MUST(may_have_ended || after.is_value == before[key].is_value);
     }
+    const struct kv_name instance = {FORBIDDEN_INSTANCE, strlen(FORBIDDEN_INSTANCE), node_self(world.hostile)};
+    FUZZ_MUST(kv_entries_find(world.victim, &instance) == NULL);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
-    static const char *const names[] = {"victim", "hostile"}, *const rights[] = {"all", "store:a,job:a,service:web"};
+    static const char *const names[] = {"victim", "hostile"};
+    static const char *const rights[] = {"all", "store:a,store:selkie/services/*,job:a,service:web"};
     struct input input = {bytes, size};
     char credentials[WIRE_NODES][SELKIE_CREDENTIAL_SIZE];
     struct selkie_node_options options[WIRE_NODES];

@@ -30,11 +30,17 @@ enum part {
     CONSUL = '9'          /* a request to the Consul-compatible API */
 };
 
+/* Each line is an object. Only /v1/targets responds with an array, whose format is that of Prometheus. */
 static void must_be_json(const char *body, size_t size) {
     json_error_t error;
     for (const char *line = body, *end = body + size; line < end;) {
         json_t *value = json_loadb(line, (size_t)(end - line), JSON_DISABLE_EOF_CHECK, &error);
-        FUZZ_MUST(json_is_object(value));
+        FUZZ_MUST(json_is_object(value) || json_is_array(value));
+        for (size_t i = 0; i < json_array_size(value); i++) {
+            const json_t *group = json_array_get(value, i);
+            FUZZ_MUST(json_array_size(json_object_get(group, "targets")) == 1);
+            FUZZ_MUST(json_is_object(json_object_get(group, "labels")));
+        }
         json_decref(value);
         line += error.position;
         line += strspn(line, "\n");

@@ -3,6 +3,7 @@
 #ifndef SELKIE_FUZZ_INPUT_H
 #define SELKIE_FUZZ_INPUT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -53,7 +54,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 /* Copies up to `size` bytes, and returns how many there were. */
 static inline size_t input_copy(struct input *input, void *to, size_t size) {
     const uint8_t *bytes = input_bytes(input, &size);
-    memcpy(to, bytes, size);
+    if (size > 0) {
+        memcpy(to, bytes, size);
+    }
     return size;
 }
 
@@ -63,6 +66,21 @@ static inline char *input_text(struct input *input) {
     FUZZ_MUST(text != NULL);
     (void)input_copy(input, text, input->left);
     return text;
+}
+
+/* For a parser that stops at the first error: calls it for each text of the input. A zero byte starts another text. */
+static inline void input_each_text(struct input input, void (*parse)(const char *text)) {
+    const size_t size = input.left;
+    char *texts = input_text(&input);
+    for (const char *text = texts; text <= texts + size; text += strlen(text) + 1) {
+        parse(text);
+    }
+    free(texts);
+}
+
+/* Returns true for an error message of one line, without escape sequences. */
+static inline bool is_one_line(const char *message) {
+    return message[0] != '\0' && strpbrk(message, "\n\x1b") == NULL;
 }
 
 #endif

@@ -173,6 +173,7 @@ def links() -> Seeds:
         for fields in ((9, 0, 0), (2, 0, 0), (2, OWN_ORIGIN, 1), (2, OWN_ORIGIN, LATE))
     )
     yield "datagrams", writes + run(2048) + digests + bytes([WRITE, WAITS, 1]) + answers + bytes([DATAGRAM, 1, 1, 0])
+    yield "answer-no-memory", bytes([WRITE, WAITS, 1, FAIL_ALLOCATION, 0]) + confirmation(1, 2, OWN_ORIGIN, 1)
 
 
 # ---- fuzz_kv_legacy.c ----
@@ -264,7 +265,7 @@ def files() -> Seeds:
 
 # ---- fuzz_kv_signed.c ----
 
-OWN_WRITE, REVOKE, ENDORSE, SIGN, SEND, REPLAY, WAIT = range(7)
+OWN_WRITE, REVOKE, ENDORSE, SIGN, SEND, REPLAY, WAIT, PUBLISH = range(8)
 
 
 def signed_records() -> Seeds:
@@ -286,6 +287,9 @@ def signed_records() -> Seeds:
     yield "revoked", endorsed + bytes([ENDORSE, 0, ENDORSE, 1, ENDORSE, 2]) + sign((0, late + 8))
     expired = bytes([OWN_WRITE, 4 + ttl + kept, WAIT, 150])
     yield "replays", expired + b"".join(bytes([REPLAY, position, 4]) + moment for position in (255, 1, 5, 22, 60))
+    other_tags = b"".join(bytes([REPLAY, 11, 1 << bit]) for bit in range(8))  # some are higher versions
+    yield "changed-version", bytes([OWN_WRITE, 4 + kept]) + moment + other_tags
+    yield "instances", bytes([PUBLISH, 0]) + moment + bytes([PUBLISH, 1]) + moment
     yield "late-replay", bytes([SIGN, 0, 0]) + moment + sign((1 + ttl, 8))
     yield "lists", send(listing())
     yield "untrusted", b"".join(map(send, (*SIGNED_UPDATES, update(b"b", b"unsigned", time=LATE))))

@@ -20,6 +20,7 @@ import consul_definition_seeds
 import credential_seeds
 import frame_seeds
 import instance_seeds  # noqa: E402
+import kv_legacy_records
 import kv_seeds  # noqa: E402
 
 Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
@@ -790,7 +791,7 @@ def tags() -> Seeds:
 ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO, NAMED_ELECTION = 1, 2, 4, 8, 16
 TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE = range(9)
 SECOND = 16  # added to an action: the second node does it
-GREETING, SEGMENT = 34, 41
+GREETING, SEGMENT, KV_CONFIRMATION = 34, 41, 49
 FIRST_PAYLOAD, LAST_PAYLOAD = 32, 55  # docs/protocol.md, section 31, with some kinds to spare
 
 
@@ -849,6 +850,7 @@ def payloads() -> Seeds:
     yield "leader-with-0.2", b"\0" + forged + run + long_run
     who_left = invent(bytes([32, 0]) + bytes(8) + b"\0" + OTHER, SECOND)
     yield "leave", bytes([CANDIDATES]) + long_run * 2 + bytes([USE + SECOND, 7]) + ping + run + who_left + long_run
+    yield "no-store", b"\0" + invent(bytes([KV_CONFIRMATION, 0]) + kv_legacy_records.identity(1) + bytes(24))
     yield "refused", b"\0" + bytes([USE, 6]) + long_run
 
 
