@@ -288,6 +288,9 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     }
     dns_close_others(agent);
     services_use_settings(agent); /* also after an error, to complete the rollback */
+    if (waiting != NULL) {
+        registry_retry(agent);
+    }
     registry_remove_evicted(agent);
     secret_wipe(&secrets, sizeof secrets);
     return waiting;

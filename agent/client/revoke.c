@@ -216,18 +216,12 @@ static bool choose_before(const struct issuing *issuing, const struct name_histo
 }
 
 /* With --keep, the operator expects that no live member is affected. */
-static bool wait_until_rolled(struct revoking *revoking, const json_t *plan, struct error *error) {
-    const uint64_t deadline_us = selkie_clock_us() + KEEP_WAIT_US;
+static bool check_rolled(const struct revoking *revoking, const json_t *plan, struct error *error) {
     size_t i;
     const json_t *member;
     if (!credential_view_check_joined(revoking->options, error)) {
         error_prefix(error, "--keep cannot check the members, so use another member, or add --force: ");
         return false;
-    }
-    while (revocations_count_live(plan, revoking->view) > 0 && client_pause_before(deadline_us, KEEP_PAUSE_MS)) {
-        if (!fetch_view(revoking, error)) {
-            return false;
-        }
     }
     json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
         if (view_member_is_live(member) && revocations_cover(plan, member)) {
@@ -239,6 +233,25 @@ static bool wait_until_rolled(struct revoking *revoking, const json_t *plan, str
         }
     }
     return true;
+}
+
+/* Fails only if the agent does not respond. */
+static bool wait_for_roll(struct revoking *revoking, const json_t *plan, struct error *error) {
+    const uint64_t deadline_us = selkie_clock_us() + KEEP_WAIT_US;
+    while (revocations_count_live(plan, revoking->view) > 0 && client_pause_before(deadline_us, KEEP_PAUSE_MS)) {
+        if (!fetch_view(revoking, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_issue(const struct revoke_options *options, struct revoking *revoking, struct error *error) {
+    if (options->keep[0] != '\0' &&
+        !(wait_for_roll(revoking, revoking->plan, error) && check_rolled(revoking, revoking->plan, error))) {
+        return false;
+    }
+    return revoke_check(revoking, false, error);
 }
 
 /* With --print, the check of --keep is left to the import, of the output or of the ledger. */
@@ -262,9 +275,7 @@ static bool issue_into_ledger(struct issuing *issuing, struct revoking *revoking
         return false;
     }
     revocations_add(revoking->plan, fingerprint, issuing->name, before);
-    if (!options->print && !options->force &&
-        !((options->keep[0] == '\0' || wait_until_rolled(revoking, revoking->plan, error)) &&
-          revoke_check(revoking, false, error))) {
+    if (!options->print && !options->force && !check_issue(options, revoking, error)) {
         return false;
     }
     const char *failure = selkie_revocation_issue(issuing->line, issuing->authority.secret, issuing->name, before);
@@ -325,32 +336,32 @@ struct importing {
     struct numbered_line {
         struct ledger_line line;
         unsigned number;
-    } * lines; /* the revocations of trusted authorities */
-    size_t count, capacity, untrusted, damaged;
-    json_t *keeping;      /* the part of the plan that was printed with --keep */
-    bool follows_comment; /* the previous line was KEEP_COMMENT */
+        bool has_keep; /* it follows KEEP_COMMENT */
+    } * lines;         /* the revocations of trusted authorities */
+    size_t count, capacity, untrusted, skipped;
+    json_t *keeping; /* the part of the plan that was printed with --keep */
 };
 
 static void add_line(struct importing *importing, struct revoking *revoking, const struct numbered_line *next) {
     if (next->line.kind == LEDGER_DAMAGED) {
         fprintf(stderr, "selkie revoke: %s:%u: this line is damaged\n", importing->title, next->number);
-        importing->damaged++;
+        importing->skipped++;
     } else if (next->line.kind == LEDGER_REVOCATION && !credential_view_trusts(revoking->view, next->line.authority)) {
         importing->untrusted++;
     } else if (next->line.kind == LEDGER_REVOCATION) {
         importing->lines = memory_for_one_more(importing->lines, importing->count, &importing->capacity, sizeof *next);
         importing->lines[importing->count++] = *next;
         revocations_add(revoking->plan, next->line.authority, next->line.name, next->line.number);
-        if (importing->follows_comment) {
+        if (next->has_keep) {
             revocations_add(importing->keeping, next->line.authority, next->line.name, next->line.number);
         }
     }
-    importing->follows_comment = strncmp(next->line.text, KEEP_COMMENT, strlen(KEEP_COMMENT) - 1) == 0;
 }
 
 static bool read_lines(struct importing *importing, struct revoking *revoking, const char *text, struct error *error) {
     for (struct numbered_line next = {.number = 1}; ledger_next_line(&text, &next.line); next.number++) {
         add_line(importing, revoking, &next);
+        next.has_keep = strncmp(next.line.text, KEEP_COMMENT, strlen(KEEP_COMMENT) - 1) == 0;
     }
     if (importing->count == 0 && importing->untrusted > 0) {
         return error_set(error,
@@ -403,7 +414,7 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
         }
         if (!is_accepted) {
             fprintf(stderr, "selkie revoke: %s:%u: %s\n", importing->title, first->number, refusal.text);
-            importing->damaged++;
+            importing->skipped++;
         }
         for (size_t i = 0; is_accepted && i < count; i++) {
             revocations_add(revoking->plan, first[i].line.authority, first[i].line.name, first[i].line.number);
@@ -414,9 +425,39 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
     return json_object_size(revoking->plan) > 0 || error_set(error, "nothing was imported");
 }
 
-static bool check_import(const struct importing *importing, struct revoking *revoking, struct error *error) {
-    return (json_object_size(importing->keeping) == 0 || wait_until_rolled(revoking, importing->keeping, error)) &&
-           revoke_check(revoking, true, error);
+static bool check_line_rolled(const struct revoking *revoking, const struct ledger_line *line, struct error *error) {
+    json_t *plan = json_object();
+    revocations_add(plan, line->authority, line->name, line->number);
+    const bool good = check_rolled(revoking, plan, error);
+    json_decref(plan);
+    return good;
+}
+
+/* A ledger keeps the line of a change of rights that was given up. That line must not hold up the others. */
+static void skip_premature_lines(struct importing *importing, struct revoking *revoking) {
+    const size_t count = importing->count;
+    importing->count = 0;
+    (void)json_object_clear(revoking->plan);
+    for (size_t i = 0; i < count; i++) {
+        const struct numbered_line next = importing->lines[i];
+        struct error refusal;
+        if (next.has_keep && !check_line_rolled(revoking, &next.line, &refusal)) {
+            fprintf(stderr, "selkie revoke: %s:%u: %s. If you have given up this change, delete it from the ledger\n",
+                    importing->title, next.number, refusal.text);
+            importing->skipped++;
+        } else {
+            importing->lines[importing->count++] = next;
+            revocations_add(revoking->plan, next.line.authority, next.line.name, next.line.number);
+        }
+    }
+}
+
+static bool check_import(struct importing *importing, struct revoking *revoking, struct error *error) {
+    if (!wait_for_roll(revoking, importing->keeping, error)) {
+        return false;
+    }
+    skip_premature_lines(importing, revoking);
+    return revoke_check(revoking, true, error);
 }
 
 static bool import_file(const struct revoke_options *options, struct revoking *revoking, const char *path,
@@ -427,7 +468,7 @@ static bool import_file(const struct revoke_options *options, struct revoking *r
     const bool good = text != NULL && fetch_view(revoking, error) && read_lines(&importing, revoking, text, error) &&
                       (options->force || check_import(&importing, revoking, error)) &&
                       post_all(&importing, revoking, error) && finish(revoking, error) &&
-                      (importing.damaged == 0 || error_set(error, "some lines were not imported"));
+                      (importing.skipped == 0 || error_set(error, "some lines were not imported"));
     json_decref(importing.keeping);
     free(importing.lines);
     free(text);

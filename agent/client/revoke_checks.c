@@ -174,7 +174,13 @@ static json_t *endorse_records(struct revoking *revoking, const json_t *revocati
         return records;
     }
     json_decref(records);
-    return request_records(revoking, revocation, false, error);
+    records = request_records(revoking, revocation, false, error);
+    const struct kv_options waiting = {.common = *revoking->options, .wait = true};
+    if (records != NULL && !kv_confirm(&waiting, &revoking->code, error)) {
+        json_decref(records);
+        return NULL;
+    }
+    return records;
 }
 
 bool revoke_endorse(struct revoking *revoking, struct error *error) {

@@ -21,9 +21,9 @@ struct registration {
     uint64_t ttl_us;
     bool is_attached, reports_loss;
     char client_socket[SOCKET_PATH_SIZE];
-    json_t *entry;               /* for the file, which is written whole at each change; NULL: not made yet */
-    bool is_offered;             /* false: it could not be restored, but stays in the file for the next start */
-    uint64_t expires_ms;         /* in loop time; only with a TTL */
+    json_t *entry;       /* for the file, which is written whole at each change; NULL: not made yet */
+    bool is_offered;     /* false: it could not be restored, but stays in the file for the next reload or start */
+    uint64_t expires_ms; /* in loop time; only with a TTL */
     struct http_request *stream; /* of an attached registration, until it ends */
     bool is_dismissed;           /* the agent is ending the stream, and removes the registration itself */
 };
@@ -497,10 +497,30 @@ static void restore_entry(void *context, const struct definition *definition) {
     if (!is_offered) {
         instance_id_format(&definition->spec.id, id);
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
-                  "cannot restore the registration %s: %s. It stays stored until `selkie deregister %s%s`", id,
+                  "cannot restore the registration %s: %s. Each reload tries again, until `selkie deregister %s%s`", id,
                   error.text, selector_prefix(definition), id);
     }
     (void)put_registration(agent, definition, is_offered);
+}
+
+void registry_retry(struct agent *agent) {
+    char id[INSTANCE_ID_SIZE];
+    struct definition definition;
+    struct error ignored; /* it was logged at the start */
+    LIST_EACH (each, &registry_of(agent)->registrations, struct registration, link) {
+        if (each->is_offered) {
+            continue;
+        }
+        (void)definition_of(each, &definition);
+        definition.is_resumed = true;
+        if (check_right(agent, &definition, &ignored) &&
+            offer(agent, &definition, !is_of_client(each->client_socket), &ignored) == SERVICE_OK) {
+            log_write(&agent->options.log, SELKIE_LOG_INFO, "restored the registration %s",
+                      instance_id_format(&definition.spec.id, id));
+            (void)put_registration(agent, &definition, true);
+        }
+    }
+    schedule_expiry(agent->registry);
 }
 
 /* What was registered with version 0.3 is newer. */

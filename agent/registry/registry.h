@@ -13,6 +13,9 @@ struct agent;
 /* Registers the stored instances. Problems are logged, and do not keep the agent from starting. */
 void registry_restore(struct agent *agent);
 
+/* Registers the stored instances that could not be restored, if new settings or a new credential allow it. */
+void registry_retry(struct agent *agent);
+
 /* Call it before the node has instances, so that none of the operator's inherits the drain of a client. It also
  * restores their states (services/states.h). */
 void registry_take_drains(struct agent *agent);

@@ -174,6 +174,43 @@ class Revoke(CertifiedCase):
         self.assertNotIn("stays a member", result[2])
         self.succeed(import_text(self.ops, printed))
 
+    def test_a_change_of_rights_that_was_given_up_does_not_hold_up_the_ledger(self):
+        web, bad = self.start("web-1", join=self.ops), self.start("bad-1", join=self.ops)
+        until_joined(self.ops, web, bad)
+        self.authority.text("web-1", "none")
+        self.printed("web-1", "--keep", "latest")
+        self.printed("bad-1")
+        self.refuse(self.ops.run("revoke", "--import", self.ledger), "such as web-1")
+        self.assertEqual((revoked_names(self.ops), live_names(self.ops)), (["bad-1"], ["ops-1", "web-1"]))
+
+    def test_a_new_credential_brings_back_the_registrations_of_a_revoked_agent(self):
+        flags = ("--snapshot", self.folder / "web.snapshot")
+        web = self.start("web-1", "service:web,store-read", *flags, join=self.ops)
+        until_joined(self.ops, web)
+        self.succeed(web.run("register", "web:80", "--service-tag", "traefik.enable=true"))
+        self.succeed(web.run("wait", "--synced"))
+        self.succeed(self.revoke("web-1"))
+        until(lambda: revoked_names(web) == ["web-1"], web)
+        self.refuse(web.run("kv", "export", "--stale"), "revoked", 0)
+        web.signal(signal.SIGTERM)
+        web.exit_code()
+        web = self.start("web-1", None, *flags, join=self.ops)
+        self.assertIn("cannot restore the registration web:80", web.text())
+        self.succeed(install(web, self.authority.text("web-1", "service:web,store-read")))
+        self.assertIn("restored the registration web:80", web.text())
+        self.ops.until_prints("traefik.enable=true", "services", "--json")
+
+    def test_endorsements_survive_a_crash_of_all_members(self):
+        flags = ("--kv-file", self.folder / "db.kv")
+        db, app = self.start("db-1", "all", *flags, join=self.ops), self.start("app-1", join=self.ops)
+        until_joined(self.ops, db, app)
+        self.succeed(app.run("kv", "set", "--wait", "app/flag", "on"))
+        self.assertIn("now endorsed", self.succeed(self.revoke("app-1")))
+        for agent in (db, self.ops):
+            agent.signal(signal.SIGKILL)
+            agent.exit_code()
+        self.assertEqual(self.start("db-1", None, *flags).json("info")["kv"]["orphans"], 0)
+
     def test_numbers_rise_above_what_only_the_agent_knows(self):
         future = 4102444800 * 10**6
         self.ledger.write_text(f"certificate db-1 {future} all {'0' * 256}\n")
