@@ -4,6 +4,7 @@
 
 #include "agent/authority/ledger.h"
 #include "agent/client/credential_view.h"
+#include "agent/settings/credential.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 #include "cli/platform/sockets.h"
@@ -107,6 +108,44 @@ static bool merge_texts(struct installation *install, const char *source, struct
     (void)copy_lines(&install->text, source, "authority");
     const char *failure = selkie_credential_read(&install->info, install->text, NULL);
     return failure == NULL || error_set(error, "cannot keep the lines of %s: %s", install->path, failure);
+}
+
+/* ---- Mix-ups ---- */
+
+/* Such a credential would work only as long as the agent's sessions last. A new authority is trusted first. */
+static bool check_issuer(const struct installation *install, const struct selkie_credential_info *old,
+                         struct error *error) {
+    return old->trusted_count == 0 || credential_trusts(old, install->info.authority) ||
+           error_set(
+               error,
+               "this machine does not trust the authority %s of this credential: check SELKIE_AUTHORITY, or first "
+               "install the output of `selkie authority public` on all members",
+               install->info.authority);
+}
+
+/* Only the members of a group share a name. */
+static bool check_new_name(const struct installation *install, const struct selkie_credential_info *old,
+                           struct error *error) {
+    const char *name = install->info.name;
+    const bool is_renamed = install->agent != NULL && name[0] != '*' && strcmp(name, old->name) != 0;
+    json_t *view = is_renamed ? credential_view_try(install->options) : NULL;
+    bool is_taken = false;
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        const bool is_other = view_member_is_live(member) && !json_flag_of(member, "self");
+        is_taken |= is_other && strcmp(json_text_of(member, "name"), name) == 0;
+    }
+    json_decref(view);
+    return !is_taken || error_set(error, "%s is another live member: issue a credential for this machine", name);
+}
+
+static bool check_identity(const struct installation *install, struct error *error) {
+    struct selkie_credential_info old;
+    if (install->old_text == NULL || selkie_credential_read(&old, install->old_text, NULL) != NULL) {
+        old = (struct selkie_credential_info){.trusted_count = 0};
+    }
+    return check_issuer(install, &old, error) && check_new_name(install, &old, error);
 }
 
 /* ---- Revocations ---- */
@@ -352,6 +391,9 @@ static int install_text(struct installation *install, const char *source, const 
     }
     if (!choose_path(install, target, error) || !read_old_file(install, error) ||
         !merge_texts(install, source, error)) {
+        return EXIT_FAILURE;
+    }
+    if (has_line(source, "certificate") && !check_identity(install, error)) {
         return EXIT_FAILURE;
     }
     if (has_line(source, "certificate") && is_revoked(install)) {

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from _agents import DEADLINE, _selkie, until
-from _certified import Authority, CertifiedCase, install, write_secret
+from _certified import Authority, CertifiedCase, install, until_joined, write_secret
 
 USER = 54321  # of an agent that does not run as root
 
@@ -73,6 +73,16 @@ class Install(CertifiedCase):
         self.assertEqual((third["rights"], third["trusted"]), ("store-read", second["trusted"]))
         self.assertEqual(len(self.path.read_text().splitlines()), 4)
         self.assertNotIn(text.split()[1][:32], agent.text())
+
+    def test_the_credential_of_another_cluster_or_member_is_refused(self):
+        agent, staging = self.start("db-1"), Authority(self.folder, "staging")
+        until_joined(agent, self.start("db-2", join=agent))
+        before = self.path.read_text()
+        self.refuse(install(agent, staging.text("db-1")), "does not trust")
+        self.refuse(self.install_offline(staging.text("db-1")), "does not trust")
+        self.refuse(install(agent, self.authority.text("db-2")), "db-2 is another live member")
+        self.assertEqual(self.path.read_text(), before)
+        self.succeed(install(agent, self.authority.text("db-3")))
 
     def test_an_agent_with_a_key_gets_an_authority_and_then_a_credential(self):
         config = self.folder / "agent.conf"
