@@ -198,8 +198,9 @@ static void finish_deletion(void *context) {
 }
 
 static void delete_prefix(const struct consul_call *call) {
-    if (!selkie_node_kv_is_synced(call->agent->member.node)) {
-        consul_fail(call->request, 503, "the agent's store is not synced yet, so it may lack keys: try again later");
+    const char *unavailable = consul_store_unavailable(call->agent);
+    if (unavailable != NULL) {
+        consul_fail(call->request, 503, unavailable);
         return;
     }
     struct prefix_deletion *deletion = memory_zeroed(1, sizeof *deletion);

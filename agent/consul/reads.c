@@ -79,10 +79,7 @@ static bool is_store_alone(const struct agent *agent, const struct selkie_kv_sta
            join_expects_members(agent);
 }
 
-static const char *explain_unavailable(struct agent *agent, enum consul_source source) {
-    if (source != CONSUL_FROM_STORE) {
-        return source == CONSUL_FROM_CATALOG ? service_catalog_unavailable(agent) : NULL;
-    }
+const char *consul_store_unavailable(struct agent *agent) {
     const struct selkie_kv_status status = kv_status_of(agent);
     if (agent_is_revoked(agent)) {
         return REVOKED_TEXT;
@@ -96,7 +93,17 @@ static const char *explain_unavailable(struct agent *agent, enum consul_source s
     if (status.is_incomplete) {
         return "this agent's store may lack entries: see `selkie info`";
     }
-    return status.is_synced && !is_store_alone(agent, &status) ? NULL : "the key-value store is not synced yet";
+    if (!status.is_synced) {
+        return "the key-value store is not synced yet";
+    }
+    return is_store_alone(agent, &status) ? "this agent has not compared its store with another member yet" : NULL;
+}
+
+static const char *explain_unavailable(struct agent *agent, enum consul_source source) {
+    if (source == CONSUL_FROM_STORE) {
+        return consul_store_unavailable(agent);
+    }
+    return source == CONSUL_FROM_CATALOG ? service_catalog_unavailable(agent) : NULL;
 }
 
 /* ---- Scheduling ---- */

@@ -29,4 +29,7 @@ struct consul_read {
  * parameters. A route without a handler of its own names its read in the table. */
 void consul_read(const struct consul_call *call, const struct consul_read *read);
 
+/* Returns why the store may lack entries, or NULL. */
+const char *consul_store_unavailable(struct agent *agent);
+
 #endif

@@ -162,6 +162,7 @@ class Completeness(_consul_api.Case):
         self.put(agent, "kv/a", "1")
         until(lambda: "store is synced" in agent.text(), agent)
         self.assertEqual(ask(agent, "kv/?keys").status, 503)
+        self.assertEqual(ask(agent, "kv/?recurse", "DELETE").status, 503)
 
 
 if __name__ == "__main__":
