@@ -12,8 +12,10 @@
  *
  * OUTLINE: for code that a loop rarely calls.
  *
- * FLATTEN: the function contains all that it calls, as far as the compiler sees it. */
-#if defined(__GNUC__)
+ * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
+ *
+ * Without optimisation, forced inlining would only make the build slow and the objects large. */
+#if defined(__GNUC__) && defined(__OPTIMIZE__)
 #define INLINE inline __attribute__((always_inline))
 #define OUTLINE __attribute__((noinline))
 #define FLATTEN __attribute__((flatten))
@@ -23,7 +25,7 @@
 #define FLATTEN
 #endif
 
-#if defined(__GNUC__) && !defined(__clang__)
+#if defined(__GNUC__) && defined(__OPTIMIZE__) && !defined(__clang__)
 #define INLINE_ACROSS INLINE
 #else
 #define INLINE_ACROSS
