@@ -363,19 +363,50 @@ static void restricted_writers_leave_a_quarter_of_the_limit(void **state) {
     (void)state;
     enum { SMALL_LIMIT = 8000, VALUE = 1000 - SELKIE_KV_ENTRY_COST - 6 };
     char text[SELKIE_ERRMSG_SIZE];
-    certified_form(RIGHTS_OF("all", "store:k*"), SMALL_LIMIT);
-    stores_fill(1, 0, 6, VALUE);
+    certified_form(RIGHTS_OF("all", "store:k*", "store:k*", "store:k*", "store:k*"), SMALL_LIMIT);
+    for (unsigned member = 2; member <= 4; member++) {
+        stores_fill(member, 20 * member, 2, VALUE);
+    }
+    stores_until_equal(SELKIE_S(1));
     assert_int_equal(stores_try(1, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "k"};
     assert_non_null(strstr(selkie_node_kv_validate(stores_node(1), &entry, text), "without store:*"));
 
-    stores_node(1)->kv->limit = LIMIT;
-    stores_fill(1, 6, 14, VALUE);
+    for (unsigned member = 1; member <= 4; member++) {
+        stores_node(member)->kv->limit = LIMIT;
+        stores_fill(member, 20 * member, 4, VALUE);
+    }
     stores_run(SELKIE_MS(100));
     assert_int_equal(stores_status(0).size, 12000);
     assert_int_equal(stores_logged(0, "more than their share"), 1);
     stores_fill(0, 100, 2, VALUE);
     assert_int_equal(stores_try(0, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
+}
+
+/* Rules: P43.7 */
+static void one_name_cannot_take_the_share_of_all_restricted_writers(void **state) {
+    (void)state;
+    enum { SMALL_LIMIT = 8000, VALUE = 1000 - SELKIE_KV_ENTRY_COST - 6 };
+    certified_form(RIGHTS_OF("all", "store:k*", "store:k*"), SMALL_LIMIT);
+    stores_fill(1, 0, 2, VALUE);
+    assert_int_equal(stores_try(1, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
+    certified_issue(1, 0, "store:k*", 2); /* another certificate brings no new quota */
+    stores_run(SELKIE_S(5));
+    assert_int_equal(stores_try(1, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
+    stores_fill(1, 0, 2, VALUE);
+
+    stores_node(1)->kv->limit = LIMIT;
+    stores_fill(1, 2, 18, VALUE);
+    stores_run(SELKIE_S(20));
+    assert_int_equal(stores_status(0).size, 4000);
+    stores_fill(2, 100, 2, VALUE);
+    stores_run(SELKIE_MS(100));
+    assert_int_equal(stores_status(0).size, 6000);
+    assert_int_equal(stores_status(0).digest, stores_status(2).digest);
+
+    stores_delete_range(1, 0, 18);
+    stores_until_equal(SELKIE_S(120));
+    assert_int_equal(stores_status(0).size, 4000);
 }
 
 static void a_flood_of_deletes_evicts_only_its_own(void **state) {
@@ -428,6 +459,7 @@ int main(void) {
         STORES_TEST(a_writer_cannot_hide_a_record_behind_an_equal_hash),
         STORES_TEST(a_link_notices_frames_from_a_lost_past),
         STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit),
+        STORES_TEST(one_name_cannot_take_the_share_of_all_restricted_writers),
         STORES_TEST(a_flood_of_deletes_evicts_only_its_own),
         STORES_TEST(clocks_at_1970_and_2100_lock_nobody_out),
     };
