@@ -3,6 +3,7 @@
 #include "agent/agent_state.h"
 #include "agent/api/join_waits.h"
 #include "agent/catalog/member_records.h"
+#include "agent/catalog/saved_records.h"
 #include "agent/own_member.h"
 #include "agent/rights.h"
 #include "base/minmax.h"
@@ -17,6 +18,7 @@ enum {
     TICK_MS = 500,        /* for what changes without notice: the state of the store, holds, members marked as left */
     ARRIVAL_MS = 10000,   /* see has_everything_arrived */
     APPEARANCE_MS = 2000, /* how long the instances of a new member wait for its records */
+    RESTORED_MS = 3 * 60000,  /* after starting or joining: by then the node has restored its absent members */
     ISOLATION_MS = 15 * 60000 /* after this, the other members are taken to be really gone */
 };
 
@@ -42,6 +44,7 @@ struct service_catalog {
     struct selkie_inet self;
     bool is_changed;
     struct catalog_view view;
+    struct saved_records saved;
     void (*changed)(struct agent *agent);
     uv_timer_t timer;
     bool is_notifying;                        /* the timer fires in the next iteration of the loop */
@@ -291,6 +294,17 @@ const struct catalog_member *service_catalog_find_member(const struct catalog_vi
 
 /* ---- Changes ---- */
 
+/* The node restores the members that had failed before a restart, without a report (P33.9). */
+static void follow_restored(const struct agent *agent, struct service_catalog *catalog) {
+    struct selkie_node_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(agent->member.node, &cursor, &member);) {
+        if (member.status == SELKIE_MEMBER_FAILED &&
+            tfind(&member.address, &catalog->by_address, compare_addresses) == NULL) {
+            mark_changed(catalog, &member.address);
+        }
+    }
+}
+
 /* The node reports neither that this member has moved, nor that a failed member has been marked as left. */
 static void follow_unreported(struct agent *agent, struct service_catalog *catalog) {
     struct selkie_node_member found = own_member(agent->member.node);
@@ -303,6 +317,9 @@ static void follow_unreported(struct agent *agent, struct service_catalog *catal
         return;
     }
     catalog->reviewed_ms = uv_now(&agent->loop);
+    if (agent->remembers_members && uv_now(&agent->loop) - max_u64(agent->start_ms, agent->joined_ms) < RESTORED_MS) {
+        follow_restored(agent, catalog);
+    }
     LIST_EACH (cached, &catalog->members, struct cached_member, link) {
         if (cached->is_appearing ||
             ((cached->member.is_failed || cached->hidden_ms != 0) &&
@@ -390,7 +407,7 @@ static const char *find_store_obstacle(const struct agent *agent, const struct s
     return store.is_stalled ? "the key-value store is stalled: see `selkie info`" : NULL;
 }
 
-static const char *find_obstacle(const struct agent *agent, struct service_catalog *catalog) {
+static const char *find_obstacle(struct agent *agent, struct service_catalog *catalog) {
     if (catalog->had_joined != agent->has_joined) {
         catalog->had_joined = agent->has_joined;
         catalog->arrival = (struct arrival){0};
@@ -414,6 +431,10 @@ static const char *find_obstacle(const struct agent *agent, struct service_catal
     const char *obstacle = find_store_obstacle(agent, catalog);
     if (obstacle == NULL && !has_everything_arrived(agent, catalog)) {
         return "the instances of some members have not arrived yet";
+    }
+    if (obstacle == NULL && !saved_records_restore(agent, &catalog->saved)) {
+        return "members that had instances before this agent's restart are missing: it lists them as failed about 30 "
+               "seconds after it has joined";
     }
     return obstacle;
 }
@@ -478,6 +499,7 @@ const char *service_catalog_unavailable(struct agent *agent) {
     }
     (void)service_catalog_read(agent);
     agent->catalog->obstacle = find_obstacle(agent, agent->catalog);
+    saved_records_update(agent, &agent->catalog->saved, service_catalog_read(agent)); /* with the restored records */
     return agent->catalog->obstacle;
 }
 
@@ -500,6 +522,7 @@ static void free_catalog(uv_handle_t *timer) {
 
 void service_catalog_stop(struct agent *agent) {
     if (agent->catalog != NULL) {
+        saved_records_stop(agent, &agent->catalog->saved, &agent->catalog->view);
         uv_close((uv_handle_t *)&agent->catalog->timer, free_catalog);
         agent->catalog = NULL;
     }

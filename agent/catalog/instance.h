@@ -15,7 +15,7 @@ struct catalog_instance {
     const char *address;         /* record.host, or else the member's IP address: never empty */
     enum record_status status;   /* the worst of record.checks */
     struct selkie_inet endpoint; /* the port, and record.host if that is an IP address */
-    struct known_record *source; /* private */
+    struct known_record *source; /* private to this directory; NULL: it has no record */
     bool has_record;
     bool is_in_member_data;
     bool is_in_dns;  /* it is in member data, or only did not fit */

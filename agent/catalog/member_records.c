@@ -241,10 +241,11 @@ static struct cluster_records *start_records(struct agent *agent) {
     return agent->cluster_records;
 }
 
-void member_records_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
+/* Returns NULL if the entry is no record, or the agent has left. Call finish_change afterwards. */
+static struct member_records *find_or_add_owner(struct agent *agent, const struct selkie_kv_entry *entry) {
     struct cluster_records *cluster = record_is_entry(entry) ? start_records(agent) : NULL;
     if (cluster == NULL) {
-        return;
+        return NULL;
     }
     struct member_records *records = find_owner(cluster, &entry->member);
     if (records == NULL) {
@@ -253,6 +254,28 @@ void member_records_follow_entry(struct agent *agent, const struct selkie_kv_ent
         if (tsearch(records, &cluster->members, compare_owners) == NULL) {
             memory_exhausted();
         }
+    }
+    return records;
+}
+
+void member_records_keep(struct agent *agent, const struct selkie_kv_entry *entry) {
+    struct member_records *records = find_or_add_owner(agent, entry);
+    if (records == NULL) {
+        return;
+    }
+    put_entry(records, entry);
+    struct known_record *known = find_record(records, entry->key);
+    if (known != NULL) {
+        mark_vanished(records, known, uv_now(&agent->loop));
+        known->state = RECORD_KEPT;
+    }
+    finish_change(agent, records);
+}
+
+void member_records_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
+    struct member_records *records = find_or_add_owner(agent, entry);
+    if (records == NULL) {
+        return;
     }
     struct known_record *known = find_record(records, entry->key);
     if (entry->value != NULL) {

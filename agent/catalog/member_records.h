@@ -50,6 +50,9 @@ bool member_records_are_complete(const struct agent *agent, const struct selkie_
  * until its signed data arrives. */
 bool member_is_hidden(const selkie_node *node, const struct selkie_inet *address);
 
+/* Adds a record of a failed member that is no longer in the store. */
+void member_records_keep(struct agent *agent, const struct selkie_kv_entry *entry);
+
 /* Calls `changed` whenever the records of a member change. The callback must not call this file. */
 enum records_reader { READER_CATALOG, READER_DNS, READER_COUNT };
 typedef void member_records_changed(struct agent *agent, const struct selkie_inet *address);

@@ -102,6 +102,34 @@ class Completeness(_consul_api.Case):
         agent.exit_code()
         return self.start("m0", *_consul_api.EVERYTHING, *flags, bind=bind, **options)
 
+    def test_an_agent_that_restarts_on_the_larger_side_of_a_partition_answers_as_the_others_do(self):
+        snapshot = ["--snapshot", self.agents.folder / "snapshot"]
+        members = self.cluster(snapshot, [], [], [], ["--service", "web:80"], [])
+        agent, near, far = members[0], members[1], members[4:]
+        for name in "a", "b":
+            self.put(far[1], "agent/service/register", {"ID": name, "Name": "web", "Tags": TAGS})
+        self.put(far[1], "agent/service/register", {"Name": "db", "Port": 5432, "Tags": TAGS})
+        self.put(near, "agent/service/register", {"Name": "db", "Port": 5432})
+        paths = "catalog/services", "health/service/web?passing", "health/service/db", "health/state/critical"
+        for reader in agent, near:
+            self.until(reader, "health/service/web", lambda got: len(got) == 3)
+            self.until(reader, "health/service/db", lambda got: len(got) == 2)
+        for other in far:
+            other.signal(signal.SIGSTOP)
+        for reader in members[:4]:
+            until(lambda: list(reader.members().values()).count("failed") == 2, reader)
+        agent = self.restart(agent, *snapshot, join=near)
+        first = until(lambda: (answer := ask(agent, "catalog/service/web")).status != 503 and answer, agent)
+        self.assertEqual([one["ServiceID"] for one in first.json], ["web:80", "a", "b"])
+        for path in paths:
+            self.assertEqual(ask(agent, path).json, ask(near, path).json, path)
+        with self.repeating(lambda: self.assertEqual(len(self.services(agent)), 3) or time.sleep(0.01)):
+            for other in far:
+                other.signal(signal.SIGCONT)
+            self.until(agent, "health/state/critical", lambda got: not got)
+        self.put(far[1], "agent/service/deregister/a")
+        until(lambda: len(self.services(agent)) == 2, agent)
+
     def test_a_member_that_failed_before_a_restart_does_not_delay_the_catalog(self):
         snapshot = ["--snapshot", self.agents.folder / "snapshot"]
         agent, near, _, crashed = self.cluster(snapshot, [], [], [])
