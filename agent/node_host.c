@@ -139,8 +139,7 @@ static void on_left(void *ctx, bool heard) {
     serve_stop(agent);
     lost_free(agent);
     service_catalog_stop(agent);
-    json_decref(agent->own_records.by_key);
-    agent->own_records.by_key = NULL;
+    own_records_free(&agent->own_records);
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         uv_close((uv_handle_t *)&agent->signals[i], NULL);

@@ -8,6 +8,7 @@
 #include "agent/rights.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
+#include "cli/platform/processes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -489,6 +490,7 @@ void consul_start(struct agent *agent) {
         return;
     }
     consul->is_on = true;
+    process_return_large_blocks();
     consul->logged_refusals = json_object();
     consul->waiting_max = reserve_files(&agent->options.log);
     (void)uv_idle_init(&agent->loop, &consul->next_slice);

@@ -5,9 +5,53 @@
 #include "agent/own_member.h"
 #include "agent/rights.h"
 #include "agent/services/record.h"
+#include "cli/memory.h"
 
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
+
+struct own_record {
+    const char *key;
+    size_t cost;
+    char id[]; /* followed by the key */
+};
+
+static int compare_record_keys(const void *a, const void *b) {
+    return strcmp(((const struct own_record *)a)->key, ((const struct own_record *)b)->key);
+}
+
+static struct own_record *find_own_record(const struct own_records *own, const char *key) {
+    void *const *node = tfind(&(struct own_record){.key = key}, &own->by_key, compare_record_keys);
+    return node != NULL ? *node : NULL;
+}
+
+static struct own_record *add_own_record(struct own_records *own, const char *key, const char *id) {
+    const size_t id_size = strlen(id) + 1, key_size = strlen(key) + 1;
+    struct own_record *added = memory_zeroed(1, sizeof *added + id_size + key_size);
+    memcpy(added->id, id, id_size);
+    added->key = memcpy(added->id + id_size, key, key_size);
+    if (tsearch(added, &own->by_key, compare_record_keys) == NULL) {
+        memory_exhausted();
+    }
+    own->count++;
+    own->digest += record_key_digest(key);
+    return added;
+}
+
+static void remove_own_record(struct own_records *own, struct own_record *removed) {
+    (void)tdelete(removed, &own->by_key, compare_record_keys);
+    own->count--;
+    own->cost -= removed->cost;
+    own->digest -= record_key_digest(removed->key);
+    free(removed);
+}
+
+void own_records_free(struct own_records *own) {
+    while (own->by_key != NULL) {
+        remove_own_record(own, *(struct own_record **)own->by_key);
+    }
+}
 
 /* Only the first digest needs room in member data. Without it, readers cannot tell whether they have all records. */
 static void publish_digest(struct agent *agent) {
@@ -29,21 +73,21 @@ static bool is_stored(const selkie_node *node, const struct selkie_kv_entry *wan
 
 /* `before` is what the agent remembers of the record with this key, or NULL. */
 static int validate_record(const struct own_records *own, const struct instance_record *record,
-                           const struct selkie_kv_entry *entry, const json_t *before, struct error *error) {
+                           const struct selkie_kv_entry *entry, const struct own_record *before, struct error *error) {
     if (entry->value_size == 0) {
         error_set(error, "the instance is too large: its description has at most 16 KiB, and %d items in each list",
                   RECORD_ITEMS_MAX);
         return SELKIE_NODE_E_KV_TOO_LARGE;
     }
     struct instance_record *decoded = record_decode(entry->key, entry->value, entry->value_size);
-    const bool is_valid = decoded != NULL && (before == NULL || strcmp(json_text_of(before, "id"), record->id) == 0);
+    const bool is_valid = decoded != NULL && (before == NULL || strcmp(before->id, record->id) == 0);
     free(decoded);
     if (!is_valid) {
         error_set(error, "the instance has an invalid name, host or ID, or text that is not UTF-8");
         return SELKIE_NODE_E_INVALID;
     }
-    const size_t cost = own->cost - json_count_of(before, "cost") + record_cost(record, entry->value_size);
-    if (cost > MEMBER_RECORD_BYTES_MAX || (before == NULL && json_object_size(own->by_key) >= MEMBER_RECORDS_MAX)) {
+    const size_t cost = own->cost - (before != NULL ? before->cost : 0) + record_cost(record, entry->value_size);
+    if (cost > MEMBER_RECORD_BYTES_MAX || (before == NULL && own->count >= MEMBER_RECORDS_MAX)) {
         error_set(error, "this member has too many instances: at most %d can have a record, with %d MiB in all",
                   MEMBER_RECORDS_MAX, MEMBER_RECORD_BYTES_MAX >> 20);
         return SELKIE_NODE_E_KV_FULL;
@@ -64,14 +108,10 @@ static int write_entry(struct agent *agent, const struct selkie_kv_entry *entry,
 
 static void remember_record(struct agent *agent, const char *key, const char *id, size_t cost) {
     struct own_records *own = &agent->own_records;
-    const json_t *before = json_object_get(own->by_key, key);
-    own->cost += cost - json_count_of(before, "cost");
-    own->digest += before == NULL ? record_key_digest(key) : 0;
-    json_t *after = json_object();
-    json_put(after, "id", json_text(id));
-    json_put(after, "cost", json_count(cost));
-    own->by_key = own->by_key != NULL ? own->by_key : json_object();
-    json_put(own->by_key, key, after);
+    struct own_record *remembered = find_own_record(own, key);
+    remembered = remembered != NULL ? remembered : add_own_record(own, key, id);
+    own->cost += cost - remembered->cost;
+    remembered->cost = cost;
     publish_digest(agent);
 }
 
@@ -86,7 +126,7 @@ static int write_record(struct agent *agent, const struct instance_record *recor
                                           .may_be_reserved = true,
                                           .may_exceed_limit = !agent->services.is_running};
     const struct own_records *own = &agent->own_records;
-    int failed = validate_record(own, record, &entry, json_object_get(own->by_key, key), error);
+    int failed = validate_record(own, record, &entry, find_own_record(own, key), error);
     failed = failed != 0 ? failed : write_entry(agent, &entry, error);
     if (failed == 0) {
         remember_record(agent, key, record->id, record_cost(record, entry.value_size));
@@ -118,13 +158,11 @@ int record_publish(struct agent *agent, const struct instance_record *record, st
 void record_withdraw(struct agent *agent, const char *service, const char *id) {
     struct own_records *own = &agent->own_records;
     char key[RECORD_KEY_SIZE];
-    const json_t *before = json_object_get(own->by_key, record_key(service, id, key));
-    if (before == NULL || strcmp(json_text_of(before, "id"), id) != 0) {
+    struct own_record *before = find_own_record(own, record_key(service, id, key));
+    if (before == NULL || strcmp(before->id, id) != 0) {
         return;
     }
-    own->cost -= json_count_of(before, "cost");
-    own->digest -= record_key_digest(key);
-    (void)json_object_del(own->by_key, key);
+    remove_own_record(own, before);
     const int failed = selkie_node_kv_delete_reserved(agent->member.node, key, true);
     if (failed != 0 && failed != SELKIE_NODE_E_LEAVING) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot withdraw the record of %s: %s", id,

@@ -96,8 +96,8 @@ struct agent;
 
 /* All zeros at the start. */
 struct own_records {
-    json_t *by_key; /* the ID and the cost of each */
-    size_t cost;
+    void *by_key; /* a tree with the ID and the cost of each */
+    size_t count, cost;
     uint32_t digest;
 };
 
@@ -111,5 +111,8 @@ int record_publish(struct agent *agent, const struct instance_record *record, st
 
 /* Does nothing if there is no such record. */
 void record_withdraw(struct agent *agent, const char *service, const char *id);
+
+/* Withdraws nothing. */
+void own_records_free(struct own_records *own);
 
 #endif

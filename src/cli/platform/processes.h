@@ -28,6 +28,9 @@ void process_die_with_parent(void);
 /* Prevents a core dump even where RLIMIT_CORE does not. */
 void process_set_undumpable(void);
 
+/* Makes free() give large blocks back to the system. */
+void process_return_large_blocks(void);
+
 /* Makes the kernel send SIGKILL to `target`, which is as for kill(2), when the other end of a pipe is closed. Clearing
  * the status flags of `end` cancels that. */
 void pipe_kill_on_close(int end, pid_t target);

@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,6 +40,14 @@ void process_die_with_parent(void) {
 /* A core_pattern with a pipe ignores the limit. */
 void process_set_undumpable(void) {
     (void)prctl(PR_SET_DUMPABLE, 0);
+}
+
+/* After it has freed a large block, glibc takes the next ones from its heap, and keeps their memory. Setting the
+ * threshold, here to its initial value, turns that off. */
+void process_return_large_blocks(void) {
+#ifdef __GLIBC__
+    (void)mallopt(M_MMAP_THRESHOLD, 128 << 10);
+#endif
 }
 
 void pipe_kill_on_close(int end, pid_t target) {
