@@ -30,6 +30,7 @@ selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
 set(large agent/slow_credential_cluster agent/slow_credentials agent/slow_instance_ids agent/slow_processes
     agent/test_revoke cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning
     lab/test_help node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
+    agent/slow_consul_hostile
     agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"

@@ -1,12 +1,15 @@
 /* A member that skips the checks of its own rights and name: `unchecked_member CREDENTIAL ADDRESS SEED ACTION`.
  *
- * It joins the agents of slow_site_credentials.py, which must refuse the action. It repeats the action until SIGTERM,
- * because agents limit the rate of their log lines. It exits with status 1 if its own node refuses the first attempt. */
+ * It joins the agents of a test, which must refuse the action. It repeats the action until SIGTERM, because agents limit
+ * the rate of their log lines. It exits with status 1 if its own node refuses the first attempt. */
 #include "node/core/state.h"
 #include "node/credentials/trust.h"
+#include "node/kv/store.h"
 #include "selkie/uv.h"
 
 #include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #define ELECTION "db"
@@ -63,12 +66,75 @@ static int install_key(selkie_node *node) {
     return error != 0 ? error : selkie_node_send_query(node, &query, &number);
 }
 
+/* Writes the ephemeral entry for the instance `id` of a service (P31.53), as that of `owner`, whatever the limits are. */
+static int write_record(selkie_node *node, const struct selkie_inet *owner, const char *service, const char *id,
+                        const char *value, size_t size) {
+    char key[SELKIE_KV_KEY_MAX + 1];
+    uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
+    for (const char *at = id; *at != '\0'; at++) {
+        hash = (hash ^ (unsigned char)*at) * UINT64_C(0x100000001b3);
+    }
+    snprintf(key, sizeof key, "selkie/services/%s/%016" PRIx64, service, hash);
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = key,
+                                          .value = value,
+                                          .value_size = size,
+                                          .is_ephemeral = true,
+                                          .may_be_reserved = true,
+                                          .may_exceed_limit = true};
+    struct selkie_inet *identity = (struct selkie_inet *)node_self(node);
+    const struct selkie_inet self = *identity;
+    node->kv->own.identity = *identity = *owner;
+    const int error = selkie_node_kv_set(node, &entry);
+    node->kv->own.identity = *identity = self;
+    return error;
+}
+
+/* With port 80 and no lists. The last zero of the text ends the reason for draining. */
+#define RECORD(id, service) "\1\0\0\0\0\0\x50\0\1\0\1\0" id "\0" service "\0\0"
+#define WRITE_RECORD(node, owner, service, id, value) write_record(node, owner, service, id, value, sizeof(value))
+
+/* Only the last record is valid. The other members have the instance "theirs" of web. */
+static int write_bad_records(selkie_node *node) {
+    const struct selkie_inet *self = node_self(node);
+    struct selkie_node_member other;
+    int error = 0;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &other);) {
+        if (!other.is_self) {
+            error |= WRITE_RECORD(node, &other.address, "web", "theirs", RECORD("theirs", "web"));
+            error |= WRITE_RECORD(node, &other.address, "web", "forged", RECORD("forged", "web"));
+        }
+    }
+    error |= WRITE_RECORD(node, self, "web", "theirs", "\1\xff");
+    error |= write_record(node, self, "web", "cut", RECORD("cut", "web"), sizeof RECORD("cut", "web") - 1);
+    error |= WRITE_RECORD(node, self, "web", "\xff", RECORD("\xff", "web"));
+    error |= WRITE_RECORD(node, self, "web", "misplaced", RECORD("misplaced", "db"));
+    error |= WRITE_RECORD(node, self, "db", "unallowed", RECORD("unallowed", "db"));
+    return error | WRITE_RECORD(node, self, "web", "valid", RECORD("valid", "web"));
+}
+
+/* Writes 400 KB in all, and ends with small records, which fill the gaps. */
+static int flood_records(selkie_node *node) {
+    static const char value[4000];
+    static unsigned number;
+    int error = 0;
+    for (; number < 150; number++) {
+        char id[16];
+        snprintf(id, sizeof id, "%u", number);
+        error |= write_record(node, node_self(node), "web", id, value, number < 100 ? sizeof value : 1);
+    }
+    return error;
+}
+
 static const struct action {
     const char *name;
     int (*attempt)(selkie_node *node);
-} actions[] = {{"set", set_flag},          {"delete", delete_flag}, {"hand-over", hand_over},
-               {"raise-term", raise_term}, {"vote", vote},          {"register", register_service},
-               {"event", send_event},      {"name", take_name},     {"key", install_key}};
+} actions[] = {{"set", set_flag},        {"delete", delete_flag},
+               {"hand-over", hand_over}, {"raise-term", raise_term},
+               {"vote", vote},           {"register", register_service},
+               {"event", send_event},    {"name", take_name},
+               {"key", install_key},     {"bad-records", write_bad_records},
+               {"flood", flood_records}};
 
 static selkie_uv member;
 static const struct action *action;
@@ -76,7 +142,9 @@ static bool has_acted, is_leaving;
 
 static bool is_ready(const selkie_node *node) {
     struct selkie_node_election election;
-    return selkie_node_kv_is_synced(node) && selkie_node_election(node, ELECTION, &election) && election.term != 0;
+    const bool needs_election = action->attempt != write_bad_records && action->attempt != flood_records;
+    return selkie_node_kv_is_synced(node) &&
+           (!needs_election || (selkie_node_election(node, ELECTION, &election) && election.term != 0));
 }
 
 static void on_timer(uv_timer_t *timer) {
