@@ -8,10 +8,13 @@
 #include "agent/registry/definition.h"
 #include "selkie/node.h"
 
+struct agent;
+
 bool drains_is_drained(const selkie_node *node, const struct instance_id *id);
 
-/* Makes the node forget the drains of these instances of client sockets, and holds them. */
-void drains_take(json_t *held, selkie_node *node, const json_t *instances);
+/* Makes the node forget the drains of these instances of client sockets, and holds those that have not ended under
+ * version 0.3. Restore the states first (services/states.h). */
+void drains_take(json_t *held, struct agent *agent, const json_t *instances);
 
 /* Appends the held drains of clients to the list, so that they outlast a further restart. */
 void drains_list_held(json_t *held, const selkie_node *node, json_t *instances);

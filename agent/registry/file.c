@@ -232,37 +232,42 @@ json_t *registry_file_entry(const struct definition *definition) {
     return text;
 }
 
-static void put_entries(FILE *out, const char *field, const json_t *entries) {
-    fprintf(out, ",\n \"%s\": [", field);
+enum { FRAME_SIZE = 200 /* bytes of the file outside its lists and objects */ };
+
+#define ENTRY_SEPARATOR ",\n  "
+
+static size_t size_of_entries(const json_t *entries) {
+    size_t size = 0;
     for (size_t i = 0; i < json_array_size(entries); i++) {
-        fprintf(out, "%s\n  %s", i > 0 ? "," : "", json_string_value(json_array_get(entries, i)));
+        size += strlen(ENTRY_SEPARATOR) + json_string_length(json_array_get(entries, i));
     }
-    fputs("\n ]", out);
+    return size;
 }
 
-/* Each change rewrites the file, so it is joined from texts that were encoded before. */
+/* These two return the new end of the text. */
+static char *put_field(char *end, const char *field, const char *value) {
+    return stpcpy(stpcpy(stpcpy(stpcpy(end, ",\n \""), field), "\": "), value);
+}
+
+static char *put_entries(char *end, const char *field, const json_t *entries) {
+    end = put_field(end, field, "[");
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        end = stpcpy(stpcpy(end, i > 0 ? ENTRY_SEPARATOR : "\n  "), json_string_value(json_array_get(entries, i)));
+    }
+    return stpcpy(end, "\n ]");
+}
+
+/* Each change rewrites the file, so it is joined from texts that were encoded before, in one allocation. */
 char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, const char *states) {
-    char *text = NULL, *drains = json_array_size(client_drains) > 0 ? json_line(json_incref(client_drains)) : NULL;
-    size_t size;
-    FILE *out = open_memstream(&text, &size);
-    if (out == NULL) {
-        memory_exhausted();
-    }
-    fprintf(out, "{\n \"version\": %d", VERSION);
-    put_entries(out, "registrations", basic);
-    if (json_array_size(others) > 0) {
-        put_entries(out, "definitions", others);
-    }
-    if (drains != NULL) {
-        fprintf(out, ",\n \"client_drains\": %s", drains);
-    }
-    if (states != NULL) {
-        fprintf(out, ",\n \"states\": %s", states);
-    }
-    fputs("\n}", out);
-    if (ferror(out) || fclose(out) != 0 || text == NULL) {
-        memory_exhausted();
-    }
+    char *drains = json_array_size(client_drains) > 0 ? json_line(json_incref(client_drains)) : NULL;
+    const size_t size = FRAME_SIZE + size_of_entries(basic) + size_of_entries(others) +
+                        (drains != NULL ? strlen(drains) : 0) + (states != NULL ? strlen(states) : 0);
+    char *text = memory_resize(NULL, size, 1);
+    char *end = put_entries(text + snprintf(text, size, "{\n \"version\": %d", VERSION), "registrations", basic);
+    end = json_array_size(others) > 0 ? put_entries(end, "definitions", others) : end;
+    end = drains != NULL ? put_field(end, "client_drains", drains) : end;
+    end = states != NULL ? put_field(end, "states", states) : end;
+    memcpy(end, "\n}", sizeof "\n}");
     free(drains);
     json_decref(basic);
     json_decref(others);

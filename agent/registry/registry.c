@@ -160,11 +160,10 @@ static void save(const struct registry *registry) {
     writer_set(registry->writer, registry_file_format(basic, others, registry->saved_drains, registry->saved_states));
 }
 
-/* Frees the object. Returns true if the states have changed. */
-static bool remember_states(struct registry *registry, json_t *states) {
+/* Takes ownership of the text, which may be NULL. Returns true if the states have changed. */
+static bool remember_states(struct registry *registry, char *states) {
     char *before = registry->saved_states;
-    registry->saved_states = json_object_size(states) > 0 ? json_line(json_incref(states)) : NULL;
-    json_decref(states);
+    registry->saved_states = states;
     const bool is_same = before != NULL && registry->saved_states != NULL ? strcmp(before, registry->saved_states) == 0
                                                                           : before == registry->saved_states;
     free(before);
@@ -583,12 +582,12 @@ void registry_take_drains(struct agent *agent) {
     json_t *drains = registry_file_read_field(path, "client_drains");
     json_t *states = registry_file_read_field(registry->needs_copy ? registry->copy_path : path, "states");
     if (states != NULL) {
-        (void)remember_states(registry, json_incref(states));
+        (void)remember_states(registry, json_object_size(states) > 0 ? json_line(json_incref(states)) : NULL);
         states_restore(agent, states);
     }
     if (drains != NULL) {
         registry->saved_drains = drains;
-        drains_take(registry->held_drains, agent->member.node, drains);
+        drains_take(registry->held_drains, agent, drains);
     }
 }
 

@@ -32,6 +32,7 @@ void own_instance_free(struct own_instance *instance) {
     instance_spec_release(instance->spec);
     json_decref(instance->saved_checks);
     free(instance->drain);
+    free(instance->state.text);
     free(instance);
 }
 
@@ -130,6 +131,21 @@ const char *own_instance_drain_reason(const struct own_instance *instance) {
     return instance->drain == NULL && is_in_tags && is_entry_drained(instance->agent, &instance->spec->id)
                ? ""
                : instance->drain;
+}
+
+/* The node shows a remembered drain only in an entry. In doubt, as when the entry does not fit, the drain is not lost. */
+bool own_instances_lost_drain(const struct agent *agent, const struct instance_id *id) {
+    struct selkie_node_instance entry;
+    if (find_entry(agent, id, &entry)) {
+        return !entry.is_draining;
+    }
+    entry = (struct selkie_node_instance){
+        .struct_size = sizeof entry, .service = id->service, .address = id->address, .health = SELKIE_HEALTH_UNCHECKED};
+    if (!instance_id_suits_node(id) || selkie_node_set_instance(agent->member.node, &entry) != 0) {
+        return false;
+    }
+    const bool is_drained = is_entry_drained(agent, id);
+    return selkie_node_remove_instance(agent->member.node, id->service, &id->address) == 0 && !is_drained;
 }
 
 void own_instance_set_drain(struct own_instance *instance, const char *reason) {
@@ -290,6 +306,9 @@ static bool leave_out_last(struct agent *agent, bool is_for_client) {
     }
     last->is_in_node = false;
     shrink_entry(agent, &last->spec->id);
+    if (last->drain != NULL && agent->services.is_running) {
+        own_instances_defer(agent); /* the snapshot no longer has the drain */
+    }
     return true;
 }
 
@@ -367,6 +386,7 @@ enum service_result own_instance_offer(struct own_instance *instance, const stru
     instance->spec = instance_spec_share(spec);
     instance->is_in_node = instance_id_suits_node(&spec->id);
     instance->has_stale_checks = true;
+    instance->state.is_cached = false;
     drop_index(instance->agent);
     const enum service_result result = enter(instance, had_entry, error);
     if (result != SERVICE_OK) {

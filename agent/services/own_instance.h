@@ -25,6 +25,11 @@ struct own_instance {
     bool has_stale_checks;      /* `checks` does not follow the description yet */
     json_t *saved_checks;       /* from the previous run, until `checks` has them */
     uint64_t published_version; /* of `checks` */
+    struct state_text {
+        char *text; /* its field in the object of states.h, or "" */
+        uint64_t checks_version;
+        bool is_cached;
+    } state;
 };
 
 #define OWN_INSTANCES_EACH(each, agent) LIST_EACH (each, &(agent)->services.instances, struct own_instance, link)
@@ -50,6 +55,10 @@ bool own_instance_shares_entry(const struct own_instance *instance);
 
 /* Returns NULL if the instance is not drained. */
 const char *own_instance_drain_reason(const struct own_instance *instance);
+
+/* For a new instance: returns true if the node would not drain it. It then remembers no drain of the previous run for
+ * this endpoint any more, so the caller must set the drain otherwise. */
+bool own_instances_lost_drain(const struct agent *agent, const struct instance_id *id);
 
 /* Changes only the field. */
 void own_instance_set_drain(struct own_instance *instance, const char *reason);

@@ -1,8 +1,11 @@
 #include "agent/services/states.h"
 
 #include "agent/services/own_instance.h"
+#include "cli/memory.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 enum {
     KEY_SIZE = sizeof "operator " + INSTANCE_ID_SIZE,
@@ -21,18 +24,39 @@ static json_t *held_states(const struct agent *agent) {
 }
 
 void states_restore(struct agent *agent, json_t *states) {
-    agent->services.held_states = states;
+    agent->services.held_states = json_is_object(states) ? json_incref(states) : NULL;
+    json_decref(states);
+}
+
+/* The node is about to forget the drain (registry/drains.h), so from now on it does not depend on the snapshot. */
+bool states_confirm_client_drain(struct agent *agent, const struct instance_id *id, bool is_in_snapshot) {
+    char key[KEY_SIZE];
+    json_t *state = json_object_get(agent->services.held_states, format_key(key, ORIGIN_CLIENT, id));
+    const bool has_ended = json_flag_of(state, "drain_in_snapshot") && !is_in_snapshot;
+    (void)json_object_del(state, "drain_in_snapshot");
+    if (has_ended) {
+        (void)json_object_del(state, "drain");
+    }
+    return !has_ended;
 }
 
 void own_instance_take_state(struct own_instance *instance, const struct instance_id *id, bool resumes) {
     char key[KEY_SIZE];
     const json_t *state = json_object_get(held_states(instance->agent), format_key(key, instance->origin, id));
     const char *reason = json_string_value(json_object_get(state, "drain"));
-    if (resumes && reason != NULL) {
+    if (resumes && reason != NULL &&
+        !(json_flag_of(state, "drain_in_snapshot") && own_instances_lost_drain(instance->agent, id))) {
         own_instance_set_drain(instance, reason);
     }
     instance->saved_checks = resumes ? json_incref(json_object_get(state, "checks")) : NULL;
     (void)json_object_del(instance->agent->services.held_states, key);
+}
+
+/* Returns true if the snapshot has the drain, and version 0.3 would have the instance, and so could end the drain. */
+static bool is_drain_in_snapshot(const struct own_instance *instance) {
+    struct selkie_node_instance entry;
+    const bool is_known_to_0_3 = instance->origin == ORIGIN_SETTINGS || instance_spec_is_basic(instance->spec);
+    return is_known_to_0_3 && own_instance_find_entry(instance, &entry) && entry.is_draining;
 }
 
 static json_t *describe_state(const struct own_instance *instance) {
@@ -42,28 +66,66 @@ static json_t *describe_state(const struct own_instance *instance) {
     if (instance->drain != NULL) {
         json_put(state, "drain", json_text(instance->drain));
     }
+    if (instance->drain != NULL && is_drain_in_snapshot(instance)) {
+        json_put(state, "drain_in_snapshot", json_true());
+    }
     if (checks != NULL) {
         json_put(state, "checks", checks);
     }
     return state;
 }
 
-/* Once there are records, any instance may be left out of member data at the next start, and so miss the drain that
- * the node remembers. */
-json_t *states_describe(const struct agent *agent) {
-    json_t *states = json_object();
+/* Frees the object, and returns its text without the braces. */
+static char *format_fields(json_t *object) {
+    char *line = json_line(object), *fields = memory_copy_part(line + 1, strlen(line) - 2);
+    free(line);
+    return fields;
+}
+
+/* Each registration describes all instances, so an instance keeps its text. That of a drained instance also depends on
+ * member data, and so on the other instances. */
+static void update_state_text(struct own_instance *instance) {
+    const bool is_cacheable = instance->drain == NULL && !instance->has_stale_checks;
+    if (is_cacheable && instance->state.is_cached && instance->state.checks_version == instance->checks.version) {
+        return;
+    }
     char key[KEY_SIZE];
+    json_t *object = json_object(), *state = instance_id_is_name(&instance->spec->id) ? NULL : describe_state(instance);
+    if (json_object_size(state) > 0) {
+        json_put(object, format_key(key, instance->origin, &instance->spec->id), json_incref(state));
+        (void)json_object_del(instance->agent->services.held_states, key); /* a duplicate would damage the file */
+    }
+    json_decref(state);
+    free(instance->state.text);
+    instance->state = (struct state_text){format_fields(object), instance->checks.version, is_cacheable};
+}
+
+static char *append_fields(char *end, const char *fields) {
+    return fields[0] == '\0' ? end : stpcpy(stpcpy(end, ","), fields);
+}
+
+/* Once there are records, any instance may be left out of member data at the next start, and so miss the drain that
+ * the node remembers. The drain of a client is always in the file. */
+char *states_describe(struct agent *agent) {
     bool has_records = false;
-    (void)json_object_update(states, held_states(agent));
+    size_t size = sizeof ",}";
     OWN_INSTANCES_EACH (each, agent) {
+        update_state_text(each);
         has_records = has_records || each->has_record;
+        size += strlen(each->state.text) + 1;
     }
+    char *held = format_fields(held_states(agent) != NULL ? json_incref(held_states(agent)) : json_object());
+    char *text = memory_resize(NULL, size + strlen(held), 1), *end = append_fields(text, held);
+    free(held);
     OWN_INSTANCES_EACH (each, agent) {
-        json_t *state = has_records && !instance_id_is_name(&each->spec->id) ? describe_state(each) : NULL;
-        if (json_object_size(state) > 0) {
-            json_put(states, format_key(key, each->origin, &each->spec->id), json_incref(state));
-        }
-        json_decref(state);
+        const bool is_needed = has_records || (each->origin == ORIGIN_CLIENT && each->drain != NULL);
+        end = is_needed && each->is_offered ? append_fields(end, each->state.text) : end;
     }
-    return states;
+    if (end == text) {
+        free(text);
+        return NULL;
+    }
+    text[0] = '{'; /* instead of the first comma */
+    memcpy(end, "}", sizeof "}");
+    return text;
 }

@@ -252,6 +252,50 @@ class Lifetimes(Case):
         stop(agent)
         self.assertEqual(instances(self.start()), {"db:1": "passing"})
 
+    def test_a_drain_that_was_ended_after_a_rollback_does_not_return(self):
+        """An agent without the file of registrations stands in for 0.3, which changes only the snapshot."""
+        flags = "--service", "web:80 id=w, kept:81 id=k, db:none"
+        for rewrites_file in False, True:
+            agent = self.start(*flags)
+            self.register(agent, "plain:3")
+            self.register(agent, "api:4", id="a")
+            self.succeed(agent, "drain", "web", "kept", "db", "plain", "api")
+            stop(agent)
+            files = {path: path.read_text() for path in self.agents.folder.glob("snapshot.registrations*")}
+            for path in files:
+                path.unlink()
+            agent = self.start("--service", "web:80, kept:81, plain:3, api:4")
+            self.succeed(agent, "undrain", "web", "plain", "api")
+            stop(agent)
+            for path, text in files.items():
+                path.write_text(text)
+            if rewrites_file:
+                self.file.write_text('{"version": 1, "registrations": [{"instance": "plain:3"}]}')
+            expected = {"w": "passing", "plain:3": "passing", "k": "draining", "db:none": "draining", "a": "draining"}
+            for _ in range(2):
+                agent = self.start(*flags)
+                self.assertEqual(instances(agent), expected)
+                stop(agent)
+
+    def test_the_drain_of_a_client_that_was_ended_after_a_rollback_does_not_return(self):
+        client = types.SimpleNamespace(socket=self.agents.folder / "web.client")
+        flags = "--client-socket", f"{client.socket} allow=service:web"
+        agent = self.start(*flags)
+        for service in "web:1", "web:2":
+            self.register(client, service)
+        self.succeed(agent, "drain", "web")
+        stop(agent)
+        text = self.file.read_text()
+        self.file.unlink()
+        agent = self.start("--service", "web:1, web:2")
+        self.succeed(agent, "undrain", "web:1")
+        stop(agent)
+        self.file.write_text(text)
+        for _ in range(2):
+            agent = self.start(*flags)
+            self.assertEqual(instances(agent), {"web:1": "passing", "web:2": "draining"})
+            stop(agent)
+
     def test_the_log_says_how_to_remove_an_id_that_cannot_be_restored(self):
         agent = self.start()
         self.register(agent, "web:80", id="web")
