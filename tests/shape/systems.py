@@ -7,7 +7,7 @@ import _tree
 LAYERS = ("src/platform/", "src/cli/platform/")
 
 # Besides these, any macro in a condition tells systems apart, also one such as SO_REUSEPORT.
-NEUTRAL = re.compile(r"defined|SELKIE_(?!PORTABLE)\w+|__GNUC__|__clang__|__cplusplus|__STDC_\w+|__SIZEOF_\w+")
+NEUTRAL = re.compile(r"defined|SELKIE_(?!PORTABLE)\w+|__(GNUC|clang|OPTIMIZE)__|__cplusplus|__STDC_\w+|__SIZEOF_\w+")
 CONDITION = re.compile(r"^[ \t]*#[ \t]*(?:if|ifdef|ifndef|elif)\b((?:.*\\\n)*.*)", re.M)
 
 # scripts/cross-link finds all such names, but only in `make slow`. It cannot find paths, or what both its systems have.
