@@ -220,8 +220,9 @@ void handover_receive_transfer(selkie_node *node, struct election *election, con
 
 void handover_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct handover *handover = &election->handover;
+    const bool is_superseded = election->campaign.led_term != election->terms.highest;
     const struct leader_request release = {.type = REQUEST_RELEASE,
-                                           .successor = handover->successor,
+                                           .successor = is_superseded ? 0 : handover->successor,
                                            .campaign = campaign,
                                            .term = election->terms.highest};
     handover->successor = 0;

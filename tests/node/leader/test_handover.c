@@ -255,6 +255,29 @@ static void another_candidate_leads_if_the_successor_does_not(void **state) {
     }
 }
 
+static bool cut_off_the_leader(struct network *network, struct datagram *datagram) {
+    const struct selkie_inet *leader = &network->members[LEADER].address;
+    return !selkie_inet_same_address(&datagram->from, leader) && !selkie_inet_same_address(&datagram->to, leader);
+}
+
+/* Rules: P36.37 */
+static void a_superseded_handover_does_not_spoil_the_next(void **state) {
+    (void)state;
+    settle("db", 0, UINT64_MAX);
+    assert_int_equal(transfer(LEADER, "db", 1), 0);
+    cluster.on_election = NULL; /* it would fail the test, because there will be two leaders */
+    cluster.on_datagram = cut_off_the_leader;
+    network_run(&cluster, SELKIE_S(30));
+    cluster.on_datagram = NULL;
+    network_run(&cluster, SELKIE_S(30));
+    const uint64_t term = named_at(1, "db").term;
+    assert_true(named_at(1, "db").is_self && term > first_term);
+    assert_int_equal(transfer(1, "db", 0), 0);
+    selkie_node_confirm_stop(election_node(1), "db", term);
+    network_run(&cluster, SELKIE_S(3));
+    assert_true(named_at(0, "db").is_self);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         ELECTION_TEST(every_voluntary_end_waits_for_the_host),
@@ -267,6 +290,7 @@ int main(void) {
         ELECTION_TEST(a_handover_needs_a_leader_and_another_candidate),
         ELECTION_TEST(lost_requests_are_repeated_and_late_ones_ignored),
         ELECTION_TEST(another_candidate_leads_if_the_successor_does_not),
+        ELECTION_TEST(a_superseded_handover_does_not_spoil_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
