@@ -194,6 +194,7 @@ EXEMPT = {
     "agent/client/kv_request.c": "responses of the local agent",
     "agent/client/register.c": "the command's own arguments",
     "agent/registry/file.c": "the agent's own file, with the parsers of jansson, instance.c and definition.c",
+    "agent/catalog/saved_records.c": "the agent's own file, with the parsers of jansson, inet.c and record.c",
     "agent/client/tags.c": "the command's own arguments",
     "agent/demo/demo.c": "names of environment variables",
     "agent/events/describe.c": "tags that src/node/members/tags.c has accepted",
