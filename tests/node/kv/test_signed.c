@@ -409,6 +409,21 @@ static void one_name_cannot_take_the_share_of_all_restricted_writers(void **stat
     assert_int_equal(stores_status(0).size, 4000);
 }
 
+/* Rules: P43.7 */
+static void the_hidden_entries_of_former_processes_make_way(void **state) {
+    (void)state;
+    enum { SMALL_LIMIT = 8000 };
+    char value[1800] = {0};
+    memset(value, 'v', sizeof value - 1);
+    certified_form(RIGHTS_OF("all", "store:k*"), SMALL_LIMIT);
+    for (unsigned restarts = 0; restarts < 5; restarts++) {
+        assert_int_equal(stores_try(1, "k", value, 0, true), 0);
+        stores_run(SELKIE_S(3));
+        assert_int_equal(stores_status(0).entries, 1);
+        certified_restart(1);
+    }
+}
+
 static void a_flood_of_deletes_evicts_only_its_own(void **state) {
     (void)state;
     char key[SELKIE_KV_KEY_MAX + 1];
@@ -460,6 +475,7 @@ int main(void) {
         STORES_TEST(a_link_notices_frames_from_a_lost_past),
         STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit),
         STORES_TEST(one_name_cannot_take_the_share_of_all_restricted_writers),
+        STORES_TEST(the_hidden_entries_of_former_processes_make_way),
         STORES_TEST(a_flood_of_deletes_evicts_only_its_own),
         STORES_TEST(clocks_at_1970_and_2100_lock_nobody_out),
     };
