@@ -519,6 +519,7 @@ void registry_retry(struct agent *agent) {
             (void)put_registration(agent, &definition, true);
         }
     }
+    registry_save_drains(agent);
     schedule_expiry(agent->registry);
 }
 

@@ -109,4 +109,9 @@ void own_instances_cancel_deferred(struct agent *agent);
 /* Gives a new instance its state from the previous run, or without `resumes` drops that state. */
 void own_instance_take_state(struct own_instance *instance, const struct instance_id *id, bool resumes);
 
+/* An instance that could not be offered gives its state back. The caller frees the copy, which may be NULL. */
+json_t *own_instances_copy_state(struct agent *agent, enum instance_origin origin, const struct instance_id *id);
+void own_instances_hold_state(struct agent *agent, enum instance_origin origin, const struct instance_id *id,
+                              json_t *state);
+
 #endif

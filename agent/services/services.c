@@ -322,12 +322,18 @@ static enum service_result offer_registration(struct agent *agent, const struct 
 
 enum service_result services_register(struct agent *agent, const struct instance_spec *spec,
                                       struct registration_origin origin, struct error *error) {
+    const enum instance_origin kind = origin.is_client ? ORIGIN_CLIENT : ORIGIN_REGISTRATION;
+    json_t *state = own_instances_copy_state(agent, kind, &spec->id);
     const bool has_room = origin.is_client || evict_clients(agent, &agent->options, &spec->id, NULL, error);
     const enum service_result result = has_room ? offer_registration(agent, spec, origin, error) : SERVICE_INVALID;
     if (result != SERVICE_OK && !origin.is_client) {
         restore_clients(agent, &agent->options);
     }
     free_withdrawn(agent);
+    if (result != SERVICE_OK && state != NULL && own_instance_find(agent, &spec->id) == NULL) {
+        own_instances_hold_state(agent, kind, &spec->id, state);
+    }
+    json_decref(state);
     notify_if_running(agent);
     return result;
 }

@@ -40,6 +40,17 @@ bool states_confirm_client_drain(struct agent *agent, const struct instance_id *
     return !has_ended;
 }
 
+json_t *own_instances_copy_state(struct agent *agent, enum instance_origin origin, const struct instance_id *id) {
+    char key[KEY_SIZE];
+    return json_incref(json_object_get(agent->services.held_states, format_key(key, origin, id)));
+}
+
+void own_instances_hold_state(struct agent *agent, enum instance_origin origin, const struct instance_id *id,
+                              json_t *state) {
+    char key[KEY_SIZE];
+    json_put(agent->services.held_states, format_key(key, origin, id), json_incref(state));
+}
+
 void own_instance_take_state(struct own_instance *instance, const struct instance_id *id, bool resumes) {
     char key[KEY_SIZE];
     const json_t *state = json_object_get(held_states(instance->agent), format_key(key, instance->origin, id));

@@ -188,6 +188,8 @@ class Revoke(CertifiedCase):
         web = self.start("web-1", "service:web,store-read", *flags, join=self.ops)
         until_joined(self.ops, web)
         self.succeed(web.run("register", "web:80", "--service-tag", "traefik.enable=true"))
+        self.succeed(web.run("register", "web:db.example:81"))
+        self.succeed(web.run("drain", "web:db.example:81"))
         self.succeed(web.run("wait", "--synced"))
         self.succeed(self.revoke("web-1"))
         until(lambda: revoked_names(web) == ["web-1"], web)
@@ -199,6 +201,7 @@ class Revoke(CertifiedCase):
         self.succeed(install(web, self.authority.text("web-1", "service:web,store-read")))
         self.assertIn("restored the registration web:80", web.text())
         self.ops.until_prints("traefik.enable=true", "services", "--json")
+        self.assertRegex(self.succeed(web.run("services")), "draining .*:81")
 
     def test_endorsements_survive_a_crash_of_all_members(self):
         flags = ("--kv-file", self.folder / "db.kv")
