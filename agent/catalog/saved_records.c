@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     WAIT_MS = 45000,      /* after joining. The node lists absent members after 32 s (P33.9) */
@@ -64,6 +65,18 @@ static void restore_member(struct agent *agent, const struct selkie_inet *addres
     }
 }
 
+static json_t *read_members(const struct agent *agent) {
+    char *path = saved_records_path(agent);
+    json_t *members = path != NULL ? registry_file_read_field(path, "members") : NULL;
+    if (path != NULL && !json_is_object(members) && access(path, F_OK) == 0) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "%s is damaged or unreadable: the catalog lacks the instances of failed members until they return",
+                  path);
+    }
+    free(path);
+    return members;
+}
+
 bool saved_records_restore(struct agent *agent, struct saved_records *saved) {
     struct selkie_inet address;
     const char *text;
@@ -73,9 +86,7 @@ bool saved_records_restore(struct agent *agent, struct saved_records *saved) {
     }
     const bool are_any_absent = selkie_node_absent_count(agent->member.node, SELKIE_S(REMEMBERED_S)) > 0;
     if (saved->members == NULL) {
-        char *path = saved_records_path(agent);
-        saved->members = path != NULL ? registry_file_read_field(path, "members") : NULL;
-        free(path);
+        saved->members = read_members(agent);
     }
     const bool may_wait = uv_now(&agent->loop) - agent->joined_ms < WAIT_MS;
     json_object_foreach(saved->members, text, records) {

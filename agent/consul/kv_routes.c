@@ -124,7 +124,8 @@ static void respond_to_write(const struct agent *agent, struct http_request *req
     if (failed == 0) {
         consul_respond(request, "true");
     } else if (failed == SELKIE_NODE_E_KV_FULL) {
-        consul_fail(request, 507, "the store is full: delete entries, or raise --kv-size on all agents");
+        consul_fail(request, 507,
+                    "the store is full, or this member's part of it: delete entries, or raise --kv-size on all agents");
     } else {
         consul_fail(request, status_of(failed), agent_strerror(agent, failed));
     }

@@ -141,6 +141,16 @@ class Completeness(_consul_api.Case):
         until(lambda: self.services(agent) == [], agent)
         self.assertLess(time.monotonic() - start, 8)  # a missing member takes 10 s
 
+    def test_a_damaged_saved_catalog_is_reported(self):
+        snapshot = ["--snapshot", self.agents.folder / "snapshot"]
+        agent, near = self.cluster(snapshot, ["--service", "web:80"])
+        agent.signal(signal.SIGKILL)
+        agent.exit_code()
+        (self.agents.folder / "snapshot.catalog").write_text('{"version": 1, "mem')
+        agent = self.start("m0", *_consul_api.EVERYTHING, *snapshot, join=near)
+        self.assertEqual(len(until(lambda: self.services(agent), agent)), 1)
+        self.assertIn("snapshot.catalog is damaged", agent.text())
+
     def test_the_last_member_of_a_cluster_serves_after_a_restart(self):
         snapshot = ["--snapshot", self.agents.folder / "snapshot", "--kv-file", self.agents.folder / "kv"]
         agent, other = self.cluster(snapshot, [])
