@@ -33,6 +33,7 @@ class Settings(Case):
         self.reload(member, handler, "lead")
         _, term = self.leader([member])
         self.reload(member, handler, "lead", "quorum 2")
+        until(lambda: member.json("leader")["leader"] is None, member)  # it leads until the handler has ended
         until(lambda: self.read("m1.state") == "stop 0 \n", member)
         self.refused(member, "1 candidate is alive, and the quorum is 2")
         self.reload(member, handler, "lead")
