@@ -494,7 +494,8 @@ static void insert_owner(struct ranking *ranking, const struct candidate *candid
 
 static void rank_candidates(const selkie_node *node, struct ranking *ranking, const struct candidate *candidates,
                             size_t count) {
-    for (const struct candidate *candidate = candidates; candidate < candidates + count; candidate++) {
+    for (size_t i = 0; i < count; i++) { /* without candidates, the array may be NULL */
+        const struct candidate *candidate = &candidates[i];
         if (ranking->filter->job != NULL && !has_right_to_own(node, &candidate->address, ranking->filter)) {
             continue;
         }
