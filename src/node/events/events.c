@@ -235,8 +235,8 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
     if (!is_valid(head, &lifetime_us)) { /* P32.4 */
         return SELKIE_REFUSED;
     }
-    if (!events->knows_clock && events->joined_at == 0 && is_alone(node)) { /* P32.23: it may be for our predecessor */
-        return SELKIE_KNOWN;
+    if (!trust_accepts_unsigned(node) && !events->knows_clock && events->joined_at == 0 && is_alone(node)) {
+        return SELKIE_KNOWN; /* P32.23: it may be for our predecessor */
     }
     struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .signer = signer_bucket(head)};
     const enum selkie_verdict verdict = admit_event(node, head, &event, bytes, size);
