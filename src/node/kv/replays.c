@@ -104,9 +104,13 @@ static bool is_behind_horizon(const selkie_node *node, const struct kv_update *u
 
 /* ---- Replays (P43.6) ---- */
 
+static uint64_t signed_start(const struct kv_update *update) {
+    return update->time + update->signature.age_us;
+}
+
 /* Returns the time of a delete, or when a value expires, by its author's clock. */
 static uint64_t signed_end(const struct kv_update *update) {
-    return update->time + update->signature.ttl_us;
+    return signed_start(update) + update->signature.ttl_us;
 }
 
 /* Returns how long it is until this wall-clock time, or 0. */
@@ -135,7 +139,7 @@ static bool is_early_expiry(const selkie_node *node, const struct kv_entry *ours
     }
     const bool would_end_value = kv_is_synced(node) && ours != NULL && !ours->is_tombstone;
     return time_until(node, signed_end(update)) > KV_CLOCK_SKEW_US &&
-           (would_end_value || !is_far_ahead(node, update->time));
+           (would_end_value || !is_far_ahead(node, signed_start(update)));
 }
 
 bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {

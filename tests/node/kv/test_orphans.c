@@ -228,6 +228,31 @@ static void an_ephemeral_orphan_keeps_older_values_out(void **state) {
     STORES_UNTIL(strcmp(stores_list(0), "e@1=new") == 0, SELKIE_S(10));
 }
 
+/* Rules: P43.5, P43.9. By the endorser's clock the write is a day old, which must not count as time that is left. */
+static void a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("", "store-read", "all"), LIMIT);
+    certified_set_key(true);
+    certified_start(0, 0);
+    certified_start(2, DAY_S);
+    stores_set_ttl(0, "a", "1", HOURS(1));
+    stores_until_equal(SELKIE_S(30));
+    assert_int_equal(certified_endorse(2), 1);
+    certified_capture(2, "a");
+    stores_crash(2);
+    stores_crash(0);
+
+    stores_put_file(0, NULL, 0);
+    certified_issue(0, 0, "store-read", 1);
+    certified_set_key(false);
+    certified_start(0, 0);
+    certified_start(1, 0);
+    stores_until_equal(SELKIE_S(60));
+    captured.update.ttl_us = HOURS(20);
+    assert_int_equal(certified_merge(0, 1), 0);
+    assert_in_range(stores_entry(0, "a").ttl_us, HOURS(1) / 2, HOURS(1));
+}
+
 /* Rules: P43.10. The endorser's clock is behind, so it signs only the time that it has left. */
 static void the_copy_of_an_unsigned_value_does_not_shorten_it(void **state) {
     (void)state;
@@ -479,6 +504,7 @@ int main(void) {
         STORES_TEST(a_copy_neither_revives_nor_ends_a_value),
         STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries),
         STORES_TEST(an_ephemeral_orphan_keeps_older_values_out),
+        STORES_TEST(a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead),
         STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it),
         STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
         STORES_TEST(a_store_survives_the_migration_and_its_rollback),
