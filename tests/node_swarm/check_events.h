@@ -27,6 +27,7 @@ struct event_history {
     struct event *items; /* number n is at index n - 1 */
     size_t count, capacity;
     uint64_t bytes;
+    size_t of_intruders; /* their events and queries are small, and have no items */
 };
 
 /* Surround a call that sends, because the sender gets the event during the call. Returns the number. */

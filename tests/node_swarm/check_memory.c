@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "inside.h"
 #include "world.h"
 
 /* What a node takes apart from messages. The figures have some headroom over what the swarm has measured. */
@@ -11,13 +12,17 @@ enum { WAITING_PAYLOADS_MAX = 16 }; /* P40.6 */
 
 /* An event is kept in the log and in the queue of broadcasts, whose buffers grow by doubling. */
 static uint64_t event_limit(const struct world *world) {
-    return 3 * (world->events.bytes + world->events.count * EVENT_OVERHEAD_BYTES);
+    return 3 * (world->events.bytes + (world->events.count + world->events.of_intruders) * EVENT_OVERHEAD_BYTES);
 }
 
-/* Payloads wait for the handshake with each other address. Their bookkeeping is smaller than the envelope they lack. */
-static uint64_t handshake_limit(const struct world *world) {
+/* Payloads wait for the handshake with each other address. Their bookkeeping is smaller than the envelope they lack.
+ * Only those that do wait count, and the one that is being allocated, so that their allowance hides no other excess. */
+static uint64_t handshake_limit(const struct process *process) {
+    const struct world *world = process->world;
     uint64_t others = world->plan->credentials.is_on ? world->network.address_count - 1 : 0;
-    return others * WAITING_PAYLOADS_MAX * world->plan->max_datagram_size;
+    uint64_t waiting = process->node != NULL ? inside_waiting_bytes(process->node) : 0;
+    uint64_t size = world->plan->max_datagram_size;
+    return smaller(others * WAITING_PAYLOADS_MAX * size, waiting + size);
 }
 
 /* A queue accepts a message while it is below its limit, so it may exceed the limit by one message. Segments that
@@ -44,7 +49,7 @@ static uint64_t request_limit(const struct process *process) {
 static void check_limit(struct process *process) {
     struct world *world = process->world;
     uint64_t limit = NODE_BYTES + (uint64_t)world->network.address_count * MEMBER_BYTES + event_limit(world) +
-                     handshake_limit(world) + message_limit(process) + request_limit(process) +
+                     handshake_limit(process) + message_limit(process) + request_limit(process) +
                      kv_memory_limit(process);
     count_check(world, MEMORY_LIMIT);
     if (process->memory.bytes > limit) {

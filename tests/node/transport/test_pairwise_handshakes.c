@@ -161,6 +161,22 @@ static void sixteen_payloads_wait_for_two_seconds(void **state) {
     assert_non_null(session_of(C, A)); /* an empty datagram has confirmed it */
 }
 
+/* Rules: P40.6. Nobody answers at 100 addresses, for which 1.6 MB are sent. */
+static void all_handshakes_together_keep_a_mebibyte_and_their_latest_payloads(void **state) {
+    const unsigned char payload[1000] = {PAYLOAD_KNOWN};
+    struct selkie_inet silent = *address_of(C);
+    (void)state;
+    for (unsigned i = 0; i < 100 * 16; i++) {
+        silent.port[1] = (uint8_t)(100 + i / 16);
+        envelope_send(node_of(A), &silent, payload, sizeof payload);
+    }
+    assert_in_range(node_of(A)->pairwise.started.waiting_bytes, 1 << 20, (1 << 20) + 100 * sizeof payload);
+    send_ping(A, B);
+    assert_int_equal(run_and_count(A, SELKIE_S(1)), 1);
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(node_of(A)->pairwise.started.waiting_bytes, 0);
+}
+
 /* Rules: P40.6 */
 static void an_invalid_reply_ends_no_handshake(void **state) {
     (void)state;
@@ -308,6 +324,7 @@ int main(void) {
         WITH_MEMBERS(a_replayed_hello_replaces_no_session),
         WITH_MEMBERS(a_repeated_hello_draws_the_stored_reply),
         WITH_MEMBERS(sixteen_payloads_wait_for_two_seconds),
+        WITH_MEMBERS(all_handshakes_together_keep_a_mebibyte_and_their_latest_payloads),
         WITH_MEMBERS(an_invalid_reply_ends_no_handshake),
         WITH_MEMBERS(a_larger_reply_needs_a_cookie_of_the_source_address),
         WITH_MEMBERS(retries_draw_one_hello_for_seven),

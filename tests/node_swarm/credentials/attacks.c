@@ -76,9 +76,14 @@ static const char *draw_event_name(const struct intruder *intruder) {
     return names[draw_below(dice(intruder), COUNT_OF(names))];
 }
 
+static int count_event(struct intruder *intruder, int error) {
+    intruder->world->events.of_intruders += error == 0;
+    return error;
+}
+
 static int send_event(struct intruder *intruder) {
     const struct mark mark = intruder_new_mark(intruder);
-    return selkie_node_send_event(intruder->node, draw_event_name(intruder), &mark, sizeof mark);
+    return count_event(intruder, selkie_node_send_event(intruder->node, draw_event_name(intruder), &mark, sizeof mark));
 }
 
 /* The ceiling of a member with a fast wall clock is out of the reach of the others (P42.14). */
@@ -103,7 +108,7 @@ static int send_query(struct intruder *intruder) {
         query.payload = install_key;
         query.payload_size = strlen(install_key);
     }
-    return selkie_node_send_query(intruder->node, &query, &number);
+    return count_event(intruder, selkie_node_send_query(intruder->node, &query, &number));
 }
 
 static int send_message(struct intruder *intruder) {

@@ -10,7 +10,8 @@
 #define REPEAT_AFTER SELKIE_MS(100)
 #define PAYLOAD_TIMEOUT SELKIE_S(2)
 
-enum { WAITING_MAX = 16, PADDING = 56 }; /* with its first cookie, a Hello has 64 bytes beyond its Noise message */
+enum { WAITING_MAX = 16, WAITING_BYTES_MAX = 1 << 20 }; /* for each handshake, and for all */
+enum { PADDING = 56 }; /* with its first cookie, a Hello has 64 bytes beyond its Noise message */
 
 struct waiting_payload {
     struct list_link link;
@@ -79,6 +80,7 @@ static struct started_handshake *add_handshake(selkie_node *node, const struct s
 
 static void drop_first_payload(selkie_node *node, struct started_handshake *handshake) {
     struct waiting_payload *payload = LIST_POP(&handshake->waiting, struct waiting_payload, link);
+    node->pairwise.started.waiting_bytes -= sizeof *payload + payload->size;
     node_release(node, payload, sizeof *payload + payload->size);
 }
 
@@ -167,17 +169,24 @@ static bool has_current_hello(selkie_node *node, struct started_handshake *hands
     return handshake->first_size > 0;
 }
 
+/* Each handshake may keep one payload, so that silent addresses cannot stop the traffic to the others. */
+static bool lacks_space(const selkie_node *node, const struct started_handshake *handshake) {
+    const size_t count = list_length(&handshake->waiting);
+    return count == WAITING_MAX || (count > 0 && node->pairwise.started.waiting_bytes > WAITING_BYTES_MAX);
+}
+
 static void keep_payload(selkie_node *node, struct started_handshake *handshake, const unsigned char *bytes,
                          size_t size) {
     struct waiting_payload *payload = node_allocate(node, sizeof *payload + size);
     if (payload == NULL) {
         return;
     }
-    if (list_length(&handshake->waiting) == WAITING_MAX) {
-        drop_first_payload(node, handshake);
-    }
     *payload = (struct waiting_payload){.since = node->now, .size = size};
     memcpy(payload->bytes, bytes, size);
+    node->pairwise.started.waiting_bytes += sizeof *payload + size;
+    while (lacks_space(node, handshake)) {
+        drop_first_payload(node, handshake);
+    }
     list_append(&handshake->waiting, &payload->link);
 }
 

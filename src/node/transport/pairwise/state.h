@@ -28,7 +28,8 @@ struct pairwise {
         struct hash_table by_id, by_address;
         struct list unsent; /* they wait for the budget */
         struct list by_age;
-    } started; /* our handshakes: initiator.c */
+        size_t waiting_bytes; /* what their payloads take */
+    } started;                /* our handshakes: initiator.c */
 
     struct {
         struct hash_table by_hello;

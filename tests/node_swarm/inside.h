@@ -1,0 +1,10 @@
+/* What the checkers cannot see through the API. It is a file of its own because the node's names clash with ours. */
+#ifndef NODE_SWARM_INSIDE_H
+#define NODE_SWARM_INSIDE_H
+
+#include "selkie/node.h"
+
+/* Returns the memory of the payloads that wait for handshakes. */
+size_t inside_waiting_bytes(const selkie_node *node);
+
+#endif
