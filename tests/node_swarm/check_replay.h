@@ -2,7 +2,7 @@
  *
  *   replay-inert  A datagram that a node has accepted changes nothing when it is sent again, to whichever member and
  *                 from whichever address: no notification, the same members and leader, no message or event. It draws
- *                 at most one answer, which is no larger, unless it is the Hello after a Reset or a Retry.
+ *                 at most one answer, which is no larger.
  *
  * A datagram that was never accepted may count when it arrives again: that is only a slow network. */
 #ifndef NODE_SWARM_CHECK_REPLAY_H

@@ -88,6 +88,7 @@ static void forged_resets_cost_one_handshake_a_second(void **state) {
     forge_pair(address_of(C), A, GATED_RESET, session_of(A, B)->remote_id, 0);
     network_run(&network, SELKIE_MS(50));
     assert_int_equal(seen[A][GATED_HELLO].count, 1);
+    assert_int_equal(node_of(A)->stats.ignored_replayed, 1);
     for (unsigned i = 0; i < 60; i++) {
         dropped_kind = i < 40 ? 0 : GATED_HELLO;
         forge_pair(address_of(B), A, GATED_RESET, session_of(A, B)->remote_id, 0);
