@@ -41,6 +41,8 @@ static const struct setting *settings_of(const struct command *command) {
 
 /* ---- The command ---- */
 
+static const char *command_name = "";
+
 static bool use_environment(struct client_options *options, struct error *error) {
     const char *socket = getenv("SELKIE_SOCKET");
     return socket == NULL ||
@@ -75,6 +77,7 @@ int client_main(const struct command *command, int argc, char **argv) {
     struct arguments arguments;
     struct error error = {""};
     int code = EXIT_USAGE;
+    command_name = command->name;
     json_set_alloc_funcs(allocate_or_exit, free);
     if (command->options != NULL) {
         signal(SIGPIPE, SIG_DFL); /* `selkie members | head -1` exits silently, as other tools do */
@@ -113,6 +116,15 @@ void client_print_line(const json_t *object) {
 }
 
 /* ---- The connection ---- */
+
+/* Call it for a response with the header Warning, which only a revoked agent sends. Status 403 has its own reason. */
+static void warn_of_revocation(unsigned status) {
+    static bool has_warned;
+    if (!has_warned && status != 403) {
+        has_warned = true;
+        fprintf(stderr, "selkie %s: warning: the agent is revoked, so its data may be out of date\n", command_name);
+    }
+}
 
 /* An agent that exits must not kill the command with SIGPIPE. */
 static bool send_fully(int file, const char *bytes, size_t size) {
@@ -157,6 +169,9 @@ static bool read_response(int file, struct http_message *message, struct error *
             return set_no_response_error(size == 0 ? 0 : errno, error);
         }
         progress = http_message_read(message, bytes, (size_t)size);
+    }
+    if (progress == HTTP_COMPLETE && *http_message_field(message, HTTP_WARNING) != '\0') {
+        warn_of_revocation(http_message_status(message));
     }
     return progress == HTTP_COMPLETE || error_set(error, "the response is not valid: is this the socket of an agent?");
 }
@@ -397,6 +412,9 @@ static unsigned read_head(int file) {
     char *line;
     while ((line = read_until(file, '\n')) != NULL) {
         bool is_last = strcmp(line, "\r\n") == 0 || (status == 0 && sscanf(line, "HTTP/1.1 %u", &status) != 1);
+        if (strncmp(line, "Warning:", strlen("Warning:")) == 0) {
+            warn_of_revocation(status);
+        }
         free(line);
         if (is_last) {
             errno = 0;

@@ -77,18 +77,12 @@ bool kv_confirm(const struct kv_options *options, int *code, struct error *error
 json_t *kv_request_status(const struct kv_options *options, int *code, struct error *error) {
     json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, code, error);
     json_t *status = json_incref(json_object_get(agent, "kv"));
-    if (json_is_object(status)) {
-        json_put(status, "revoked", json_boolean(json_flag_of(json_object_get(agent, "credential"), "revoked")));
-    }
     json_decref(agent);
     return status;
 }
 
 /* An agent of version 0.3 lacks some of the fields. */
 const char *kv_why_behind(const json_t *status) {
-    if (json_flag_of(status, "revoked")) {
-        return "the agent is revoked";
-    }
     if (json_is_false(json_object_get(status, "synced"))) {
         return "the agent is not synced";
     }

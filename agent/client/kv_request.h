@@ -28,7 +28,7 @@ json_t *kv_post(const struct kv_options *options, const char *target, json_t *bo
 /* With --wait, waits until the agent's writes so far are confirmed. */
 bool kv_confirm(const struct kv_options *options, int *code, struct error *error);
 
-/* Returns the field "kv" of the agent's description, with `revoked` added. The caller frees it. */
+/* Returns the field "kv" of the agent's description. The caller frees it. */
 json_t *kv_request_status(const struct kv_options *options, int *code, struct error *error);
 
 /* Takes that field, or NULL. Returns why the agent may lack entries of its cluster, as a static string, or NULL. */

@@ -183,6 +183,16 @@ class Revoke(CertifiedCase):
         self.refuse(self.ops.run("revoke", "--import", self.ledger), "such as web-1")
         self.assertEqual((revoked_names(self.ops), live_names(self.ops)), (["bad-1"], ["ops-1", "web-1"]))
 
+    def assert_reads_warn(self, agent):
+        warning = "warning: the agent is revoked, so its data may be out of date\n"
+        self.assertEqual(agent.run("kv", "get", "flag"), (0, "on", f"selkie kv: {warning}"))
+        self.refuse(agent.run("kv", "get", "missing"), warning)
+        for command in ("kv list", "kv export", "services --json", "members", "why ops-1", "jobs", "leader --all"):
+            status, output, errors = agent.run(*command.split())
+            self.assertEqual((status, errors), (0, f"selkie {command.split()[0]}: {warning}"), command)
+            self.assertNotIn("out of date", output)
+        self.assertEqual(agent.run("info")[2], "")
+
     def test_a_new_credential_brings_back_the_registrations_of_a_revoked_agent(self):
         flags = ("--snapshot", self.folder / "web.snapshot")
         web = self.start("web-1", "service:web,store-read", *flags, join=self.ops)
@@ -191,9 +201,11 @@ class Revoke(CertifiedCase):
         self.succeed(web.run("register", "web:db.example:81"))
         self.succeed(web.run("drain", "web:db.example:81"))
         self.succeed(web.run("wait", "--synced"))
+        self.succeed(self.ops.run("kv", "set", "flag", "on"))
+        until(lambda: web.run("kv", "get", "flag") == (0, "on", ""), web)
         self.succeed(self.revoke("web-1"))
         until(lambda: revoked_names(web) == ["web-1"], web)
-        self.refuse(web.run("kv", "export", "--stale"), "revoked", 0)
+        self.assert_reads_warn(web)
         web.signal(signal.SIGTERM)
         web.exit_code()
         web = self.start("web-1", None, *flags, join=self.ops)
@@ -202,6 +214,7 @@ class Revoke(CertifiedCase):
         self.assertIn("restored the registration web:80", web.text())
         self.ops.until_prints("traefik.enable=true", "services", "--json")
         self.assertRegex(self.succeed(web.run("services")), "draining .*:81")
+        self.assertEqual(web.run("services")[2], "")
 
     def test_endorsements_survive_a_crash_of_all_members(self):
         flags = ("--kv-file", self.folder / "db.kv")
