@@ -39,6 +39,9 @@ static void a_restarted_peer_gets_the_payload_in_a_new_session(void **state) {
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(seen[B][GATED_RESET].count, 1);
     assert_int_equal(node_of(A)->pairwise.sessions.by_id.count, 1); /* P40.14 */
+    replay(&seen[B][GATED_RESET].last); /* each datagram that was on its way draws such a late Reset */
+    network_run(&network, SELKIE_MS(10));
+    assert_int_equal(node_of(A)->stats.ignored_replayed, 0);
 }
 
 /* Rules: P40.12 */

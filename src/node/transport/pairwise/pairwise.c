@@ -95,8 +95,10 @@ static void receive_reset(selkie_node *node, const struct gated *reset) {
     const uint64_t id = gated_number(reset, 1), counter = gated_number(reset, GATED_HEAD);
     struct pairwise_session *session = pairwise_session_by_remote_id(node, id, &reset->from);
     unsigned char payload[PAYLOAD_MAX];
-    if (session == NULL) { /* it is old, or comes from another address than the session's */
-        problem_report(node, PROBLEM_REPLAY, &reset->from, NULL);
+    if (session == NULL) { /* late Resets are normal after a restart, but not those from another address */
+        if (hash_table_find(&node->pairwise.sessions.by_remote_id, id) != NULL) {
+            problem_report(node, PROBLEM_REPLAY, &reset->from, NULL);
+        }
         return;
     }
     /* An outsider can draw a Reset from another member with a copy of a datagram that the peer has handled. */
