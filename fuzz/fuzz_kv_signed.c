@@ -82,6 +82,7 @@ static void sign_anything(struct input *input) {
                                .is_ephemeral = (what & 8) != 0,
                                .signature = {.author = what & 128 ? "victim" : "hostile",
                                              .ttl_us = what & 32 ? SELKIE_S(60) : 0,
+                                             .age_us = (what & 32) && (how & 1) ? SELKIE_S(7200) : 0,
                                              .endorsements = how & 1,
                                              .is_delete = (what & 16) != 0}};
     update.tag = kv_ephemeral_tag(&update.member, what);

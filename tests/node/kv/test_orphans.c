@@ -253,6 +253,28 @@ static void a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead(v
     assert_in_range(stores_entry(0, "a").ttl_us, HOURS(1) / 2, HOURS(1));
 }
 
+/* Rules: P43.9. The endorser reads its file with a clock that is 9 hours ahead, and so has one hour left. */
+static void an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("", "all", "all"), LIMIT);
+    certified_set_key(true);
+    certified_start(0, 0);
+    certified_start(1, 0);
+    stores_set_ttl(0, "a", "1", HOURS(10));
+    stores_until_equal(SELKIE_S(30));
+    stores_run(SELKIE_S(2));
+    stores_crash(1);
+    certified_start(1, 9 * 3600);
+    stores_until_equal(SELKIE_S(30));
+    assert_true(stores_entry(1, "a").ttl_us <= HOURS(1));
+    assert_int_equal(certified_endorse(1), 1);
+    STORES_UNTIL(stores_entry(0, "a").endorser != NULL, SELKIE_S(5));
+    stores_crash(1);
+    certified_start(2, 0);
+    stores_until_equal(SELKIE_S(60));
+    assert_true(stores_entry(2, "a").ttl_us > HOURS(9));
+}
+
 /* Rules: P43.10. The endorser's clock is behind, so it signs only the time that it has left. */
 static void the_copy_of_an_unsigned_value_does_not_shorten_it(void **state) {
     (void)state;
@@ -505,6 +527,7 @@ int main(void) {
         STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries),
         STORES_TEST(an_ephemeral_orphan_keeps_older_values_out),
         STORES_TEST(a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead),
+        STORES_TEST(an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else),
         STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it),
         STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
         STORES_TEST(a_store_survives_the_migration_and_its_rollback),
