@@ -305,16 +305,29 @@ bool rights_on_entry(struct process *process, const struct selkie_kv_entry *entr
     return false;
 }
 
-/* In a settled cluster no honest member has a value that another has seen end. */
+/* P43.6, P43.18: a member whose clock is behind refuses a relayed expiry, and keeps the value that it has replaced. */
+static bool is_kept_by_refusal(struct world *world, unsigned key, unsigned number) {
+    FOR_EACH_PROCESS(world, process) {
+        const struct kv_key_view *view = process->kv.keys != NULL ? &process->kv.keys[key] : NULL;
+        if (view != NULL && view->has_refused_end && view->shown == number && (view->ever_ended & bit(number)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Otherwise, in a settled cluster no honest member has a value that another has seen end. */
 void rights_on_value(struct process *process, unsigned key, const struct selkie_kv_entry *entry,
                      bool has_ended_before) {
     struct world *world = process->world;
-    const struct kv_write *write = kv_write_of(world, key, *(const unsigned char *)entry->value);
+    const unsigned number = *(const unsigned char *)entry->value;
+    const struct kv_write *write = kv_write_of(world, key, number);
     char name[NAME_SIZE];
     if (entry->author != NULL && !world->plan->credentials.renames_group) {
         check_name(process, "an entry", entry->author, operator_member_name(write->process->machine, name), name);
     }
-    if (has_ended_before && world->phase == PHASE_CALM && is_guarded(process)) {
+    if (has_ended_before && world->phase == PHASE_CALM && is_guarded(process) &&
+        !is_kept_by_refusal(world, key, number)) {
         violate(world, RIGHTS_STORE, kv_about(key), "%s brings back a value of %s", process->name, entry->key);
     }
 }

@@ -282,9 +282,13 @@ static void resolve_file_aside(struct process *process) {
 }
 
 void kv_workload_on_refusal(void *ctx, const char *key, struct kv_refusal refusal) {
-    struct world *world = ((struct process *)ctx)->world;
+    struct process *process = ctx;
+    struct world *world = process->world;
     const unsigned number = kv_key_number(world, key);
     if (number < world->plan->kv.key_count) {
+        if (refusal.is_tombstone && process->kv.keys != NULL) {
+            process->kv.keys[number].has_refused_end = true;
+        }
         refusal.at_us = world->now_us;
         world->kv.keys[number].refusal = refusal;
     }
