@@ -378,14 +378,17 @@ static void name_largest_author(const selkie_node *node, struct error *error) {
     struct selkie_kv_entry entry;
     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, "", at, &entry); at = &entry) {
         if (entry.author != NULL) {
-            const uint64_t size = json_count_of(sizes, entry.author) + strlen(entry.key) + entry.value_size;
+            const uint64_t cost = SELKIE_KV_ENTRY_COST + strlen(entry.key) + entry.value_size;
+            const uint64_t size = json_count_of(sizes, entry.author) + cost;
             json_put(sizes, entry.author, json_count(size));
             largest = largest == NULL || size > json_count_of(sizes, largest) ? entry.author : largest;
         }
     }
     if (largest != NULL) {
         const struct error cause = *error;
-        error_set(error, "%s. %s has written the most, %zu bytes: delete entries, or raise --kv-size on all agents",
+        error_set(error,
+                  "%s. %s has written the most, %zu bytes: deregister instances, delete entries, or raise --kv-size on "
+                  "all agents",
                   cause.text, largest, (size_t)json_count_of(sizes, largest));
     }
     json_decref(sizes);
@@ -404,8 +407,11 @@ enum service_result registry_add(struct agent *agent, const struct definition *d
         return SERVICE_CONFLICT;
     }
     const enum service_result result = offer(agent, definition, old == NULL || evicts_old, error);
-    if (result == SERVICE_STORE_FULL && !is_of_client(definition->client_socket) &&
-        strstr(error->text, "store is full") != NULL) {
+    if (result == SERVICE_STORE_FULL && strstr(error->text, "full for this member") != NULL) {
+        const struct error cause = *error;
+        error_set(error, "%s. Deregister instances here or in its group, or raise --kv-size on all agents", cause.text);
+    } else if (result == SERVICE_STORE_FULL && !is_of_client(definition->client_socket) &&
+               strstr(error->text, "store is full") != NULL) {
         name_largest_author(agent->member.node, error);
     }
     if (result != SERVICE_OK) {

@@ -424,6 +424,29 @@ static void the_hidden_entries_of_former_processes_make_way(void **state) {
     }
 }
 
+/* Rules: P43.7. Each entry takes nearly the quarter of a name. */
+static void a_restart_takes_no_space_from_other_members(void **state) {
+    (void)state;
+    enum { SMALL_LIMIT = 8000 };
+    char value[1800] = {0}, text[SELKIE_ERRMSG_SIZE];
+    memset(value, 'v', sizeof value - 1);
+    const struct selkie_kv_entry entry = {
+        .struct_size = sizeof entry, .key = "k2", .value = value, .value_size = sizeof value - 1};
+    certified_form(RIGHTS_OF("store:k*", "store:k*", "store:k*", "store:k*"), SMALL_LIMIT);
+    assert_int_equal(stores_try(0, "k", value, 0, true), 0);
+    assert_int_equal(stores_try(1, "k", value, 0, true), 0);
+    stores_run(SELKIE_S(1));
+    certified_restart(1);
+    assert_int_equal(stores_try(1, "k", value, 0, true), 0);
+    stores_run(SELKIE_S(3));
+    assert_int_equal(stores_try(2, "k", value, 0, true), 0);
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_status(0).entries, 3);
+    assert_non_null(
+        strstr(selkie_node_kv_validate(stores_node(2), &entry, text), "its name gets 2000 bytes, has 1896"));
+    assert_non_null(strstr(selkie_node_kv_validate(stores_node(3), &entry, text), "they get 6000 bytes, have 5688"));
+}
+
 static void a_flood_of_deletes_evicts_only_its_own(void **state) {
     (void)state;
     char key[SELKIE_KV_KEY_MAX + 1];
@@ -476,6 +499,7 @@ int main(void) {
         STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit),
         STORES_TEST(one_name_cannot_take_the_share_of_all_restricted_writers),
         STORES_TEST(the_hidden_entries_of_former_processes_make_way),
+        STORES_TEST(a_restart_takes_no_space_from_other_members),
         STORES_TEST(a_flood_of_deletes_evicts_only_its_own),
         STORES_TEST(clocks_at_1970_and_2100_lock_nobody_out),
     };
