@@ -314,14 +314,16 @@ static struct selkie_inet choose_identity(selkie_node *node, const struct option
     struct selkie_inet identity = options->given.address;
     uint64_t now = selkie_inet_generation(&identity), before = selkie_inet_generation(&node->snapshot.self);
     node->snapshot.started_ms = now;
-    if (now <= before && before < CODEC_GENERATION_MAX) {
-        selkie_inet_set_generation(&identity, before + 1); /* P33.4 */
-    }
+    uint8_t spread = 0;
     if (before > now + CLOCK_TOLERANCE_MS) {
         char details[80];
+        node_random(node, &spread, sizeof spread); /* a restored snapshot must not repeat an identity */
         snprintf(details, sizeof details, "it went backwards by %" PRIu64 " s, which does no harm",
                  (before - now) / 1000);
         problem_report(node, PROBLEM_CLOCK, NULL, details);
+    }
+    if (now <= before && before < CODEC_GENERATION_MAX) {
+        selkie_inet_set_generation(&identity, min_u64(before + 1 + spread, CODEC_GENERATION_MAX)); /* P33.4 */
     }
     return identity;
 }

@@ -126,6 +126,28 @@ static void the_generation_is_stored_before_it_is_used_again(void **state) {
     }
 }
 
+/* Rules: P33.4. Others would keep their channels to the first process, and lose their next message to the second. */
+static void two_starts_from_one_snapshot_with_a_slow_clock_get_two_identities(void **state) {
+    (void)state;
+    form(2, 3);
+    network_crash(&network, 0);
+    static unsigned char saved[sizeof network.members[0].snapshot];
+    const size_t size = network.members[0].snapshot_size;
+    const uint64_t before = selkie_inet_generation(&network.members[0].address);
+    uint64_t generations[2];
+    memcpy(saved, network.members[0].snapshot, size);
+    for (unsigned i = 0; i < 2; i++) {
+        memcpy(network.members[0].snapshot, saved, size);
+        network.members[0].snapshot_size = size;
+        selkie_inet_set_generation(&network.members[0].address, 1000);
+        network_start(&network, 0, "");
+        generations[i] = generation(0);
+        assert_true(generations[i] > before);
+        network_crash(&network, 0);
+    }
+    assert_int_not_equal(generations[0], generations[1]);
+}
+
 /* Other members gossip that its previous identity is down, and the engine keeps that entry. */
 static void a_restarted_node_lists_itself_once(void **state) {
     (void)state;
@@ -359,6 +381,7 @@ int main(void) {
         NETWORK_TEST(a_cluster_restarts_without_seeds),
         NETWORK_TEST(a_restart_long_after_all_others_changed_address_makes_no_member_fail),
         NETWORK_TEST(the_generation_is_stored_before_it_is_used_again),
+        NETWORK_TEST(two_starts_from_one_snapshot_with_a_slow_clock_get_two_identities),
         NETWORK_TEST(a_restarted_node_lists_itself_once),
         NETWORK_TEST(storing_is_rate_limited),
         NETWORK_TEST(a_damaged_snapshot_is_ignored),
