@@ -433,8 +433,8 @@ static const char *find_obstacle(struct agent *agent, struct service_catalog *ca
         return "the instances of some members have not arrived yet";
     }
     if (obstacle == NULL && !saved_records_restore(agent, &catalog->saved)) {
-        return "members that had instances before this agent's restart are missing: it lists them as failed about 30 "
-               "seconds after it has joined";
+        return "members that may have had instances before this agent's restart are missing: it lists them as failed "
+               "about 30 seconds after it has joined";
     }
     return obstacle;
 }

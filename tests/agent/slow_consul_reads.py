@@ -3,6 +3,8 @@
 import concurrent.futures
 import contextlib
 import http.client
+import os
+import re
 import signal
 import socket
 import threading
@@ -10,6 +12,7 @@ import time
 import unittest
 
 import _consul_api
+import _selkie
 from _agents import request, until
 from _consul_api import ask
 
@@ -96,15 +99,20 @@ class Completeness(_consul_api.Case):
         far[1].signal(signal.SIGCONT)
         self.assertEqual(until(lambda: self.services(agent), agent), [("m2", "w"), ("m3", "w")])
 
-    def restart(self, agent, *flags, **options):
+    def restart(self, agent, *flags, name="m0", meanwhile=lambda: None, **options):
         bind = agent.address
         agent.signal(signal.SIGTERM)
         agent.exit_code()
-        return self.start("m0", *_consul_api.EVERYTHING, *flags, bind=bind, **options)
+        meanwhile()
+        return self.start(name, *_consul_api.EVERYTHING, *flags, bind=bind, **options)
+
+    def first_answer(self, agent):
+        return until(lambda: (answer := ask(agent, "catalog/service/web")).status != 503 and answer, agent).json
 
     def test_an_agent_that_restarts_on_the_larger_side_of_a_partition_answers_as_the_others_do(self):
         snapshot = ["--snapshot", self.agents.folder / "snapshot"]
-        members = self.cluster(snapshot, [], [], [], ["--service", "web:80"], [])
+        second = ["--snapshot", self.agents.folder / "second"]
+        members = self.cluster(snapshot, [], second, [], ["--service", "web:80"], [])
         agent, near, far = members[0], members[1], members[4:]
         for name in "a", "b":
             self.put(far[1], "agent/service/register", {"ID": name, "Name": "web", "Tags": TAGS})
@@ -119,8 +127,14 @@ class Completeness(_consul_api.Case):
         for reader in members[:4]:
             until(lambda: list(reader.members().values()).count("failed") == 2, reader)
         agent = self.restart(agent, *snapshot, join=near)
-        first = until(lambda: (answer := ask(agent, "catalog/service/web")).status != 503 and answer, agent)
-        self.assertEqual([one["ServiceID"] for one in first.json], ["web:80", "a", "b"])
+        until(lambda: ask(agent, "kv/a").status == 404, agent)
+        remove = (self.agents.folder / "second.catalog").unlink
+        without_file = self.restart(members[2], *second, name="m2", meanwhile=remove, join=near)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            first = [[one["ServiceID"] for one in got] for got in pool.map(self.first_answer, (agent, without_file))]
+        self.assertEqual(first, [["web:80", "a", "b"], ["web:80"]])
+        self.assertIn("lacks instances of the failed member m5", without_file.text())
+        self.assertNotIn("lacks instances of the failed member m4", without_file.text())
         for path in paths:
             self.assertEqual(ask(agent, path).json, ask(near, path).json, path)
         with self.repeating(lambda: self.assertEqual(len(self.services(agent)), 3) or time.sleep(0.01)):
@@ -141,15 +155,42 @@ class Completeness(_consul_api.Case):
         until(lambda: self.services(agent) == [], agent)
         self.assertLess(time.monotonic() - start, 8)  # a missing member takes 10 s
 
-    def test_a_damaged_saved_catalog_is_reported(self):
-        snapshot = ["--snapshot", self.agents.folder / "snapshot"]
-        agent, near = self.cluster(snapshot, ["--service", "web:80"])
-        agent.signal(signal.SIGKILL)
-        agent.exit_code()
-        (self.agents.folder / "snapshot.catalog").write_text('{"version": 1, "mem')
-        agent = self.start("m0", *_consul_api.EVERYTHING, *snapshot, join=near)
-        self.assertEqual(len(until(lambda: self.services(agent), agent)), 1)
-        self.assertIn("snapshot.catalog is damaged", agent.text())
+    def test_an_agent_with_a_damaged_saved_catalog_waits_for_a_failed_member(self):
+        snapshot, saved = ["--snapshot", self.agents.folder / "snapshot"], self.agents.folder / "snapshot.catalog"
+        agent, near, far = self.cluster(snapshot, [], ["--service", "web:80 id=w meta=a=b"])
+        until(lambda: self.services(agent), agent)
+        far.signal(signal.SIGSTOP)
+        for reader in agent, near:
+            until(lambda: "failed" in reader.members().values(), reader)
+        agent = self.restart(agent, *snapshot, meanwhile=lambda: os.truncate(saved, 20), join=near)
+        until(lambda: self.services(agent) is not None or "snapshot.catalog" in agent.text(), agent)
+        self.assertIsNone(self.services(agent))
+        self.assertIn("snapshot.catalog: it is damaged (not valid JSON)", agent.text())
+        far.signal(signal.SIGCONT)
+        while (listed := self.services(agent)) is None:  # without a pause: the member is back before its records
+            pass
+        self.assertEqual(listed, [("m2", "w")])
+
+    def test_an_unusable_saved_catalog_is_reported_and_replaced_without_delay_while_all_members_are_up(self):
+        snapshot, saved = ["--snapshot", self.agents.folder / "snapshot"], self.agents.folder / "snapshot.catalog"
+        program = self.agents.folder / "unprivileged"  # root can read any file
+        drop = "setpriv --bounding-set -dac_override,-dac_read_search" if os.geteuid() == 0 else ""
+        program.write_text(f'#!/bin/sh\nexec {drop} "{_selkie.SELKIE}" "$@"\n')
+        program.chmod(0o700)
+        agent, near = self.cluster(snapshot, ["--service", "web:80 id=w meta=a=b"])
+        until(lambda: self.services(agent), agent)
+        for change, causes in (
+            (saved.unlink, []),
+            (lambda: saved.write_text(saved.read_text().replace('"AQ', '"Ag')), ["it is damaged (wrong checksum)"]),
+            (lambda: saved.chmod(0), ["Permission denied"]),
+            (lambda: None, []),
+        ):
+            agent = self.restart(agent, *snapshot, meanwhile=change, join=near, program=program)
+            with self.subTest(causes=causes):
+                start = time.monotonic()
+                self.assertEqual(len(self.first_answer(agent)), 1)
+                self.assertLess(time.monotonic() - start, 20)  # an absent member takes over 30 s
+                self.assertEqual(re.findall(r"snapshot\.catalog:? (.*)", agent.text()), causes)
 
     def test_the_last_member_of_a_cluster_serves_after_a_restart(self):
         snapshot = ["--snapshot", self.agents.folder / "snapshot", "--kv-file", self.agents.folder / "kv"]
