@@ -4,6 +4,7 @@
  * writes no files, never joins, and the event loop never runs: nothing is sent, written or started. */
 #include "agent/base/path.h"
 #include "agent/commands.h"
+#include "agent/handlers/kv_handlers.h"
 #include "agent/http/tcp_socket.h"
 #include "agent/own_files.h"
 #include "agent/settings/address_text.h"
@@ -326,6 +327,9 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     char bind[ADDRESS_SIZE + 4];
     options->log = (struct log){.level = SELKIE_LOG_WARNING, .format = LOG_TEXT};
     check_directories(options, origins);
+    if (kv_settings_have_handler(options)) {
+        kv_handlers_warn_if_unprotected(agent);
+    }
     agent->snapshot_conflict = own_files_snapshot_conflict(options);
     const char *snapshot = agent->snapshot_conflict == NULL ? options->snapshot : "";
     bool good = own_files_check(options, error) && check_state_file("snapshot", snapshot, error) &&

@@ -120,6 +120,14 @@ static void schedule_runs(const struct agent *agent) {
 
 /* ---- Life cycle ---- */
 
+void kv_handlers_warn_if_unprotected(const struct agent *agent) {
+    if (!process_control_is_complete()) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "on this system, a running kv handler survives if the agent is killed, and can undo the full run of "
+                  "the next start");
+    }
+}
+
 static struct kv_handler *new_kv_handler(struct agent *agent, const char *text) {
     struct kv_handler *handler = memory_zeroed(1, sizeof *handler);
     handler->agent = agent;
@@ -129,11 +137,7 @@ static struct kv_handler *new_kv_handler(struct agent *agent, const char *text) 
     kv_feed_open(agent, &handler->feed);
     (void)uv_timer_init(&agent->loop, &handler->timer);
     handler->timer.data = handler;
-    if (!process_control_is_complete()) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING,
-                  "on this system, a running kv handler survives if the agent is killed, and can undo the full run of "
-                  "the next start");
-    }
+    kv_handlers_warn_if_unprotected(agent);
     return handler;
 }
 

@@ -11,4 +11,7 @@ struct agent;
 void kv_handlers_use_settings(struct agent *agent);
 void kv_handlers_stop(struct agent *agent);
 
+/* Logs a warning on a system where a handler can outlive the agent. */
+void kv_handlers_warn_if_unprotected(const struct agent *agent);
+
 #endif

@@ -3,6 +3,7 @@
 #include "agent/supervisor/executable.h"
 #include "cli/memory.h"
 #include "cli/platform/processes.h"
+#include "cli/value.h"
 #include "selkie/schedule.h"
 
 #include <errno.h>
@@ -68,7 +69,10 @@ static bool check_program(struct wrapper *wrapper, struct error *error) {
 /* The variable exists because cron mails whatever a job prints. */
 static void warn_if_unprotected(const struct wrapper *wrapper) {
     const char *silence = getenv("SELKIE_NO_PLATFORM_WARNING");
-    if (process_control_is_complete() || (silence != NULL && *silence != '\0')) {
+    struct error ignored; /* a typo must not keep a job from running */
+    bool is_hidden;
+    if (process_control_is_complete() ||
+        (silence != NULL && parse_yes_or_no(silence, &is_hidden, &ignored) && is_hidden)) {
         return;
     }
     const bool shares_group = wrapper->supervisor.policy.group == GROUP_SHARED;

@@ -247,7 +247,8 @@ class Wrapper(Command):
 
     def check_warning(self, in_terminal):
         start = self.start_in_terminal if in_terminal else self.start
-        command = start(SLEEPER, stderr=subprocess.PIPE, env={**os.environ, "SELKIE_NO_PLATFORM_WARNING": ""})
+        environment = {**os.environ, "SELKIE_NO_PLATFORM_WARNING": "" if in_terminal else "0"}
+        command = start(SLEEPER, stderr=subprocess.PIPE, env=environment)
         shares_group = os.getpgid(command) != command
         self.parent.kill()
         until_gone(command)  # the guard still kills the command itself

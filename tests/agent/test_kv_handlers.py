@@ -75,6 +75,8 @@ class Handlers(unittest.TestCase):
         agent.signal(signal.SIGKILL)
         agent.exit_code()
         self.assertEqual("a running kv handler survives" in agent.text(), _agents._selkie.PORTABLE)
+        notices = _agents._selkie.run("validate", "--bind", "127.0.0.1:0", "--on", "kv=/bin/cat")[2]
+        self.assertEqual("a running kv handler survives" in notices, _agents._selkie.PORTABLE)
         if not _agents._selkie.PORTABLE:
             until(lambda: not is_running(self.handler))
         self.assertTrue(is_running(daemon))
