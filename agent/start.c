@@ -6,6 +6,7 @@
 #include "agent/own_files.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
+#include "agent/services/states.h"
 #include "agent/settings/credential.h"
 #include "agent/settings/member.h"
 #include "agent/settings/options.h"
@@ -165,6 +166,7 @@ bool start_agent(struct agent *agent, const struct selkie_host *host, struct err
         return false;
     }
     revocations_log_self(agent);
+    states_drop_removed_settings(agent);
     registry_restore(agent);
     if (maintenance_is_on(agent)) {
         maintenance_log_state(agent);

@@ -52,7 +52,7 @@ static int request_change(const struct client_options *options, bool is_enabled,
         return code;
     }
     if (*json_text_of(answer, "warning") != '\0') {
-        fprintf(stderr, "selkie drain: warning: %s\n", json_text_of(answer, "warning"));
+        fprintf(stderr, "selkie %s: warning: %s\n", is_enabled ? "drain" : "undrain", json_text_of(answer, "warning"));
     }
     json_decref(answer);
     return EXIT_SUCCESS;
@@ -139,16 +139,20 @@ static bool check_selection(const struct drain_options *options, const struct ar
     return options->all || options->reason[0] == '\0' || error_set(error, "--reason needs --all");
 }
 
-/* Sets *with_records to a word that selects instances with records, if there is one. */
+/* Sets *with_records to a word that selects instances with records, if there is one. Their drains need more than the
+ * snapshot, so `unstored` gets the agent's warning for them. */
 static int post_each(const struct drain_options *options, const struct arguments *arguments, const char *target,
-                     const char **with_records, struct error *error) {
+                     const char **with_records, struct error *unstored, struct error *error) {
     int code = EXIT_SUCCESS;
     for (size_t i = 0; i < arguments->word_count && code == EXIT_SUCCESS; i++) {
         json_t *body = json_object();
         json_put(body, "service", json_text(arguments->words[i].text));
         json_t *answer = client_request(&options->common, "POST", target, body, &code, error);
         code = answer != NULL ? EXIT_SUCCESS : code;
-        *with_records = json_flag_of(answer, "records") ? arguments->words[i].text : *with_records;
+        if (json_flag_of(answer, "records")) {
+            *with_records = arguments->words[i].text;
+            error_set(unstored, "%s", json_text_of(answer, "warning"));
+        }
         json_decref(answer);
     }
     return code;
@@ -178,10 +182,11 @@ static int drain(void *values, const struct arguments *arguments, struct error *
         return code;
     }
     const char *with_records = NULL;
-    code = post_each(options, arguments, "/v1/drain", &with_records, error);
+    struct error unstored = {""};
+    code = post_each(options, arguments, "/v1/drain", &with_records, &unstored, error);
     if (code == EXIT_SUCCESS) {
         code = wait_until_known(options, with_records, deadline_us, error);
-        rotation_warn_if_not_stored(&options->common, deadline_us);
+        rotation_warn_if_not_stored(&options->common, unstored.text, deadline_us);
     }
     rotation_warn_of_last(&options->common, before);
     json_decref(before);
@@ -198,8 +203,10 @@ static int undrain(void *values, const struct arguments *arguments, struct error
         return maintenance_end(&options->common, deadline_us, error);
     }
     const char *with_records = NULL;
-    int code = post_each(options, arguments, "/v1/undrain", &with_records, error);
+    struct error unstored = {""};
+    int code = post_each(options, arguments, "/v1/undrain", &with_records, &unstored, error);
     if (code == EXIT_SUCCESS) {
+        rotation_warn_if_not_stored(&options->common, unstored.text, deadline_us);
         maintenance_warn_if_on(&options->common);
     }
     for (size_t i = 0; i < arguments->word_count && code == EXIT_SUCCESS; i++) {

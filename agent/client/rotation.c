@@ -34,7 +34,7 @@ json_t *rotation_list(const struct client_options *options, int *code, struct er
 
 /* ---- The snapshot ---- */
 
-void rotation_warn_if_not_stored(const struct client_options *options, uint64_t deadline_us) {
+void rotation_warn_if_not_stored(const struct client_options *options, const char *problem, uint64_t deadline_us) {
     json_t *agent = NULL;
     const json_t *snapshot;
     bool is_writing;
@@ -48,6 +48,8 @@ void rotation_warn_if_not_stored(const struct client_options *options, uint64_t 
     if (*why != '\0') {
         fprintf(stderr, "selkie: warning: a restart of the agent may undo this: it cannot write its snapshot: %s\n",
                 why);
+    } else if (*problem != '\0') {
+        fprintf(stderr, "selkie: warning: a restart of the agent may undo this: %s\n", problem);
     }
     json_decref(agent);
 }

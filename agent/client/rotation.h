@@ -12,8 +12,9 @@ json_t *rotation_list(const struct client_options *options, int *code, struct er
  * rotation_list, and now has none anywhere. An isolated agent cannot tell, so there is no warning. */
 void rotation_warn_of_last(const struct client_options *options, const json_t *before);
 
-/* Waits for the agent to write its snapshot, if it has one, and warns on standard error if that fails. */
-void rotation_warn_if_not_stored(const struct client_options *options, uint64_t deadline_us);
+/* Waits for the agent to write its snapshot, if it has one, and warns on standard error if that fails. Otherwise it
+ * warns of `problem`, which the agent has reported for another file, unless that is "". */
+void rotation_warn_if_not_stored(const struct client_options *options, const char *problem, uint64_t deadline_us);
 
 /* Waits until the instances that NAME[:[ADDRESS:]PORT] selects pass their health checks. NULL selects all instances
  * that are not drained. */

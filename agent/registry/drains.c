@@ -59,14 +59,6 @@ void drains_list_held(json_t *held, const selkie_node *node, json_t *instances) 
     }
 }
 
-/* Returns false if the snapshot has no such drain. The only instance of a service is also stored by name. */
-static bool forget_in_node(selkie_node *node, const struct instance_id *id) {
-    struct selkie_inet by_name = id->address;
-    selkie_inet_set_port(&by_name, 0);
-    const bool had_instance = selkie_node_remove_instance(node, id->service, &id->address) == 0;
-    return selkie_node_remove_instance(node, id->service, &by_name) == 0 || had_instance;
-}
-
 void drains_take(json_t *held, struct agent *agent, const json_t *instances) {
     const json_t *text;
     struct instance_id id;
@@ -74,7 +66,7 @@ void drains_take(json_t *held, struct agent *agent, const json_t *instances) {
     size_t i;
     json_array_foreach(instances, i, text) {
         if (json_is_string(text) && instance_id_read(&id, json_string_value(text), &ignored) &&
-            states_confirm_client_drain(agent, &id, forget_in_node(agent->member.node, &id))) {
+            states_confirm_client_drain(agent, &id, states_forget_drain_in_node(agent->member.node, &id))) {
             drains_hold(held, &id, true);
         }
     }

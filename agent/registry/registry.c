@@ -7,6 +7,7 @@
 #include "agent/services/states.h"
 #include "cli/memory.h"
 
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -33,6 +34,7 @@ struct registry {
     uv_timer_t expiry;
     struct writer *writer;  /* NULL: nothing is stored */
     struct error no_writer; /* why */
+    bool is_writable;       /* at the start. If not, a drain that the snapshot holds must cause no write */
     char *copy_path;        /* see file.h; NULL: there is no file */
     bool needs_copy;        /* version 0.3 wrote the file */
     json_t *held_drains;    /* see drains.h */
@@ -187,7 +189,8 @@ static bool update_drains(struct agent *agent) {
     }
     drains_list_held(registry->held_drains, agent->member.node, drains);
     registry->saved_drains = drains;
-    const bool has_new_states = registry->writer != NULL && remember_states(registry, states_describe(agent));
+    const bool has_new_states =
+        registry->writer != NULL && remember_states(registry, states_describe(agent, registry->is_writable));
     const bool has_new_drains = json_array_size(drains) + json_array_size(before) > 0 && !json_equal(drains, before);
     json_decref(before);
     return has_new_states || has_new_drains;
@@ -563,6 +566,9 @@ static void restore_from(struct agent *agent, const char *path) {
                   path, error.text);
         return;
     }
+    char *copy = memory_copy(path);
+    registry->is_writable = access(path, W_OK) == 0 || access(dirname(copy), W_OK) == 0;
+    free(copy);
     registry->writer = writer_new(&agent->loop, path, &agent->options.log);
     follow_copy(agent);
     if (aside != NULL) {

@@ -1,11 +1,15 @@
 #include "agent/services/states.h"
 
+#include "agent/own_member.h"
 #include "agent/services/own_instance.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+
+#define SETTING_PREFIX "setting "
 
 enum {
     KEY_SIZE = sizeof "operator " + INSTANCE_ID_SIZE,
@@ -63,6 +67,61 @@ void own_instance_take_state(struct own_instance *instance, const struct instanc
     (void)json_object_del(instance->agent->services.held_states, key);
 }
 
+bool states_forget_drain_in_node(selkie_node *node, const struct instance_id *id) {
+    struct selkie_inet by_name = id->address;
+    selkie_inet_set_port(&by_name, 0);
+    const bool had_instance = selkie_node_remove_instance(node, id->service, &id->address) == 0;
+    return selkie_node_remove_instance(node, id->service, &by_name) == 0 || had_instance;
+}
+
+/* Makes the node forget a drain of the previous run, unless another instance has the endpoint or may return to it. */
+static void forget_unused_drain(struct agent *agent, const struct instance_id *endpoint) {
+    selkie_node *node = agent->member.node;
+    const struct selkie_node_member self = own_member(node);
+    const char *service_tag = selkie_node_tag(&self, "service");
+    char key[KEY_SIZE];
+    bool is_used = json_object_get(agent->services.held_states, format_key(key, ORIGIN_REGISTRATION, endpoint)) != NULL;
+    OWN_INSTANCES_EACH (each, agent) {
+        is_used = is_used || instance_id_same_endpoint(&each->spec->id, endpoint);
+    }
+    if (!is_used && (service_tag == NULL || strcasecmp(service_tag, endpoint->service) != 0)) {
+        (void)states_forget_drain_in_node(node, endpoint);
+    }
+}
+
+void states_drop_removed_settings(struct agent *agent) {
+    json_t *held = agent->services.held_states, *before = json_copy(held), *endpoints = json_array(), *value;
+    char key[KEY_SIZE];
+    const char *name;
+    json_object_foreach(before, name, value) {
+        if (strncmp(name, SETTING_PREFIX, strlen(SETTING_PREFIX)) == 0) {
+            snprintf(key, sizeof key, "operator %s", name + strlen(SETTING_PREFIX));
+            (void)json_object_del(held, key); /* an instance that remains has taken its state already */
+            (void)json_object_del(held, name);
+            json_append(endpoints, json_incref(value));
+        }
+    }
+    struct instance_id endpoint;
+    struct error ignored;
+    size_t i;
+    json_array_foreach(endpoints, i, value) {
+        if (json_is_string(value) && instance_id_read(&endpoint, json_string_value(value), &ignored)) {
+            forget_unused_drain(agent, &endpoint);
+        }
+    }
+    json_decref(endpoints);
+    json_decref(before);
+}
+
+static void mark_if_drained_setting(json_t *object, const struct own_instance *instance) {
+    char key[KEY_SIZE], text[INSTANCE_ID_SIZE];
+    if (instance->origin == ORIGIN_SETTINGS && instance->is_offered && instance->drain != NULL &&
+        !instance_id_is_name(&instance->spec->id)) {
+        snprintf(key, sizeof key, SETTING_PREFIX "%s", instance_id_format(&instance->spec->id, text));
+        json_put(object, key, json_text(instance_id_format_endpoint(&instance->spec->id, text)));
+    }
+}
+
 /* Returns true if the snapshot has the drain, and version 0.3 would have the instance, and so could end the drain. */
 static bool is_drain_in_snapshot(const struct own_instance *instance) {
     struct selkie_node_instance entry;
@@ -117,15 +176,20 @@ static char *append_fields(char *end, const char *fields) {
 
 /* Once there are records, any instance may be left out of member data at the next start, and so miss the drain that
  * the node remembers. The drain of a client is always in the file. */
-char *states_describe(struct agent *agent) {
+char *states_describe(struct agent *agent, bool marks_settings) {
+    json_t *others = json_object();
     bool has_records = false;
     size_t size = sizeof ",}";
     OWN_INSTANCES_EACH (each, agent) {
         update_state_text(each);
         has_records = has_records || each->has_record;
         size += strlen(each->state.text) + 1;
+        if (marks_settings) {
+            mark_if_drained_setting(others, each);
+        }
     }
-    char *held = format_fields(held_states(agent) != NULL ? json_incref(held_states(agent)) : json_object());
+    (void)json_object_update(others, held_states(agent));
+    char *held = format_fields(others);
     char *text = memory_resize(NULL, size + strlen(held), 1), *end = append_fields(text, held);
     free(held);
     OWN_INSTANCES_EACH (each, agent) {

@@ -4,12 +4,16 @@
  *
  * A key is "operator" or "client", for the kind of socket, and the ID.
  *
+ * A field such as "setting web-1": "web:80" says that a drained instance is from the settings, and gives its endpoint.
+ * The next start can then tell a removed setting from a wrapper that has not returned yet.
+ *
  * Version 0.3 can end a drain without changing this object. So a drain with "drain_in_snapshot": true lasts only if the
  * node's snapshot still has it. */
 #ifndef SELKIE_AGENT_SERVICES_STATES_H
 #define SELKIE_AGENT_SERVICES_STATES_H
 
 #include "cli/json.h"
+#include "selkie/node.h"
 
 struct agent;
 struct instance_id;
@@ -21,7 +25,14 @@ void states_restore(struct agent *agent, json_t *states);
  * lasts only with the snapshot and `is_in_snapshot` is false. */
 bool states_confirm_client_drain(struct agent *agent, const struct instance_id *id, bool is_in_snapshot);
 
+/* Returns false if the snapshot has no such drain. The only instance of a service is also stored by name. */
+bool states_forget_drain_in_node(selkie_node *node, const struct instance_id *id);
+
+/* Ends the drains of instances that the settings no longer have. Call it once, when the agent has the instances and
+ * tags of its settings, and no registrations yet. */
+void states_drop_removed_settings(struct agent *agent);
+
 /* Returns the text of the current object, which the caller frees, or NULL if it is empty. */
-char *states_describe(struct agent *agent);
+char *states_describe(struct agent *agent, bool marks_settings);
 
 #endif

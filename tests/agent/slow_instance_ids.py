@@ -179,7 +179,7 @@ class Lifetimes(Case):
         self.succeed(agent, "drain", "b", "db")
         expected = {"a": "passing", "b": "draining", "c": "failing", "db:none": "draining"}
         self.assertEqual(instances(agent), expected)
-        until(lambda: len(json.loads(self.file.read_text()).get("states", ())) == 3, agent)
+        until(lambda: len(json.loads(self.file.read_text()).get("states", ())) == 4, agent)  # db has two
         written = self.file.stat().st_mtime_ns
         self.succeed(agent, "report", "a", "passing", "--output", "again")
         self.succeed(agent, "members")

@@ -1,6 +1,7 @@
 """`selkie drain` does not report a success that the cluster or a restart would belie."""
 
 import concurrent.futures
+import json
 import unittest
 
 import _loopback
@@ -9,6 +10,7 @@ from _agents import until
 from _registration import Case, instances, request, stop
 
 WEB = ("--service", "web:80")
+LATE = {"instance": "late:1"}
 
 
 def info(agent):
@@ -62,9 +64,37 @@ class Snapshot(Case):
         self.snapshot.unlink()
         self.snapshot.mkdir()  # permissions would not stop root
         for word in ("web", "--all"):
-            code, _, err = agent.run("drain", word)
+            for command in ("drain", "undrain"):
+                code, _, err = agent.run(command, word)
+                self.assertEqual(code, 0)
+                self.assertRegex(err, f"(?m)^selkie( {command})?: warning: .*cannot write its snapshot")
+
+    def test_a_failed_write_of_the_registrations_is_reported_if_they_hold_the_drain(self):
+        agent = self.start("--service", "web:80 id=web-1")
+        self.file.mkdir()
+        for command in ("drain", "undrain"):
+            code, _, err = agent.run(command, "web")
             self.assertEqual(code, 0)
-            self.assertIn("cannot write its snapshot", err)
+            self.assertRegex(err, "a restart of the agent may undo this: .*registrations")
+
+    def test_a_drain_ends_when_the_agent_starts_without_its_setting(self):
+        def start(*services):
+            return self.start(*(word for service in services for word in ("--service", service)))
+
+        for removed in (("web:80", "db:1", "db:127.0.0.2:1"), ("web:80 id=web-1",)):
+            agent = start("kept:1", "moved:1", *removed)
+            self.register(agent, "late:1")
+            for service in instances(agent):
+                self.assertEqual(request(agent, "POST", "drain", {"service": service})[0], 200)
+            stop(agent)
+            stored = json.loads(self.file.read_text())
+            self.file.write_text(json.dumps({**stored, "registrations": []}))  # like a wrapper, which is not stored
+            stop(start("kept:1", "moved:2"))
+            self.file.write_text(json.dumps({**json.loads(self.file.read_text()), "registrations": [LATE]}))
+            agent = start("kept:1", "moved:2", *removed)
+            drained = {service for service, state in instances(agent).items() if state == "draining"}
+            self.assertEqual(drained, {"kept:1", "moved:2", "late:1"})
+            stop(agent)
 
     def test_another_file_at_its_path_is_never_overwritten(self):
         for content in (_selkie.run("keygen")[1].encode(), b"selkie\n", 2**21 * b"x"):
