@@ -309,7 +309,7 @@ bool rights_on_entry(struct process *process, const struct selkie_kv_entry *entr
 static bool is_kept_by_refusal(struct world *world, unsigned key, unsigned number) {
     FOR_EACH_PROCESS(world, process) {
         const struct kv_key_view *view = process->kv.keys != NULL ? &process->kv.keys[key] : NULL;
-        if (view != NULL && view->has_refused_end && view->shown == number && (view->ever_ended & bit(number)) == 0) {
+        if (view != NULL && view->shown == number && (view->kept & ~view->ever_ended & bit(number)) != 0) {
             return true;
         }
     }

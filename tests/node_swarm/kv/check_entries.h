@@ -27,10 +27,10 @@ struct kv_key_view {
 
     /* Only for a process. */
     uint64_t ever_ended;      /* the set of values that it has seen deleted or replaced, however long ago */
+    uint64_t kept;            /* the set of values for which it has refused a tombstone as a possible replay */
     uint8_t reported;         /* according to host.kv_changed */
     uint8_t own, awaited;     /* its latest write, and the latest one before its open wait */
     bool is_loaded;           /* `shown` came from its file */
-    bool has_refused_end;     /* it has refused a tombstone as a possible replay */
     uint64_t since_us;        /* it shows `shown` since then */
     uint64_t expiry_local_us; /* of `shown`, on its monotonic clock */
 };

@@ -287,7 +287,7 @@ void kv_workload_on_refusal(void *ctx, const char *key, struct kv_refusal refusa
     const unsigned number = kv_key_number(world, key);
     if (number < world->plan->kv.key_count) {
         if (refusal.is_tombstone && process->kv.keys != NULL) {
-            process->kv.keys[number].has_refused_end = true;
+            process->kv.keys[number].kept |= bit(process->kv.keys[number].shown);
         }
         refusal.at_us = world->now_us;
         world->kv.keys[number].refusal = refusal;
