@@ -430,9 +430,9 @@ static void a_restart_takes_no_space_from_other_members(void **state) {
     enum { SMALL_LIMIT = 8000 };
     char value[1800] = {0}, text[SELKIE_ERRMSG_SIZE];
     memset(value, 'v', sizeof value - 1);
-    const struct selkie_kv_entry entry = {
-        .struct_size = sizeof entry, .key = "k2", .value = value, .value_size = sizeof value - 1};
-    certified_form(RIGHTS_OF("store:k*", "store:k*", "store:k*", "store:k*"), SMALL_LIMIT);
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "k2", .value = value, .value_size = 400};
+    certified_form(RIGHTS_OF("store:k*", "store:k*", "store:k*", "store:k*", "all"), SMALL_LIMIT);
+    stores_set(4, "a", value + 1400);
     assert_int_equal(stores_try(0, "k", value, 0, true), 0);
     assert_int_equal(stores_try(1, "k", value, 0, true), 0);
     stores_run(SELKIE_S(1));
@@ -441,7 +441,7 @@ static void a_restart_takes_no_space_from_other_members(void **state) {
     stores_run(SELKIE_S(3));
     assert_int_equal(stores_try(2, "k", value, 0, true), 0);
     stores_run(SELKIE_S(1));
-    assert_int_equal(stores_status(0).entries, 3);
+    assert_int_equal(stores_status(0).entries, 4);
     assert_non_null(
         strstr(selkie_node_kv_validate(stores_node(2), &entry, text), "its name gets 2000 bytes, has 1896"));
     assert_non_null(strstr(selkie_node_kv_validate(stores_node(3), &entry, text), "they get 6000 bytes, have 5688"));
