@@ -128,7 +128,7 @@ bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, u
 
 /* An unsigned entry has forgotten its TTL, and whether it was deleted or has expired. Its age depends on our clock, so
  * it stays apart from the TTL, which limits how long a relay can make the value last. But if a wall clock has aged the
- * value, the time that is left may be too short by the same error, and only their sum is safe. */
+ * value, the time that is left may be too short by the same error, which their sum cancels. */
 static struct kv_signature describe_unsigned_write(const selkie_node *node, const struct kv_update *update) {
     struct kv_signature signature = {.author = "", .is_delete = update->is_tombstone};
     if (!update->is_tombstone && update->ttl_us != 0) {

@@ -203,6 +203,8 @@ bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ou
     }
     const bool keeps_our_timer = ours != NULL && !ours->is_tombstone && kv_entry_has_version(ours, update); /* P43.10 */
     if (!update->is_tombstone && !keeps_our_timer) {
+        /* An endorser can have signed too little, so the value must be able to return. */
+        update->is_estimated = update->is_estimated || update->ttl_us > signature->ttl_us + KV_CLOCK_SKEW_US;
         update->ttl_us = min_u64(update->ttl_us, signature->ttl_us); /* P43.5 */
     }
     return link == NULL || trust_accepts_unsigned(node) || admit_from_neighbour(node, link, ours, update);

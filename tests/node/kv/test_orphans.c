@@ -275,6 +275,28 @@ static void an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else(vo
     assert_true(stores_entry(2, "a").ttl_us > HOURS(9));
 }
 
+/* Rules: P43.5. As above, but the clock is corrected before the endorsement, so the signed TTL is too short. */
+static void a_writer_returns_a_value_that_its_copy_has_ended_early(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("", "all", "all"), LIMIT);
+    certified_set_key(true);
+    certified_start(0, 0);
+    certified_start(1, 0);
+    stores_set_ttl(0, "a", "1", SELKIE_S(1000));
+    stores_until_equal(SELKIE_S(30));
+    stores_run(SELKIE_S(2));
+    stores_crash(1);
+    certified_start(1, 960);
+    stores_until_equal(SELKIE_S(30));
+    stores.hosts[1].clock_error_s = 0;
+    assert_int_equal(certified_endorse(1), 1);
+    STORES_UNTIL(stores_entry(0, "a").endorser != NULL, SELKIE_S(5));
+    stores_crash(1);
+    certified_start(2, 0);
+    stores_run(SELKIE_S(100));
+    assert_string_equal(stores_get(2, "a"), "1");
+}
+
 /* Rules: P43.10. The endorser's clock is behind, so it signs only the time that it has left. */
 static void the_copy_of_an_unsigned_value_does_not_shorten_it(void **state) {
     (void)state;
@@ -528,6 +550,7 @@ int main(void) {
         STORES_TEST(an_ephemeral_orphan_keeps_older_values_out),
         STORES_TEST(a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead),
         STORES_TEST(an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else),
+        STORES_TEST(a_writer_returns_a_value_that_its_copy_has_ended_early),
         STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it),
         STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
         STORES_TEST(a_store_survives_the_migration_and_its_rollback),
