@@ -34,6 +34,7 @@ struct cached_member {
     bool is_recent;     /* it has failed so recently that its instances can be held */
     bool lacks_records; /* its records do not match its digest, and it is live or we have no store */
     bool is_appearing;  /* it is new, and its instances wait for its records */
+    bool is_verified;   /* see verify_restored */
     bool is_changed;
     struct list_link link;
 };
@@ -305,6 +306,24 @@ static void follow_restored(const struct agent *agent, struct service_catalog *c
     }
 }
 
+/* Warns once of a failed member whose records have not outlasted the restart. A member that the saved records do not
+ * name is not awaited, so the node may list it only after they have been restored. */
+static void verify_restored(const struct agent *agent, struct cached_member *cached) {
+    struct selkie_node_member found;
+    if (!agent->catalog->saved.is_restored || cached->is_verified || !find_listed(agent, cached, &found) ||
+        found.name[0] == '\0') {
+        return;
+    }
+    const bool is_failed = found.status == SELKIE_MEMBER_FAILED;
+    cached->is_verified = is_failed || member_records_are_complete(agent, &found);
+    if (is_failed && !member_records_are_all_kept(agent, &found)) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "the catalog lacks instances of the failed member %s until it returns: its saved records are missing "
+                  "or out of date",
+                  found.name);
+    }
+}
+
 /* The node reports neither that this member has moved, nor that a failed member has been marked as left. */
 static void follow_unreported(struct agent *agent, struct service_catalog *catalog) {
     struct selkie_node_member found = own_member(agent->member.node);
@@ -321,6 +340,7 @@ static void follow_unreported(struct agent *agent, struct service_catalog *catal
         follow_restored(agent, catalog);
     }
     LIST_EACH (cached, &catalog->members, struct cached_member, link) {
+        verify_restored(agent, cached);
         if (cached->is_appearing ||
             ((cached->member.is_failed || cached->hidden_ms != 0) &&
              (!find_listed(agent, cached, &found) || cached->is_recent != is_recent_failure(agent, cached)))) {
@@ -338,6 +358,7 @@ static void refresh_catalog(struct agent *agent, struct service_catalog *catalog
     LIST_EACH_SAFE (cached, &catalog->members, struct cached_member, link) {
         if (cached->is_changed && find_listed(agent, cached, &found)) {
             update_cached(agent, cached, &found);
+            verify_restored(agent, cached);
         } else if (cached->is_changed && !keep_hidden(agent, cached)) {
             remove_cached(catalog, cached);
         }

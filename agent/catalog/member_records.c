@@ -304,6 +304,15 @@ bool member_records_are_complete(const struct agent *agent, const struct selkie_
     return matches_digest(member_records_find(agent, &member->address), member);
 }
 
+bool member_records_are_all_kept(const struct agent *agent, const struct selkie_node_member *member) {
+    const struct member_records *records = member_records_find(agent, &member->address);
+    struct member_records all = {.digest = 0};
+    for (size_t i = 0; records != NULL && i < records->count; i++) {
+        all.digest += record_key_digest(records->items[i]->key);
+    }
+    return matches_digest(&all, member);
+}
+
 void member_records_subscribe(struct agent *agent, enum records_reader reader, member_records_changed *changed) {
     if (start_records(agent) != NULL) {
         agent->cluster_records->readers[reader] = changed;

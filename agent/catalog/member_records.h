@@ -46,6 +46,9 @@ void known_record_release(struct known_record *known);
 /* Returns true if the store has all the records that the data of this member announces. */
 bool member_records_are_complete(const struct agent *agent, const struct selkie_node_member *member);
 
+/* The same for a failed member, whose records are kept outside the store. */
+bool member_records_are_all_kept(const struct agent *agent, const struct selkie_node_member *member);
+
 /* Returns true for a live member that the node does not list: with credentials, it hides a member that has restarted
  * until its signed data arrives. */
 bool member_is_hidden(const selkie_node *node, const struct selkie_inet *address);

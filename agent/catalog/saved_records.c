@@ -135,19 +135,12 @@ static bool is_any_member_awaited(const struct agent *agent, const struct saved_
     return absent_count > failed_count || (absent_count > 0 && uv_now(&agent->loop) - agent->joined_ms < LISTED_MS);
 }
 
-/* The member data of a failed member has its plain instances, and tells whether it had records. */
+/* The member data of a failed member has its plain instances. */
 static void restore_without_file(struct agent *agent) {
     struct selkie_node_member member;
     for (struct selkie_cursor cursor = {0}; selkie_node_next(agent->member.node, &cursor, &member);) {
-        if (member.status != SELKIE_MEMBER_FAILED) {
-            continue;
-        }
-        service_catalog_follow(agent, &member.address);
-        if (!member_records_are_complete(agent, &member)) {
-            log_write(
-                &agent->options.log, SELKIE_LOG_WARNING,
-                "the catalog lacks instances of the failed member %s until it returns: there are no saved records",
-                member.name);
+        if (member.status == SELKIE_MEMBER_FAILED) {
+            service_catalog_follow(agent, &member.address);
         }
     }
 }

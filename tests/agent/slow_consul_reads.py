@@ -112,14 +112,15 @@ class Completeness(_consul_api.Case):
     def test_an_agent_that_restarts_on_the_larger_side_of_a_partition_answers_as_the_others_do(self):
         snapshot = ["--snapshot", self.agents.folder / "snapshot"]
         second = ["--snapshot", self.agents.folder / "second"]
-        members = self.cluster(snapshot, [], second, [], ["--service", "web:80"], [])
+        third = ["--snapshot", self.agents.folder / "third"]
+        members = self.cluster(snapshot, [], second, third, ["--service", "web:80"], [])
         agent, near, far = members[0], members[1], members[4:]
         for name in "a", "b":
             self.put(far[1], "agent/service/register", {"ID": name, "Name": "web", "Tags": TAGS})
         self.put(far[1], "agent/service/register", {"Name": "db", "Port": 5432, "Tags": TAGS})
         self.put(near, "agent/service/register", {"Name": "db", "Port": 5432})
         paths = "catalog/services", "health/service/web?passing", "health/service/db", "health/state/critical"
-        for reader in agent, near:
+        for reader in members[:4]:
             self.until(reader, "health/service/web", lambda got: len(got) == 3)
             self.until(reader, "health/service/db", lambda got: len(got) == 2)
         for other in far:
@@ -130,11 +131,15 @@ class Completeness(_consul_api.Case):
         until(lambda: ask(agent, "kv/a").status == 404, agent)
         remove = (self.agents.folder / "second.catalog").unlink
         without_file = self.restart(members[2], *second, name="m2", meanwhile=remove, join=near)
+        empty = '{"version": 1, "members": {}, "checksum": "cbf29ce484222325"}'
+        old_file = self.agents.folder / "third.catalog"
+        outdated = self.restart(members[3], *third, name="m3", meanwhile=lambda: old_file.write_text(empty), join=near)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             first = [[one["ServiceID"] for one in got] for got in pool.map(self.first_answer, (agent, without_file))]
         self.assertEqual(first, [["web:80", "a", "b"], ["web:80"]])
         self.assertIn("lacks instances of the failed member m5", without_file.text())
-        self.assertNotIn("lacks instances of the failed member m4", without_file.text())
+        until(lambda: "lacks instances" in outdated.text(), outdated)
+        self.assertNotIn("cannot use", outdated.text())
         for path in paths:
             self.assertEqual(ask(agent, path).json, ask(near, path).json, path)
         with self.repeating(lambda: self.assertEqual(len(self.services(agent)), 3) or time.sleep(0.01)):
@@ -143,6 +148,8 @@ class Completeness(_consul_api.Case):
             self.until(agent, "health/state/critical", lambda got: not got)
         self.put(far[1], "agent/service/deregister/a")
         until(lambda: len(self.services(agent)) == 2, agent)
+        for reader, names in (agent, []), (without_file, ["m5"]), (outdated, ["m5"]):
+            self.assertEqual(re.findall(r"lacks instances of the failed member (\S+)", reader.text()), names)
 
     def test_a_member_that_failed_before_a_restart_does_not_delay_the_catalog(self):
         snapshot = ["--snapshot", self.agents.folder / "snapshot"]
