@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/api/respond.h"
+#include "agent/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -59,6 +60,9 @@ static void on_tick(uv_timer_t *timer) {
     if (join_is_complete(wait->agent)) {
         remove_wait(wait);
         wait->ready(wait->agent, wait->request);
+    } else if (!wait->agent->has_joined && agent_is_revoked(wait->agent)) {
+        remove_wait(wait);
+        respond_error(wait->request, 503, REVOKED_TEXT ", or use what the agent has with --stale");
     } else if (!wait->agent->has_joined && uv_now(timer->loop) >= wait->deadline_ms) {
         remove_wait(wait);
         error_set(&error,

@@ -15,7 +15,7 @@ bool join_is_complete(const struct agent *agent);
 bool join_expects_members(const struct agent *agent);
 
 /* Calls `ready` now, or when the agent has joined or knows that it is a cluster of one. Responds with an error instead
- * after 20 s, if too many requests wait, or if the agent stops. */
+ * after 20 s, if too many requests wait, or if the agent is revoked or stops. */
 void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready);
 
 void join_waits_stop(struct agent *agent);

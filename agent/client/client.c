@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60 };
+enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60, PROBE_SECONDS = 2 };
 
 #define OLDER_AGENT "the agent is older than this command"
 #define RESTART_ADVICE "restart the agent after an upgrade (`selkie info` shows its version)"
@@ -117,11 +117,16 @@ void client_print_line(const json_t *object) {
 
 /* ---- The connection ---- */
 
+static bool has_seen_revocation;
+
+bool client_has_seen_revocation(void) {
+    return has_seen_revocation;
+}
+
 /* Call it for a response with the header Warning, which only a revoked agent sends. Status 403 has its own reason. */
 static void warn_of_revocation(unsigned status) {
-    static bool has_warned;
-    if (!has_warned && status != 403) {
-        has_warned = true;
+    if (!has_seen_revocation && status != 403) {
+        has_seen_revocation = true;
         fprintf(stderr, "selkie %s: warning: the agent is revoked, so its data may be out of date\n", command_name);
     }
 }
@@ -459,6 +464,30 @@ json_t *client_stream_read(int file) {
     return read_json_until(file, '\n');
 }
 
+/* The stream of a revoked agent just goes idle, and only a new response has the header Warning. Returns at the start
+ * of the next line, at the end of the stream, or after the warning. */
+static void probe_while_idle(const struct client_options *options, FILE *stream) {
+    struct client_options quick = {.wait_s = 1};
+    struct error ignored;
+    int code, first = EOF;
+    memcpy(quick.socket, options->socket, sizeof quick.socket);
+    limit_wait(fileno(stream), PROBE_SECONDS);
+    while (!has_seen_revocation && (first = getc(stream)) == EOF && ferror(stream) &&
+           (errno == EAGAIN || errno == EINTR)) {
+        clearerr(stream);
+        http_message_free(exchange(&quick, "GET", options->probe, NULL, &code, &ignored));
+    }
+    (void)ungetc(first, stream); /* does nothing for EOF */
+    limit_wait(fileno(stream), 0);
+}
+
+static bool read_line(const struct client_options *options, FILE *stream, char **text, size_t *capacity) {
+    if (options->probe != NULL) {
+        probe_while_idle(options, stream);
+    }
+    return getline(text, capacity, stream) > 0;
+}
+
 /* Unlike client_stream_read, this reads through a buffer, since a monitor must keep up with bursts. */
 bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
                           client_on_line *on_line, void *context, int *code, struct error *error) {
@@ -473,7 +502,7 @@ bool client_request_lines(const struct client_options *options, const char *meth
     if (response == NULL) {
         memory_exhausted();
     }
-    for (bool goes_on = true; goes_on && getline(&text, &capacity, response) > 0;) {
+    for (bool goes_on = true; goes_on && read_line(options, response, &text, &capacity);) {
         json_error_t invalid;
         json_t *line = json_loads(text, 0, &invalid);
         goes_on = line != NULL && on_line(context, line);

@@ -15,6 +15,7 @@ struct client_options {
     unsigned wait_s;     /* the timeout for any other response; 0: the default */
     bool will_retry;     /* for streams: an agent that is busy, leaving or silent also gives EXIT_NO_AGENT */
     bool *was_forbidden; /* unless NULL, status 403 sets it: this is a client socket, and a retry cannot succeed */
+    const char *probe; /* unless NULL, client_request_lines GETs this target while it is idle, to warn of revocation */
 };
 
 /* The `main` of all client commands. Parses the command line into the command's options, and calls its `run`, which
@@ -36,6 +37,9 @@ int client_show(const struct client_options *options, const char *method, const 
 
 /* Returns the response to GET /v1/agent, or NULL. It is for hints, so it reports no error. */
 json_t *client_try_agent_info(const struct client_options *options);
+
+/* Returns true if this command has warned that its agent is revoked. */
+bool client_has_seen_revocation(void);
 
 /* client_request in two steps, for a caller that must not block. The first returns a file, or -1 after an error. Call the
  * second when that file is readable: it closes the file. */

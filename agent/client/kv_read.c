@@ -324,7 +324,9 @@ int kv_action_watch(const struct kv_options *options, const char *const *words, 
         return code;
     }
     char *target = kv_make_target(options, "/v1/kv/watch", "prefix", prefix);
-    if (client_request_lines(&options->common, "GET", target, NULL, on_change, &watching, &code, error)) {
+    struct client_options common = options->common;
+    common.probe = "/v1/kv/get?key=selkie/probe&stale=true"; /* any key will do; it needs the same right as the watch */
+    if (client_request_lines(&common, "GET", target, NULL, on_change, &watching, &code, error)) {
         code = EXIT_FAILURE;
         if (!standard_output_has_failed()) {
             error_set(error, "%s", watching.is_lost ? "fell behind: changes were lost" : "the agent exited");

@@ -1,6 +1,7 @@
 /* `selkie owner`: the member that owns a key. */
 #include "agent/client/owner_request.h"
 #include "agent/commands.h"
+#include "agent/rights.h"
 #include "cli/table.h"
 #include "selkie/owners.h"
 
@@ -50,7 +51,8 @@ static int find_owner(void *values, const struct arguments *arguments, struct er
         json_decref(answer);
     }
     if (!found && !options->common.json) {
-        error_set(error, "no member is eligible: %s", owner_request_explain_none(&options->request));
+        error_set(error, "no member is eligible: %s",
+                  client_has_seen_revocation() ? REVOKED_TEXT : owner_request_explain_none(&options->request));
     }
     return found ? EXIT_SUCCESS : EXIT_FAILURE;
 }

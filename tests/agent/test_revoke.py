@@ -3,12 +3,14 @@
 import contextlib
 import json
 import os
+import select
 import signal
 import socket
 import time
 import unittest
 
-from _agents import _selkie, request, until
+import _kv
+from _agents import DEADLINE, _selkie, request, until
 from _certified import Authority, CertifiedCase, import_text, install, live_names, revoked_names, until_joined
 from _clock import HOUR, Clock
 
@@ -203,12 +205,21 @@ class Revoke(CertifiedCase):
         self.succeed(web.run("wait", "--synced"))
         self.succeed(self.ops.run("kv", "set", "flag", "on"))
         until(lambda: web.run("kv", "get", "flag") == (0, "on", ""), web)
+        watch = self.enterContext(_kv.start(web, "watch", "flag"))
+        self.addCleanup(watch.kill)
+        self.assertEqual([watch.stdout.readline() for _ in range(2)], [b"set flag on\n", b"synced\n"])
         self.succeed(self.revoke("web-1"))
         until(lambda: revoked_names(web) == ["web-1"], web)
         self.assert_reads_warn(web)
+        self.assertTrue(select.select([watch.stderr], [], [], DEADLINE)[0], "the watch does not warn")
+        self.assertIn(b"warning: the agent is revoked", watch.stderr.readline())
         web.signal(signal.SIGTERM)
         web.exit_code()
+        self.assertEqual(watch.communicate(timeout=DEADLINE), (b"", b"selkie kv: the agent exited\n"))
         web = self.start("web-1", None, *flags, join=self.ops)
+        for command in "services", "owner key":
+            self.refuse(web.run(*command.split()), "the credential of this member is revoked")
+        self.succeed(web.run("services", "--stale"))
         self.assertIn("cannot restore the registration web:80", web.text())
         self.succeed(install(web, self.authority.text("web-1", "service:web,store-read")))
         self.assertIn("restored the registration web:80", web.text())
