@@ -39,6 +39,10 @@ bool agent_is_revoked(const struct agent *agent) {
     return selkie_node_find_credential(agent->member.node, NULL, &info) && info.is_revoked;
 }
 
+const char *agent_revocation_header(const struct agent *agent) {
+    return agent_is_revoked(agent) ? "Warning: 110 - \"the agent is revoked\"\r\n" : NULL;
+}
+
 bool agent_allows(const struct agent *agent, const char *right, const char *subject) {
     struct error ignored;
     return rights_require(agent_rights(agent), right, subject, &ignored);

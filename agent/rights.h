@@ -22,6 +22,9 @@ const char *agent_rights(const struct agent *agent);
 
 bool agent_is_revoked(const struct agent *agent);
 
+/* Returns the HTTP header that marks a response as stale (RFC 7234, section 5.5.1), or NULL if it is not revoked. */
+const char *agent_revocation_header(const struct agent *agent);
+
 /* Returns true if the agent's credential has the right, even if it is revoked. */
 bool agent_allows(const struct agent *agent, const char *right, const char *subject);
 
