@@ -218,6 +218,21 @@ static void a_writer_does_not_vouch_for_what_a_relay_gave_it(void **state) {
     stores_until_equal(SELKIE_S(10));
 }
 
+/* Rules: P39.17, P43.18. Member 0 is the parent of all, and member 1 takes whatever it relays for a replay. */
+static void a_stalled_author_vouches_for_its_record(void **state) {
+    (void)state;
+    char value[3000] = {0};
+    certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
+    stores_node(2)->kv->limit = 1000;
+    stores_set(1, "large", memset(value, 'v', sizeof value - 1));
+    STORES_UNTIL(stores_status(2).is_stalled, SELKIE_S(5));
+    stores_node(1)->kv->tombstones.horizon = stores_wall_clock(1) + SELKIE_S(10);
+    stores_set(2, "k", "1");
+    stores_run(SELKIE_S(60));
+    assert_int_not_equal(stores_stats(1).kv_replays_refused, 0);
+    assert_string_equal(stores_get(1, "k"), "1");
+}
+
 /* Rules: P43.15 */
 static void a_horizon_from_a_wrong_clock_holds_up_no_write(void **state) {
     (void)state;
@@ -628,6 +643,7 @@ int main(void) {
         STORES_TEST(the_horizon_of_a_prefix_reaches_files_and_newcomers),
         STORES_TEST(a_neighbour_gives_horizons_only_for_its_own_keys),
         STORES_TEST(a_writer_does_not_vouch_for_what_a_relay_gave_it),
+        STORES_TEST(a_stalled_author_vouches_for_its_record),
         STORES_TEST(a_horizon_from_a_wrong_clock_holds_up_no_write),
         STORES_TEST(a_claimed_horizon_outlasts_its_source_and_restarts),
         STORES_TEST(a_wait_does_not_confirm_a_refused_write),
