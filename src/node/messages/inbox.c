@@ -308,11 +308,17 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
 
 /* ---- Memory that failed senders hold ---- */
 
-/* Returns the memory of the sender's incomplete message and buffered segments, or 0 unless the sender is down. */
-static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox) {
+/* The rest of a message always gets a window, so a sender that is silent for so long has timed out (P34.19). */
+static bool has_sender_gone(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
+    return (inbox->unfinished != NULL && node->now - inbox->received_at >= node->messages.timeout_us) ||
+           (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
+}
+
+/* Returns the memory of the sender's incomplete message and buffered segments, or 0 unless the sender has gone. */
+static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox) {
     if (inbox == NULL || (inbox->unfinished == NULL && list_is_empty(&inbox->buffered)) ||
-        !selkie_find(node->engine, &inbox->sender, &member) || member.state != SELKIE_DOWN) {
+        !has_sender_gone(node, inbox)) {
         return 0;
     }
     size_t bytes = inbox->unfinished != NULL ? intake_cost(node, inbox->unfinished) : 0;
