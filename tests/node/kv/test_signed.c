@@ -444,6 +444,9 @@ static void a_restart_takes_no_space_from_other_members(void **state) {
     assert_int_equal(stores_status(0).entries, 4);
     assert_non_null(
         strstr(selkie_node_kv_validate(stores_node(2), &entry, text), "its name gets 2000 bytes, has 1896"));
+    stores_set(4, "k2", value + 1400); /* overwriting the value of another name frees none of the quota */
+    stores_run(SELKIE_S(1));
+    assert_non_null(strstr(selkie_node_kv_validate(stores_node(2), &entry, text), "its name gets"));
     assert_non_null(strstr(selkie_node_kv_validate(stores_node(3), &entry, text), "they get 6000 bytes, have 5688"));
 }
 
