@@ -54,6 +54,7 @@ struct inbox {
 
     uint32_t unacked;     /* segments since the last ack */
     uint64_t received_at; /* when the last new segment arrived */
+    uint64_t begun_at;    /* of the unfinished message, whose first segment may have waited for the queue */
     uint64_t round;       /* the last interval in which it sent segments */
 };
 
@@ -115,6 +116,7 @@ static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) { /* P34.12 */
         inbox->unfinished = intake_make_message(node, &inbox->sender, &head, &inbox->certified);
+        inbox->begun_at = node->now;
     }
     return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
 }
@@ -311,7 +313,8 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
 /* The rest of a message always gets a window, so a sender that is silent for so long has timed out (P34.19). */
 static bool has_sender_gone(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    return (inbox->unfinished != NULL && node->now - inbox->received_at >= node->messages.timeout_us) ||
+    const uint64_t silence_us = node->now - max_u64(inbox->received_at, inbox->begun_at);
+    return (inbox->unfinished != NULL && silence_us >= node->messages.timeout_us) ||
            (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
 }
 
