@@ -54,7 +54,7 @@ struct inbox {
 
     uint32_t unacked;     /* segments since the last ack */
     uint64_t received_at; /* when the last new segment arrived */
-    uint64_t begun_at;    /* of the unfinished message, whose first segment may have waited for the queue */
+    uint64_t awaited_at;  /* since when we have waited for the rest of a message, without a sign of the sender */
     uint64_t round;       /* the last interval in which it sent segments */
 };
 
@@ -116,7 +116,7 @@ static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) { /* P34.12 */
         inbox->unfinished = intake_make_message(node, &inbox->sender, &head, &inbox->certified);
-        inbox->begun_at = node->now;
+        inbox->awaited_at = node->now;
     }
     return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
 }
@@ -310,11 +310,10 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
 
 /* ---- Memory that failed senders hold ---- */
 
-/* The rest of a message always gets a window, so a sender that is silent for so long has timed out (P34.19). */
+/* The rest of a message always gets a window, so a sender that is silent for so long has probably timed out. */
 static bool has_sender_gone(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    const uint64_t silence_us = node->now - max_u64(inbox->received_at, inbox->begun_at);
-    return (inbox->unfinished != NULL && silence_us >= node->messages.timeout_us) ||
+    return (inbox->unfinished != NULL && node->now - inbox->awaited_at >= node->messages.timeout_us) ||
            (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
 }
 
@@ -360,9 +359,13 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     if (!is_needed || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
         return;
     }
+    const bool may_have_paused = node->now - intake->reclaimed_at > SELKIE_S(2);
     intake->reclaimed_at = node->now;
     for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
+        if (inbox != NULL && may_have_paused) {
+            inbox->awaited_at = node->now;
+        }
         size_t bytes = abandoned_bytes(node, inbox) + unreceipted_bytes(node, inbox);
         if (kept + bytes > messages->incoming_max / 8) { /* P34.9 */
             close_channel(node, inbox);
@@ -446,6 +449,7 @@ static void receive_segment(selkie_node *node, struct inbox *inbox, const struct
                             const unsigned char *bytes, size_t size) {
     bool is_next = head->number == inbox->up_to + 1; /* P34.1 */
     bool has_gap = !list_is_empty(&inbox->buffered);
+    inbox->awaited_at = node->now;
     enum progress progress = is_next ? process_segment(node, inbox, head->before, bytes, size) : PROCESSED;
     bool is_ahead = head->number > inbox->up_to && head->number <= inbox->up_to + SEGMENTS_MAX;
     bool is_buffered = progress != INVALID && is_ahead && buffer_segment(node, inbox, head, bytes, size);

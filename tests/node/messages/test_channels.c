@@ -192,9 +192,7 @@ static bool drop_later_segments(struct network *network, struct datagram *datagr
     return !ledger_is_payload(datagram, PAYLOAD_SEGMENT) || captured_count++ < 5;
 }
 
-/* Rules: P34.9. The sender stays alive, and never tells the receiver that it has given up. */
-static void a_message_that_has_timed_out_does_not_fill_the_queue(void **state) {
-    (void)state;
+static void begin_unfinished_message(void) {
     ledger_init(2);
     ledger.network.options.max_incoming_bytes = 128 << 10;
     ledger.network.options.message_timeout_us = SELKIE_S(5);
@@ -204,9 +202,26 @@ static void a_message_that_has_timed_out_does_not_fill_the_queue(void **state) {
     send_one(1, SELKIE_NODE_MESSAGE_MAX);
     ledger_run(SELKIE_S(1));
     assert_true(ledger_node(1)->messages.intakes[CHANNEL_MESSAGES].bytes > SELKIE_NODE_MESSAGE_MAX);
+}
+
+/* Rules: P34.9. The sender stays alive, and never tells the receiver that it has given up. */
+static void a_message_that_has_timed_out_does_not_fill_the_queue(void **state) {
+    (void)state;
+    begin_unfinished_message();
     ledger_run(SELKIE_S(7));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_TIMEOUT), "1");
     assert_int_equal(ledger_node(1)->messages.intakes[CHANNEL_MESSAGES].bytes, 0);
+}
+
+/* Rules: P34.9, P34.21 */
+static void a_pause_of_both_ends_loses_no_unfinished_message(void **state) {
+    (void)state;
+    begin_unfinished_message();
+    ledger_pause(0, SELKIE_S(8));
+    ledger_pause(1, SELKIE_S(7));
+    ledger.network.on_datagram = NULL;
+    ledger_run(SELKIE_S(20));
+    assert_string_equal(ledger_received(1), "1");
 }
 
 /* Rules: P34.8 */
@@ -517,6 +532,7 @@ int main(void) {
         LEDGER_TEST(a_paused_sender_loses_nothing_at_a_full_queue),
         LEDGER_TEST(a_sender_is_told_when_its_memory_was_reclaimed),
         LEDGER_TEST(a_message_that_has_timed_out_does_not_fill_the_queue),
+        LEDGER_TEST(a_pause_of_both_ends_loses_no_unfinished_message),
         LEDGER_TEST(a_sender_that_moves_delivers_nothing_twice),
         LEDGER_TEST(a_move_is_complete_although_the_engine_loses_a_timer),
         LEDGER_TEST(a_channel_ends_with_the_identity_of_its_receiver),
