@@ -175,6 +175,12 @@ void members_check_process(struct process *process) {
     }
 }
 
+/* A member without valid data is not listed (P41.5), but is listed again if its data becomes valid. */
+static bool is_active_in_engine(const struct process *process, const struct selkie_inet *address) {
+    struct selkie_member member;
+    return selkie_find(selkie_node_engine(process->node), address, &member) && member.state != SELKIE_DOWN;
+}
+
 static void check_address_settled(const struct process *process, unsigned address) {
     struct world *world = process->world;
     const struct selkie_inet inet = network_inet(world, address);
@@ -185,6 +191,10 @@ static void check_address_settled(const struct process *process, unsigned addres
         report_unsettled(world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s lists %s, which %s, as %s", process->name,
                          network_name(world, address), runs ? "runs" : "does not run",
                          is_listed ? selkie_member_status_name(member.status) : "no member");
+    }
+    if (!runs && is_active_in_engine(process, &inet)) {
+        report_unsettled(world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s has not detected the failure of %s", process->name,
+                         network_name(world, address));
     }
     const char *difference = find_difference(process, address);
     if (difference != NULL) {

@@ -5,6 +5,7 @@
  *                     generation, status, name, tags and services. Reports may wait ten seconds for a member's data,
  *                     and for as long as allocations fail.
  *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data.
+ *                     They have also detected the failure of the members that they do not list.
  *   members-calm      In a settled cluster with credentials, no member goes down: not by the operator's procedures,
  *                     the renewal of sessions, an intruder that is alone, or anything that an outsider replays or
  *                     forges. With three members and up to 40 ms of latency, none is even suspected. */
