@@ -7,7 +7,7 @@
 #   make check-FOLDER the tests of tests/FOLDER alone, with sanitizers: check-engine, check-agent, ...
 #   make check        the tests that find most, with sanitizers: a few minutes
 #   make test         the tests that have to pass before a merge: less than 10 minutes on 2 cores
-#   make slow         upgrades, packages, containers, clang, mutants and more (PHASES="cross fuzz": only these phases)
+#   make slow         upgrades, platforms, containers, clang, mutants and more (PHASES="cross fuzz": only these phases)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
 #   make soak         let the swarm look at new seeds for SOAK_SECONDS
 #   make fuzz         run each fuzzer for FUZZ_SECONDS
@@ -22,7 +22,7 @@
 #   make amalgamation one .c and one .h, in build/amalgamation
 #   make install      to PREFIX, below DESTDIR if that is set; `make uninstall` with the same two removes it
 #   make packages     the packages for Debian, in build/packages
-#   make release      all files of a release, in build/selkie-VERSION
+#   make release      all files of a release, tested, in build/selkie-VERSION
 #   make clean
 
 PREFIX ?= /usr/local

@@ -12,7 +12,7 @@ selkie_waiting_tests(".*/(agent|api|consul|examples|mosquitto|network|python|ser
 selkie_test_set(manual 3600
     .*/shape/lint
     .*/determinism/.* # scripts/cross runs it, with more machines
-    ".*/(packages|static)/test_same_bytes") # build everything a second time
+    ".*/(packages|static)/.*") # scripts/release runs them, and they build its files
 
 # ---- make slow ----
 
@@ -20,7 +20,6 @@ selkie_test_set(network 1800 release/network/slow_.*)
 selkie_test_set(consul 1800 release/consul/.*)
 selkie_test_set(containers 1800 "release/(discovery|systemd)/.*")
 selkie_test_set(upgrades 1800 release/upgrade/with_.*)
-selkie_test_set(packages 3600 "release/(packages|static)/.*")
 selkie_test_set(test 600 release/install/make)
 selkie_test_set(platforms 1800 release/platforms/.*)
 selkie_test_set(docs 3600 release/site/.*)

@@ -1,5 +1,5 @@
-# A merge needs .ci/run on Debian, and the tests on Ubuntu; `make slow` runs every night. All install the packages that
-# they need. GitHub sets CI, so a skipped test fails unless tests/allowed_skips.txt lists it.
+# A merge needs .ci/run on Debian, and the tests on Ubuntu; `make slow` and `make release` run every night. All install
+# the packages that they need. GitHub sets CI, so a skipped test fails unless tests/allowed_skips.txt lists it.
 name: ci
 on:
   push:
@@ -67,10 +67,14 @@ jobs:
       image: debian:12
       options: --privileged --init # the tests also boot containers
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [slow, release]
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the upgrade tests build earlier versions
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make slow
+      - run: make ${{ matrix.target }}
