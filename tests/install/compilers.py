@@ -11,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "shape"))
 import _tree
 
 COMPILERS = ["env gcc", "clang"]
-OPTIONS = ["-GNinja", "-DCMAKE_BUILD_TYPE=Debug", "-DSELKIE_BUILD_TESTS=OFF"]
+OPTIONS = ["-GNinja", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-g1", "-DSELKIE_BUILD_TESTS=OFF"]
 LTO = ["-DCMAKE_C_FLAGS=-flto", "-DCMAKE_INTERPROCEDURAL_OPTIMIZATION=ON"]
 STATIC = ["selkie", "selkie-sim", "selkie-node", "selkie-sim-node", "selkie-uv", "selkie-thread"]
 LIBRARIES = [*STATIC, *(f"{name}_shared" for name in STATIC)]
