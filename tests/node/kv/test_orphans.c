@@ -253,6 +253,34 @@ static void a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead(v
     assert_in_range(stores_entry(0, "a").ttl_us, HOURS(1) / 2, HOURS(1));
 }
 
+static bool is_readable(struct kv_update update) {
+    static unsigned char bytes[KV_RECORD_MAX];
+    struct kv_record record = {.type = KV_UPDATE, .update = update};
+    struct selkie_writer out = {bytes, sizeof bytes, false};
+    kv_record_write(&out, &record, 0);
+    assert_false(out.failed);
+    return kv_record_read(&(struct selkie_reader){bytes, sizeof bytes - out.left, false}, &record);
+}
+
+/* Rules: P43.9 */
+static void a_signed_age_is_bounded_and_only_in_a_copy_with_a_ttl(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all"), LIMIT);
+    stores_set_ttl(0, "a", "1", HOURS(1));
+    struct kv_update update = stores_update(0, "a");
+    update.signature.age_us = KV_TIME_END - 1;
+    assert_false(is_readable(update));
+    update.signature.endorsements = 1;
+    assert_true(is_readable(update));
+    update.signature.age_us = KV_TIME_END;
+    assert_false(is_readable(update));
+
+    update.ttl_us = update.signature.ttl_us = update.signature.age_us = 0;
+    assert_true(is_readable(update));
+    update.signature.age_us = 1;
+    assert_false(is_readable(update));
+}
+
 /* Rules: P43.9. The endorser reads its file with a clock that is 9 hours ahead, and so has one hour left. */
 static void an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else(void **state) {
     (void)state;
@@ -549,6 +577,7 @@ int main(void) {
         STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries),
         STORES_TEST(an_ephemeral_orphan_keeps_older_values_out),
         STORES_TEST(a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead),
+        STORES_TEST(a_signed_age_is_bounded_and_only_in_a_copy_with_a_ttl),
         STORES_TEST(an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else),
         STORES_TEST(a_writer_returns_a_value_that_its_copy_has_ended_early),
         STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it),

@@ -356,6 +356,37 @@ static void a_link_notices_frames_from_a_lost_past(void **state) {
     assert_string_equal(stores_get(0, "lost"), "2");
 }
 
+/* Counts a refusal at member 1, and returns the seconds until that member asks a stalled member. */
+static unsigned seconds_until_stalled_member_is_asked(void) {
+    selkie_node *node = stores_node(1);
+    unsigned seconds = 0;
+    for (node->stats.kv_replays_refused++; node->kv->repair.refusals != node->stats.kv_replays_refused; seconds++) {
+        assert_true(seconds < 200);
+        stores_run(SELKIE_S(1));
+    }
+    return seconds;
+}
+
+/* Rules: P39.17 */
+static void the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_on(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
+    stores_node(2)->kv->limit = 1000;
+    stores_fill(1, 0, 1, 3000);
+    STORES_UNTIL(stores_status(2).is_stalled, SELKIE_S(5));
+    assert_in_range(seconds_until_stalled_member_is_asked(), 1, 10);
+    for (unsigned pause_s = 30; pause_s <= 120; pause_s *= 2) {
+        assert_in_range(seconds_until_stalled_member_is_asked(), pause_s, pause_s + 5);
+    }
+    stores_run(SELKIE_S(2 * 240)); /* a whole pause without a refusal, after the present pause */
+    assert_in_range(seconds_until_stalled_member_is_asked(), 1, 5);
+    assert_in_range(seconds_until_stalled_member_is_asked(), 30, 35);
+
+    stores_node(1)->kv->repair.pause_us = SELKIE_S(1920); /* as if it had doubled six times */
+    seconds_until_stalled_member_is_asked();
+    assert_int_equal(stores_node(1)->kv->repair.pause_us, HOURS(1));
+}
+
 /* ---- Limits ---- */
 
 /* Rules: P43.7 */
@@ -424,6 +455,34 @@ static void the_hidden_entries_of_former_processes_make_way(void **state) {
     }
 }
 
+/* Rules: P43.7, P43.15. The collected delete raises the horizon of member 2 beyond the time of its value. */
+static void a_relay_can_return_a_hidden_value_that_has_made_way(void **state) {
+    (void)state;
+    enum { SMALL_LIMIT = 8000 };
+    certified_form(RIGHTS_OF("all", "store-read", "store:k*"), SMALL_LIMIT);
+    stores_set_ephemeral(2, "kept", "1");
+    stores_run(SELKIE_MS(100));
+    assert_int_equal(selkie_node_kv_delete(stores_node(2), "k", true), 0);
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_status(0).tombstones, 1);
+    stores_skip(HOURS(1));
+    stores_run(SELKIE_S(10));
+    assert_int_equal(stores_status(0).tombstones, 0);
+    stores.network.partition = 2;
+    STORES_UNTIL(stores_status(0).entries == 0, SELKIE_S(60));
+
+    stores_node(2)->kv->limit = LIMIT;
+    stores_fill(2, 0, 1, SMALL_LIMIT / 2);
+    certified_capture(2, stores_key(0));
+    assert_int_not_equal(stores_status(0).size, 0);
+    (void)certified_merge(0, 1);
+    assert_int_equal(stores_status(0).size, 0);
+
+    certified_capture(2, "kept");
+    assert_int_equal(certified_merge(0, 1), 0);
+    assert_non_null(kv_entries_find_for(stores_node(0), &captured.update));
+}
+
 /* Rules: P43.7. Each entry takes nearly the quarter of a name. */
 static void a_restart_takes_no_space_from_other_members(void **state) {
     (void)state;
@@ -448,6 +507,20 @@ static void a_restart_takes_no_space_from_other_members(void **state) {
     stores_run(SELKIE_S(1));
     assert_non_null(strstr(selkie_node_kv_validate(stores_node(2), &entry, text), "its name gets"));
     assert_non_null(strstr(selkie_node_kv_validate(stores_node(3), &entry, text), "they get 6000 bytes, have 5688"));
+}
+
+/* Rules: P43.7 */
+static void the_quota_is_blamed_for_overwriting_a_value_of_an_unrestricted_certificate(void **state) {
+    (void)state;
+    enum { SMALL_LIMIT = 8000, VALUE = 1000 - SELKIE_KV_ENTRY_COST - 6 };
+    char text[SELKIE_ERRMSG_SIZE];
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "k"};
+    certified_form(RIGHTS_OF("all"), SMALL_LIMIT);
+    stores_set(0, "k", "1");
+    certified_issue(0, 0, "store:k*", 2);
+    stores_fill(0, 0, 2, VALUE);
+    assert_int_equal(stores_try(0, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
+    assert_non_null(strstr(selkie_node_kv_validate(stores_node(0), &entry, text), "gets 2000 bytes, has 2000"));
 }
 
 static void a_flood_of_deletes_evicts_only_its_own(void **state) {
@@ -499,10 +572,13 @@ int main(void) {
         STORES_TEST(only_the_horizon_of_an_unrestricted_member_drops_entries),
         STORES_TEST(a_writer_cannot_hide_a_record_behind_an_equal_hash),
         STORES_TEST(a_link_notices_frames_from_a_lost_past),
+        STORES_TEST(the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_on),
         STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit),
         STORES_TEST(one_name_cannot_take_the_share_of_all_restricted_writers),
         STORES_TEST(the_hidden_entries_of_former_processes_make_way),
+        STORES_TEST(a_relay_can_return_a_hidden_value_that_has_made_way),
         STORES_TEST(a_restart_takes_no_space_from_other_members),
+        STORES_TEST(the_quota_is_blamed_for_overwriting_a_value_of_an_unrestricted_certificate),
         STORES_TEST(a_flood_of_deletes_evicts_only_its_own),
         STORES_TEST(clocks_at_1970_and_2100_lock_nobody_out),
     };
