@@ -294,7 +294,9 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
 
 void messages_run(selkie_node *node) {
     outbox_run_all(node);
-    inbox_reclaim(node, CHANNEL_MESSAGES);
+    for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
+        inbox_reclaim(node, kind);
+    }
 }
 
 /* ---- Leaving ---- */

@@ -381,9 +381,47 @@ static void queries_that_time_out_together_share_a_batch(void **state) {
     incast_free(&incast);
 }
 
+static void answer_from_3(struct member *member, const struct selkie_node_incoming_query *question) {
+    if (member == &network.members[3]) {
+        answer(member, question);
+    }
+}
+
+static unsigned segments_from[3];
+
+/* Members 1 and 2 stay alive, but only their first segments arrive. */
+static bool drop_later_answer_segments(struct network *net, struct datagram *datagram) {
+    for (unsigned i = 1; i <= 2; i++) {
+        if (selkie_inet_same_address(&datagram->from, &net->members[i].address) && datagram->size > 600) {
+            return segments_from[i]++ < 5;
+        }
+    }
+    return true;
+}
+
+/* Rules: P34.9 */
+static void answers_that_have_timed_out_block_no_later_answer(void **state) {
+    (void)state;
+    begin(4, 1);
+    network.options.max_incoming_bytes = 128 << 10;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(10));
+    network.on_datagram = drop_later_answer_segments;
+    ask(0, MOST, SELKIE_S(5));
+    network_run(&network, SELKIE_S(300));
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
+    network.on_question = answer_from_3;
+    for (unsigned i = 0; i < 20; i++) {
+        ask(0, 2000, SELKIE_S(5));
+        network_run(&network, SELKIE_S(10));
+        assert_int_equal(replies[3][SELKIE_REPLY_ANSWER], 1);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(answers_of_all_sizes_arrive_whole),
+        NETWORK_TEST(answers_that_have_timed_out_block_no_later_answer),
         NETWORK_TEST(an_answer_that_is_too_long_is_refused),
         NETWORK_TEST(long_answers_arrive_despite_loss),
         NETWORK_TEST(a_member_that_restarts_while_it_answers_is_silent),
