@@ -104,6 +104,9 @@ static void on_written(uv_work_t *work, int status) {
     writer->state = failed != 0 ? WRITER_FAILED : WRITER_CURRENT;
     record_result(writer, failed);
     release_waiters(writer, writer->job.version, failed != 0 ? writer->problem.text : NULL);
+    if (writer->state == WRITER_WRITING) { /* a waiter's callback has started the next write */
+        return;
+    }
     if (writer->job.version != writer->version || (failed != 0 && writer->is_closing && !writer->job.is_last_attempt)) {
         start_write(writer);
     } else if (writer->is_closing) {
@@ -163,9 +166,12 @@ void writer_keep_copy(struct writer *writer, const char *path) {
 }
 
 void writer_wait(struct writer *writer, writer_done *done, void *context) {
-    if (writer->state != WRITER_WRITING) {
-        done(context, writer->state == WRITER_FAILED ? writer->problem.text : NULL);
+    if (writer->state == WRITER_CURRENT) {
+        done(context, NULL);
         return;
+    }
+    if (writer->state == WRITER_FAILED) { /* the cause may have been repaired */
+        start_write(writer);
     }
     struct waiter *waiter = memory_zeroed(1, sizeof *waiter);
     *waiter = (struct waiter){.version = writer->version, .done = done, .context = context};

@@ -21,7 +21,8 @@ void writer_set(struct writer *writer, char *text);
 /* From now on, each write goes to this path first, and fails if that fails. */
 void writer_keep_copy(struct writer *writer, const char *path);
 
-/* Calls `done` once, now or within a few seconds, with the fate of the current contents. */
+/* Calls `done` once, now or within a few seconds, with the fate of the current contents. Retries a failed write at
+ * once. */
 void writer_wait(struct writer *writer, writer_done *done, void *context);
 
 /* Makes a last attempt to write what is missing, and then frees the writer. The loop runs until then. */

@@ -77,6 +77,16 @@ class Snapshot(Case):
             self.assertEqual(code, 0)
             self.assertRegex(err, "a restart of the agent may undo this: .*registrations")
 
+    def test_a_repeated_command_retries_a_failed_write_of_the_registrations_at_once(self):
+        agent = self.start("--service", "web:80 id=web-1")
+        for command in ("drain", "undrain"):
+            self.file.unlink(missing_ok=True)
+            self.file.mkdir()
+            self.assertIn("cannot write", request(agent, "POST", command, {"service": "web"})[1]["warning"])
+            self.file.rmdir()
+            self.assertNotIn("warning", request(agent, "POST", command, {"service": "web"})[1])
+            self.assertEqual('"drain"' in self.file.read_text(), command == "drain")
+
     def test_a_drain_ends_when_the_agent_starts_without_its_setting(self):
         def start(*services):
             return self.start(*(word for service in services for word in ("--service", service)))
