@@ -4,6 +4,7 @@
 #include "agent/client/member_list.h"
 #include "agent/commands.h"
 #include "agent/http/target.h"
+#include "agent/rights.h"
 #include "agent/settings/elections.h"
 #include "cli/memory.h"
 #include "cli/table.h"
@@ -132,7 +133,9 @@ static void explain(const json_t *election, struct error *error) {
     uint64_t candidates = json_count_of(election, "can_lead"), quorum = json_count_of(election, "quorum");
     uint64_t voters = json_count_of(election, "voters");
     const char *are = candidates == 1 ? "candidate is" : "candidates are";
-    if (backoff_seconds(election) > 0) {
+    if (client_has_seen_revocation()) {
+        error_set(error, "no leader is known: " REVOKED_TEXT);
+    } else if (backoff_seconds(election) > 0) {
         error_set(error,
                   "there is no leader: %" PRIu64 " %s alive, and this member backs off for another %" PRIu64 " s",
                   candidates, are, backoff_seconds(election));

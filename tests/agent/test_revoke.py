@@ -217,8 +217,13 @@ class Revoke(CertifiedCase):
         web.exit_code()
         self.assertEqual(watch.communicate(timeout=DEADLINE), (b"", b"selkie kv: the agent exited\n"))
         web = self.start("web-1", None, *flags, join=self.ops)
-        for command in "services", "owner key":
-            self.refuse(web.run(*command.split()), "the credential of this member is revoked")
+        for command in "leader", "kv get flag", "kv list", "kv export", "services", "owner key":
+            with self.subTest(command):
+                began = time.monotonic()
+                self.refuse(web.run(*command.split()), "the credential of this member is revoked")
+                self.assertLess(time.monotonic() - began, 9, "it has waited for the store")
+        self.assertIn("is revoked", web.json("info")["kv"]["unsynced_reason"])
+        self.succeed(web.run("kv", "list", "--stale"))
         self.succeed(web.run("services", "--stale"))
         self.assertIn("cannot restore the registration web:80", web.text())
         self.succeed(install(web, self.authority.text("web-1", "service:web,store-read")))
