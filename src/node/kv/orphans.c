@@ -126,15 +126,17 @@ bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, u
 
 /* ---- Endorsing (P43.9) ---- */
 
-/* An unsigned entry has forgotten its TTL, and whether it was deleted or has expired. Its age depends on our clock, so
- * it stays apart from the TTL, which limits how long a relay can make the value last. But if a wall clock has aged the
- * value, the time that is left may be too short by the same error, which their sum cancels. */
-static struct kv_signature describe_unsigned_write(const selkie_node *node, const struct kv_update *update) {
+/* An unsigned entry has forgotten its TTL, and whether it was deleted or has expired. Its age depends on clocks, so it
+ * stays apart from the TTL, which limits how long a relay can make the value last. So does the time that we were down:
+ * the TTL of a loaded value is what it had left before that. */
+static struct kv_signature describe_unsigned_write(const selkie_node *node, const struct kv_update *update,
+                                                   enum kv_source source) {
     struct kv_signature signature = {.author = "", .is_delete = update->is_tombstone};
     if (!update->is_tombstone && update->ttl_us != 0) {
+        const uint64_t downtime_us = source == KV_SOURCE_FILE ? node->kv->file.downtime_us : 0;
         const uint64_t age_us = max_u64(kv_wall_clock(node), update->time) - update->time;
-        signature.ttl_us = update->is_estimated ? update->ttl_us + age_us : update->ttl_us;
-        signature.age_us = update->is_estimated ? 0 : age_us;
+        signature.ttl_us = update->ttl_us + downtime_us;
+        signature.age_us = age_us - min_u64(age_us, downtime_us);
     }
     return signature;
 }
@@ -163,7 +165,7 @@ int kv_endorse(selkie_node *node, const char *key) {
         return error;
     }
     if (signer == NULL) {
-        copy.signature = describe_unsigned_write(node, &copy);
+        copy.signature = describe_unsigned_write(node, &copy, entry->source);
     }
     copy.is_relayed = false; /* we vouch for it, so that members which have joined since can get it */
     copy.signature.endorsements = (uint8_t)min_u64(copy.signature.endorsements + UINT64_C(1), UINT8_MAX);

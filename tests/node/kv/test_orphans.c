@@ -303,7 +303,24 @@ static void an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else(vo
     assert_true(stores_entry(2, "a").ttl_us > HOURS(9));
 }
 
-/* Rules: P43.5. As above, but the clock is corrected before the endorsement, so the signed TTL is too short. */
+/* Rules: P43.9. The write seems a day old to an endorser that has read it from its file. */
+static void a_copy_never_has_a_longer_ttl_than_its_value(void **state) {
+    (void)state;
+    certified_init(RIGHTS_OF("", "all"), LIMIT);
+    certified_set_key(true);
+    certified_start(0, -DAY_S);
+    certified_start(1, 0);
+    stores_set_ttl(0, "a", "1", HOURS(1));
+    stores_until_equal(SELKIE_S(30));
+    stores_run(SELKIE_S(2));
+    stores_crash(1);
+    certified_start(1, 0);
+    stores_until_equal(SELKIE_S(30));
+    assert_int_equal(certified_endorse(1), 1);
+    assert_in_range(stores_update(1, "a").signature.ttl_us, HOURS(1) / 2, HOURS(1));
+}
+
+/* Rules: P43.5. A wrong clock has aged the endorser's value before its last start, so the signed TTL is too short. */
 static void a_writer_returns_a_value_that_its_copy_has_ended_early(void **state) {
     (void)state;
     certified_init(RIGHTS_OF("", "all", "all"), LIMIT);
@@ -312,11 +329,8 @@ static void a_writer_returns_a_value_that_its_copy_has_ended_early(void **state)
     certified_start(1, 0);
     stores_set_ttl(0, "a", "1", SELKIE_S(1000));
     stores_until_equal(SELKIE_S(30));
-    stores_run(SELKIE_S(2));
-    stores_crash(1);
-    certified_start(1, 960);
-    stores_until_equal(SELKIE_S(30));
-    stores.hosts[1].clock_error_s = 0;
+    struct kv_entry *entry = kv_entries_find(stores_node(1), &(struct kv_name){"a", 1, NULL});
+    kv_entries_set_end(stores_node(1), entry, stores_node(1)->now + SELKIE_S(40), NEVER);
     assert_int_equal(certified_endorse(1), 1);
     STORES_UNTIL(stores_entry(0, "a").endorser != NULL, SELKIE_S(5));
     stores_crash(1);
@@ -579,6 +593,7 @@ int main(void) {
         STORES_TEST(a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead),
         STORES_TEST(a_signed_age_is_bounded_and_only_in_a_copy_with_a_ttl),
         STORES_TEST(an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else),
+        STORES_TEST(a_copy_never_has_a_longer_ttl_than_its_value),
         STORES_TEST(a_writer_returns_a_value_that_its_copy_has_ended_early),
         STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it),
         STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
