@@ -1,7 +1,7 @@
 # How a test is registered, for all folders that have some, and to which sets it belongs.
 
 # scripts/test runs each of these, except `manual`.
-set(selkie_sets check test network consul containers upgrades install docs sanitizers
+set(selkie_sets check test network consul containers upgrades packages install docs sanitizers
     clang fuzz swarm large platforms portable manual)
 
 # The programs that the tests of a set run, so that a phase builds nothing else.

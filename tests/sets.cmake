@@ -11,8 +11,8 @@ selkie_waiting_tests(".*/(agent|api|consul|examples|mosquitto|network|python|ser
 
 selkie_test_set(manual 3600
     .*/shape/lint
-    .*/determinism/.* # scripts/cross runs it, with more machines
-    ".*/(packages|static)/.*") # scripts/release runs them, and they build its files
+    .*/determinism/.*) # scripts/cross runs it, with more machines
+selkie_test_set(packages 3600 "release/(packages|static)/.*") # make release
 
 # ---- make slow ----
 
