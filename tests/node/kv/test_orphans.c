@@ -471,6 +471,30 @@ static void a_store_survives_the_replacement_of_its_authority(void **state) {
     check_pass(5);
 }
 
+/* Rules: P43.12. Member 0 keeps the tombstone for longer than its owner, whose clock is ahead for a while. */
+static void an_ephemeral_orphan_from_the_future_keeps_no_key_deleted(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all"), LIMIT);
+    stores.hosts[1].clock_error_s = DAY_S;
+    stores_set_ephemeral(1, "e", "old");
+    assert_int_equal(selkie_node_kv_delete(stores_node(1), "e", true), 0);
+    stores_run(SELKIE_S(2));
+    stores_skip(HOURS(1));
+    STORES_UNTIL(stores_status(1).tombstones == 0, SELKIE_S(20));
+    stores.hosts[1].clock_error_s = 0;
+    for (unsigned step = 0; step < 4; step++) {
+        trust_both(step % 2, step / 2);
+        stores_run(SELKIE_S(2));
+    }
+    certified_issue(0, 1, "all", 1);
+    certified_issue(1, 1, "all", 1);
+    stores_run(SELKIE_S(2));
+    assert_int_equal(stores_status(0).tombstones, 1);
+    stores_set_ephemeral(1, "e", "new");
+    stores_run(SELKIE_S(1));
+    stores_expect_everywhere("e@1=new");
+}
+
 /* Rules: P43.3. Member 1 has signed its entry anew, but member 0 has only its former data. */
 static void an_ephemeral_entry_is_hidden_with_the_data_of_its_member(void **state) {
     (void)state;
@@ -599,6 +623,7 @@ int main(void) {
         STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
         STORES_TEST(a_store_survives_the_migration_and_its_rollback),
         STORES_TEST(a_store_survives_the_replacement_of_its_authority),
+        STORES_TEST(an_ephemeral_orphan_from_the_future_keeps_no_key_deleted),
         STORES_TEST(an_ephemeral_entry_is_hidden_with_the_data_of_its_member),
         STORES_TEST(a_member_that_trusts_a_key_has_no_orphans),
         STORES_TEST(the_file_of_a_lost_authority_is_merged_and_endorsed),
