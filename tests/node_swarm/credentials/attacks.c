@@ -136,8 +136,12 @@ static int write_entry(struct intruder *intruder) {
         .struct_size = sizeof entry, .key = draw_key(intruder, text), .value = &mark, .value_size = sizeof mark};
     entry.is_ephemeral = draw_chance(dice(intruder), 20) && entry.key == text;
     intruder->wall_clock_error_us = draw_chance(dice(intruder), 25) ? (int64_t)CENTURY_US : 0;
-    int error = draw_chance(dice(intruder), 40) ? selkie_node_kv_delete(intruder->node, entry.key, false)
-                                                : selkie_node_kv_set(intruder->node, &entry);
+    const bool is_delete = draw_chance(dice(intruder), 40);
+    int error = is_delete ? selkie_node_kv_delete(intruder->node, entry.key, false)
+                          : selkie_node_kv_set(intruder->node, &entry);
+    if (error == 0 && is_delete && entry.key != text && intruder->plan->may_write_store) {
+        intruder->deleted_us = intruder->world->now_us;
+    }
     intruder->wall_clock_error_us = 0;
     return error;
 }

@@ -63,6 +63,16 @@ bool intruders_could_relay_since(const struct world *world, uint64_t since_us) {
     return can_relay_now(world) || (world->intruder_relayed_us != 0 && world->intruder_relayed_us >= since_us);
 }
 
+uint64_t intruders_delete_after(const struct world *world, uint64_t wall_clock) {
+    const uint64_t since_us = wall_clock - smaller(wall_clock, SELKIE_MS(WALL_CLOCK_START_MS));
+    for (unsigned i = 0; i < INTRUDERS_MAX; i++) {
+        if (world->intruders[i].deleted_us > since_us) {
+            return since_us;
+        }
+    }
+    return NEVER;
+}
+
 bool intruders_can_accuse(const struct world *world) {
     return world->intruders[INTRUDERS_MAX - 1].plan != NULL;
 }
