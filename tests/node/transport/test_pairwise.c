@@ -212,6 +212,22 @@ static void a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_p
     assert_int_equal(seen[A][GATED_RESET].count, 0);
 }
 
+/* Rules: P40.14. B gets a new generation when it refutes that it has left. */
+static void a_renewal_keeps_the_session_of_a_process_with_a_new_generation(void **state) {
+    (void)state;
+    join_all();
+    const uint64_t generation = selkie_inet_generation(node_self(node_of(B)));
+    assert_int_equal(selkie_node_force_leave(node_of(A), address_of(B)), 0);
+    network_run(&network, SELKIE_S(20));
+    assert_true(selkie_inet_generation(node_self(node_of(B))) > generation);
+    const uint64_t former_id = session_of(A, B)->id, used_id = session_of(B, A)->remote_id;
+    pairwise_initiator_connect(node_of(A), address_of(B), NULL, 0, false);
+    selkie_node_wake(node_of(A));
+    network_run(&network, SELKIE_MS(50));
+    assert_int_not_equal(session_of(A, B)->id, former_id);
+    assert_non_null(pairwise_session_find(node_of(A), used_id));
+}
+
 /* Rules: P40.15 */
 static void a_new_credential_or_address_gets_new_sessions(void **state) {
     const struct selkie_inet moved = network_address("10.0.0.77:7946");
@@ -421,6 +437,7 @@ int main(void) {
         WITH_MEMBERS(sessions_are_renewed_and_their_keys_erased),
         WITH_MEMBERS(simultaneous_handshakes_lose_nothing),
         WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses),
+        WITH_MEMBERS(a_renewal_keeps_the_session_of_a_process_with_a_new_generation),
         WITH_MEMBERS(a_new_credential_or_address_gets_new_sessions),
         WITH_MEMBERS(silence_renews_a_session),
         WITH_MEMBERS(a_seed_can_have_another_address),

@@ -239,25 +239,31 @@ static void note_received(selkie_node *node, struct pairwise_session *session, c
     }
 }
 
-/* P40.17 */
-static bool names_other_source(const struct opened *opened) {
+/* Returns false if the payload is no packet of the engine. */
+static bool read_source(const struct opened *opened, struct selkie_inet *source) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
     struct selkie_header header = {.struct_size = sizeof header};
-    struct selkie_inet source, destination, peer;
+    struct selkie_inet destination, peer;
     struct selkie_codec codec;
     if (opened->payload[0] >= SELKIE_MESSAGES_MAX) {
         return false;
     }
     codec_fill(&codec);
-    return codec.decode_header(&codec, &reader, &header, &source, &destination, &peer) == 0 &&
-           !selkie_inet_same_address(&source, &opened->peer->address);
+    return codec.decode_header(&codec, &reader, &header, source, &destination, &peer) == 0;
 }
 
 static bool admit_payload(selkie_node *node, struct pairwise_session *session, struct opened *opened) {
+    struct selkie_inet source;
+    if (read_source(opened, &source)) {
+        if (!selkie_inet_same_address(&source, &session->peer.address)) { /* P40.17 */
+            return false;
+        }
+        pairwise_session_note_identity(node, session, &source);
+    }
     opened->kind = OPENED_IN_SESSION;
     opened->peer = &session->peer;
     opened->sender = payload_is_contact(opened->payload) ? session->address : session->peer.address;
-    return !names_other_source(opened) && pairwise_session_carries(node, session, opened->payload);
+    return pairwise_session_carries(node, session, opened->payload);
 }
 
 /* P40.20: the peer probes us in its session until our unsigned data has reached it. */

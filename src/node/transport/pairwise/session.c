@@ -170,6 +170,21 @@ static void replace_sessions(selkie_node *node, struct pairwise_session *session
     }
 }
 
+/* P40.14: otherwise the next renewal would take these sessions for those of a previous process. */
+void pairwise_session_note_identity(selkie_node *node, const struct pairwise_session *session,
+                                    const struct selkie_inet *identity) {
+    const struct selkie_inet former = session->peer.address;
+    if (selkie_inet_generation(identity) <= selkie_inet_generation(&former)) {
+        return;
+    }
+    const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);
+    HASH_TABLE_EACH_MATCH (other, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
+        if (is_at(other, &session->address, session->is_direct) && node_same_identity(&other->peer.address, &former)) {
+            other->peer.address = *identity;
+        }
+    }
+}
+
 /* P40.14: one member can open sessions from many ports, which must not displace those of the others. */
 static struct pairwise_session *least_needed_session(const selkie_node *node) {
     struct selkie_member member;

@@ -63,6 +63,10 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
 /* Makes it the current session at its address, and closes those that it replaces. */
 void pairwise_session_confirm(selkie_node *node, struct pairwise_session *session);
 
+/* The peer has used this identity in the session. A process gets a new generation when it rejoins. */
+void pairwise_session_note_identity(selkie_node *node, const struct pairwise_session *session,
+                                    const struct selkie_inet *identity);
+
 /* Erases and frees it. */
 void pairwise_session_close(selkie_node *node, struct pairwise_session *session);
 
