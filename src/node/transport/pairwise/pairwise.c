@@ -217,7 +217,7 @@ static void reject_replay(selkie_node *node, const struct selkie_inet *from, con
 }
 
 static void note_answer(struct pairwise_session *asked, const struct pairwise_session *answered) {
-    if (asked != NULL && node_same_identity(&asked->peer.address, &answered->peer.address) &&
+    if (asked != NULL && pairwise_sessions_share_process(asked, answered) &&
         strcmp(asked->peer.certificate.name, answered->peer.certificate.name) == 0) {
         asked->unanswered_since = NEVER;
     }
@@ -258,7 +258,7 @@ static bool admit_payload(selkie_node *node, struct pairwise_session *session, s
         if (!selkie_inet_same_address(&source, &session->peer.address)) { /* P40.17 */
             return false;
         }
-        pairwise_session_note_identity(node, session, &source);
+        pairwise_session_note_generation(node, session, selkie_inet_generation(&source));
     }
     opened->kind = OPENED_IN_SESSION;
     opened->peer = &session->peer;

@@ -119,6 +119,7 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
                                          .own = own_claim_of(node),
                                          .peer.address = introduction->peer.address,
                                          .is_direct = selkie_inet_same_address(address, &introduction->peer.address),
+                                         .latest_generation = selkie_inet_generation(&introduction->peer.address),
                                          .created_at = node->now,
                                          .unanswered_since = NEVER};
     session->peer.certificate = certificate_copy(certificate, session->certificate);
@@ -139,11 +140,28 @@ void pairwise_session_close(selkie_node *node, struct pairwise_session *session)
     node_release(node, session, sizeof *session + session->peer.certificate.size);
 }
 
+bool pairwise_sessions_share_process(const struct pairwise_session *one, const struct pairwise_session *other) {
+    return selkie_inet_same_address(&one->peer.address, &other->peer.address) &&
+           selkie_inet_generation(&one->peer.address) <= other->latest_generation &&
+           selkie_inet_generation(&other->peer.address) <= one->latest_generation;
+}
+
+void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session, uint64_t generation) {
+    if (generation <= session->latest_generation) {
+        return;
+    }
+    struct pairwise_session *current = pairwise_session_at(node, &session->address, session->is_direct);
+    if (current != NULL && pairwise_sessions_share_process(current, session)) {
+        current->latest_generation = max_u64(current->latest_generation, generation);
+    }
+    session->latest_generation = generation;
+}
+
 /* P40.14: the peer may still send in the former session, unless that is of its previous process. After simultaneous
  * handshakes the two sides prefer different sessions, so we also keep an older one that has the peer's latest datagram. */
 static void replace_sessions(selkie_node *node, struct pairwise_session *session) {
     struct pairwise_session *former = pairwise_session_at(node, &session->address, session->is_direct);
-    const bool is_same_process = former != NULL && node_same_identity(&former->peer.address, &session->peer.address);
+    const bool is_same_process = former != NULL && pairwise_sessions_share_process(former, session);
     const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);
     const struct pairwise_session *in_use = former;
     struct pairwise_session *older[2];
@@ -167,21 +185,6 @@ static void replace_sessions(selkie_node *node, struct pairwise_session *session
     former->is_current = false;
     if (!is_same_process) {
         pairwise_session_close(node, former);
-    }
-}
-
-/* P40.14: otherwise the next renewal would take these sessions for those of a previous process. */
-void pairwise_session_note_identity(selkie_node *node, const struct pairwise_session *session,
-                                    const struct selkie_inet *identity) {
-    const struct selkie_inet former = session->peer.address;
-    if (selkie_inet_generation(identity) <= selkie_inet_generation(&former)) {
-        return;
-    }
-    const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);
-    HASH_TABLE_EACH_MATCH (other, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
-        if (is_at(other, &session->address, session->is_direct) && node_same_identity(&other->peer.address, &former)) {
-            other->peer.address = *identity;
-        }
     }
 }
 

@@ -47,7 +47,8 @@ struct pairwise_session {
     bool is_direct;
     bool is_current;
     bool is_initiator;
-    bool is_reset; /* a Reset has named it, so sending renews it */
+    bool is_reset;              /* a Reset has named it, so sending renews it */
+    uint64_t latest_generation; /* of the peer, whose address has the generation of the handshake */
     uint64_t created_at;
     uint64_t received_at;      /* of the peer's latest datagram; 0: none */
     uint64_t renew_after;      /* limits the rate of handshakes that replace it */
@@ -63,9 +64,9 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
 /* Makes it the current session at its address, and closes those that it replaces. */
 void pairwise_session_confirm(selkie_node *node, struct pairwise_session *session);
 
-/* The peer has used this identity in the session. A process gets a new generation when it rejoins. */
-void pairwise_session_note_identity(selkie_node *node, const struct pairwise_session *session,
-                                    const struct selkie_inet *identity);
+/* P40.14: a process gets a new generation when it rejoins, so we note those that the peer uses in a session. */
+void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session, uint64_t generation);
+bool pairwise_sessions_share_process(const struct pairwise_session *one, const struct pairwise_session *other);
 
 /* Erases and frees it. */
 void pairwise_session_close(selkie_node *node, struct pairwise_session *session);
