@@ -139,8 +139,11 @@ static int write_entry(struct intruder *intruder) {
     const bool is_delete = draw_chance(dice(intruder), 40);
     int error = is_delete ? selkie_node_kv_delete(intruder->node, entry.key, false)
                           : selkie_node_kv_set(intruder->node, &entry);
-    if (error == 0 && is_delete && entry.key != text && intruder->plan->may_write_store) {
-        intruder->deleted_us = intruder->world->now_us;
+    const bool is_permitted = intruder->plan->may_write_store && entry.key != text && strstr(entry.key, FORGED) == NULL;
+    if (error == 0 && is_delete && is_permitted && intruder->wall_clock_error_us == 0) {
+        intruder->last_delete_us = intruder->world->now_us;
+        intruder->first_delete_us =
+            intruder->first_delete_us != 0 ? intruder->first_delete_us : intruder->world->now_us;
     }
     intruder->wall_clock_error_us = 0;
     return error;

@@ -65,12 +65,13 @@ bool intruders_could_relay_since(const struct world *world, uint64_t since_us) {
 
 uint64_t intruders_delete_after(const struct world *world, uint64_t wall_clock) {
     const uint64_t since_us = wall_clock - smaller(wall_clock, SELKIE_MS(WALL_CLOCK_START_MS));
+    uint64_t earliest_us = NEVER;
     for (unsigned i = 0; i < INTRUDERS_MAX; i++) {
-        if (world->intruders[i].deleted_us > since_us) {
-            return since_us;
+        if (world->intruders[i].last_delete_us > since_us) {
+            earliest_us = smaller(earliest_us, larger(world->intruders[i].first_delete_us, since_us));
         }
     }
-    return NEVER;
+    return earliest_us;
 }
 
 bool intruders_can_accuse(const struct world *world) {

@@ -30,7 +30,7 @@ struct intruder {
     char name[NAME_SIZE];    /* the member name that its certificate covers */
     uint64_t wake_at_us;
     int64_t wall_clock_error_us;
-    uint64_t deleted_us; /* its latest delete of one of its own keys, or 0 */
+    uint64_t first_delete_us, last_delete_us; /* of those that are permitted, and have a right clock; 0: none */
     bool is_revoked;
     uint64_t occupied; /* the set of the addresses that it has claimed */
 };
@@ -62,7 +62,7 @@ struct intruder *intruder_of_member(struct world *world, const struct selkie_nod
 /* Returns true if some process may have linked its store with an intruder's since this time. */
 bool intruders_could_relay_since(const struct world *world, uint64_t since_us);
 
-/* Returns the earliest time of a permitted delete by an intruder whose wall-clock time is later than this, or NEVER. */
+/* Returns a lower bound for the first permitted delete by an intruder after this wall-clock time, or NEVER. */
 uint64_t intruders_delete_after(const struct world *world, uint64_t wall_clock);
 
 /* Returns true if an accomplice has run in the settled cluster. It relays the suspicions of a principal that all refuse. */

@@ -60,6 +60,12 @@ static bool needs_lasting_tombstone(const struct process *process, unsigned key,
     return write->is_delete || write->is_before_sync || replaces_value_without_ttl;
 }
 
+bool kv_is_above(const struct world *world, unsigned key, uint64_t number, uint64_t other) {
+    const struct kv_write *write = kv_write_of(world, key, number);
+    return write->earliest_time > kv_write_of(world, key, other)->latest_time ||
+           (write->replaces & bit((unsigned)other)) != 0;
+}
+
 /* An orphan from the future loses to every write after its revocation (P43.11), and its endorsed copy wins again. So the
  * writes between the two have no order any more. */
 static void dissolve_order(const struct world *world, unsigned key, uint64_t orphan_number) {
@@ -67,8 +73,7 @@ static void dissolve_order(const struct world *world, unsigned key, uint64_t orp
     uint64_t between = 0;
     FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
         const struct kv_write *write = kv_write_of(world, key, number);
-        bool is_above =
-            write->earliest_time > orphan->latest_time || (write->replaces & bit((unsigned)orphan_number)) != 0;
+        bool is_above = kv_is_above(world, key, number, orphan_number);
         between |= write->latest_time >= orphan->revoked_before && !is_above ? bit((unsigned)number) : 0;
     }
     FOR_EACH_WRITE(between, number) {

@@ -74,6 +74,9 @@ unsigned kv_history_add(struct process *process, unsigned key, struct kv_write r
 /* Returns the *rivals* of a write: the set of other writes that may win against it. */
 uint64_t kv_rivals(const struct world *world, unsigned key, uint64_t number);
 
+/* Returns true if a write certainly has a later time than the other. */
+bool kv_is_above(const struct world *world, unsigned key, uint64_t number, uint64_t other);
+
 /* Returns the writes of a set that may be tombstones somewhere: the deletes, and the values that may have expired. */
 uint64_t kv_tombstones(const struct world *world, unsigned key, uint64_t writes);
 
