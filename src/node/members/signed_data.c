@@ -110,14 +110,18 @@ static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *id
     return false;
 }
 
-/* P41.9: the engine answers such an item with our current data, and stores nothing. */
-static bool is_our_former_data(const selkie_node *node, const void *identity, uint32_t version) {
+uint32_t signed_data_own_version(const selkie_node *node) {
     struct signature_section section;
     size_t size = 0;
-    const unsigned char *data =
-        node_same_identity(identity, node_self(node)) ? selkie_member_data(node->engine, identity, &size) : NULL;
-    return data != NULL && read_signature_section(data, size, find_signature_section(data, size), &section) &&
-           version < section.version;
+    const unsigned char *data = selkie_member_data(node->engine, node_self(node), &size);
+    const bool is_signed =
+        data != NULL && read_signature_section(data, size, find_signature_section(data, size), &section);
+    return is_signed ? section.version : 0;
+}
+
+/* P41.9: the engine answers such an item with our current data, and stores nothing. */
+static bool is_our_former_data(const selkie_node *node, const void *identity, uint32_t version) {
+    return node_same_identity(identity, node_self(node)) && version < signed_data_own_version(node);
 }
 
 static bool check_data(void *ctx, const void *identity, uint32_t version, const void *data, size_t size) {

@@ -44,6 +44,9 @@ struct signing {
  * Returns false if we hold no data, or unsigned data. A revoked member is down, or about to be (P41.9). */
 bool signed_data_find(const selkie_node *node, const struct selkie_inet *address, struct signed_data *found);
 
+/* Returns the version of our data, or 0 if it is not signed. */
+uint32_t signed_data_own_version(const selkie_node *node);
+
 /* Returns the certified name of another member, or NULL. */
 const char *signed_data_certified_name(const selkie_node *node, const struct selkie_member *member);
 

@@ -2,6 +2,7 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "node/join/source_check.h"
 #include "node/members/certified_sender.h"
 #include "node/messages/delivery.h"
 #include "node/messages/pacer.h"
@@ -555,6 +556,7 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
     congestion_on_timeout(&outbox->congestion, node->now);
     retransmit(node, outbox, number);
     if (stall_wants_probe(&outbox->stall)) {
+        source_check_send_own_data(node, &outbox->to);
         send_probe(node, outbox);
     }
 }

@@ -209,6 +209,41 @@ static void an_excluded_member_leaves_no_closed_channel_behind(void **state) {
     }
 }
 
+enum { NEWCOMER = 7 };
+
+/* Handshakes get through, but the newcomer's data does not. */
+static bool is_small_or_from_others(struct network *net, struct datagram *datagram) {
+    return !selkie_inet_same_address(&datagram->from, &net->members[NEWCOMER].address) || datagram->size < 400;
+}
+
+/* Rules: P34.19, P40.18. The receivers have asked in vain for so long that they ask only every 10 s. */
+static void a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls(void **state) {
+    (void)state;
+    char padding[201];
+    snprintf(padding, sizeof padding, "%0200d", 0);
+    for (unsigned fault_s = 20; fault_s < 30; fault_s += 2) {
+        signers_init(NEWCOMER + 1, fault_s, false);
+        network.on_lost = count_lost;
+        network.on_message = keep;
+        network.options.message_timeout_us = SELKIE_S(5);
+        kept_count = lost_count = 0;
+        network.on_datagram = is_small_or_from_others;
+        for (unsigned member = 0; member <= NEWCOMER; member++) {
+            network_start(&network, member, "10.0.0.1");
+        }
+        assert_int_equal(selkie_node_set_tag(node_of(NEWCOMER), "padding", padding), 0);
+        network_run(&network, SELKIE_S(fault_s));
+        network.on_datagram = NULL;
+        for (unsigned member = 0; member < 4; member++) {
+            assert_int_equal(selkie_node_send(node_of(NEWCOMER), &network.members[member].address, &hello), 0);
+        }
+        network_run(&network, SELKIE_S(6));
+        assert_int_equal(lost_count, 0);
+        assert_int_equal(kept_count, 4);
+        network_free(&network);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(messages_and_requests_have_the_name_of_their_sender),
@@ -217,6 +252,7 @@ int main(void) {
         NETWORK_TEST(a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never_listed),
         NETWORK_TEST(a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused),
         NETWORK_TEST(an_excluded_member_leaves_no_closed_channel_behind),
+        NETWORK_TEST(a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
