@@ -5,7 +5,7 @@
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
-#include "node/transport/envelope.h"
+#include "node/transport/data_push.h"
 
 #define DISPUTE_INTERVAL_US SELKIE_S(1)
 
@@ -20,45 +20,6 @@ static bool read_source(const unsigned char *payload, size_t size, struct selkie
     return codec.decode_header(&codec, &reader, &header, source, &destination, &third_party) == 0;
 }
 
-/* Sends data as the engine sends a change (P18.4, P18.5). */
-static void send_data(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *identity,
-                      uint32_t version, const void *data, size_t size) {
-    static const unsigned char no_updates_and_changes[] = {0, 0, 3};
-    const struct selkie_header header = {.struct_size = sizeof header,
-                                         .source = node_self(node),
-                                         .destination = to,
-                                         .source_incarnation = selkie_incarnation(node->engine),
-                                         .message = SELKIE_MEMBER_DATA};
-    const struct selkie_member owner = {.struct_size = sizeof owner, .identity = identity};
-    unsigned char payload[PAYLOAD_MAX];
-    struct selkie_writer writer = {payload, sizeof payload, false};
-    struct selkie_codec codec;
-    codec_fill(&codec);
-    if (codec.encode_header(&codec, &writer, &header) &&
-        selkie_put(&writer, no_updates_and_changes, sizeof no_updates_and_changes) &&
-        codec.encode_member(&codec, &writer, &owner) && selkie_put_u32(&writer, version) &&
-        selkie_put_u16(&writer, (uint16_t)size) && selkie_put(&writer, data, size)) {
-        envelope_send(node, to, payload, sizeof payload - writer.left);
-    }
-}
-
-/* Sends a member the data that we hold of its identity. */
-static void send_held_data(selkie_node *node, const struct selkie_member *member, uint32_t version) {
-    const struct selkie_inet identity = node_identity_of(member);
-    size_t size;
-    const void *data = history_data(node, member, &size);
-    send_data(node, &identity, &identity, version, data, size);
-}
-
-void source_check_send_own_data(selkie_node *node, const struct selkie_inet *to) {
-    const uint32_t version = signed_data_own_version(node);
-    size_t size;
-    const void *data = selkie_member_data(node->engine, node_self(node), &size);
-    if (version != 0) {
-        send_data(node, to, node_self(node), version, data, size);
-    }
-}
-
 void source_check_ask_for_new_data(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -66,7 +27,7 @@ void source_check_ask_for_new_data(selkie_node *node) {
     for (unsigned asks = 0; asks < DATA_ASKS_MAX && selkie_next(node->engine, &cursor, &member);) {
         const struct selkie_inet identity = node_identity_of(&member);
         if (signed_data_find(node, &identity, &data) && data.is_in_grace) {
-            send_held_data(node, &member, data.version);
+            data_push_held(node, &member, data.version);
             asks++;
         }
     }
@@ -85,7 +46,7 @@ static bool has_name_of_peer(selkie_node *node, const struct selkie_member *memb
     problem_report(node, PROBLEM_UNAUTHENTIC, NULL, details);
     if (node->now >= node->peer->dispute_after && signed_data_find(node, &identity, &data)) {
         node->peer->dispute_after = node->now + DISPUTE_INTERVAL_US;
-        send_held_data(node, member, data.version);
+        data_push_held(node, member, data.version);
     }
     return false;
 }

@@ -11,7 +11,4 @@ bool source_check_admit(selkie_node *node, const struct selkie_inet *origin, con
 /* P41.9: sends members the revoked data that we hold of them, which they answer with their current data (P18.15). */
 void source_check_ask_for_new_data(selkie_node *node);
 
-/* P34.19: sends a member our data if it is signed, because without it the member drops most payloads (P40.18). */
-void source_check_send_own_data(selkie_node *node, const struct selkie_inet *to);
-
 #endif

@@ -2,10 +2,10 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/join/source_check.h"
 #include "node/members/certified_sender.h"
 #include "node/messages/delivery.h"
 #include "node/messages/pacer.h"
+#include "node/transport/data_push.h"
 #include "node/transport/envelope.h"
 
 #define IDLE_US SELKIE_S(60)   /* an idle channel is closed after this time */
@@ -556,7 +556,7 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
     congestion_on_timeout(&outbox->congestion, node->now);
     retransmit(node, outbox, number);
     if (stall_wants_probe(&outbox->stall)) {
-        source_check_send_own_data(node, &outbox->to);
+        data_push_own(node, &outbox->to);
         send_probe(node, outbox);
     }
 }
