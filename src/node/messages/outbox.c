@@ -555,8 +555,10 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
     report_to_throttle(node, outbox, (struct newly_lost){1, flight_at(&outbox->flight, number)->sent_at});
     congestion_on_timeout(&outbox->congestion, node->now);
     retransmit(node, outbox, number);
-    if (stall_wants_probe(&outbox->stall)) {
+    if (stall_wants_data(&outbox->stall)) {
         data_push_own(node, &outbox->to);
+    }
+    if (stall_wants_probe(&outbox->stall)) {
         send_probe(node, outbox);
     }
 }

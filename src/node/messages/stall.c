@@ -31,6 +31,10 @@ bool stall_wants_probe(const struct stall *stall) {
     return stall->duration_us >= PROBE_AFTER && !stall->is_logged;
 }
 
+bool stall_wants_data(const struct stall *stall) {
+    return stall->duration_us >= PROBE_AFTER;
+}
+
 static const char *likely_cause(const selkie_node *node, const struct stall *stall, const struct selkie_inet *receiver,
                                 bool has_data) {
     struct selkie_member member;

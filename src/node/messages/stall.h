@@ -26,6 +26,9 @@ uint64_t stall_due(const selkie_node *node, const struct stall *stall);
 /* Returns true if small datagrams should accompany retransmissions, to find out whether the size matters. */
 bool stall_wants_probe(const struct stall *stall);
 
+/* Returns true if our member data should accompany them: a receiver that lacks it drops our segments. */
+bool stall_wants_data(const struct stall *stall);
+
 /* Logs a stall once, when it has lasted long enough. `has_data`: the receiver's member data has arrived. */
 void stall_log(selkie_node *node, struct stall *stall, const struct selkie_inet *receiver, bool has_data);
 

@@ -2,6 +2,7 @@
 #include "node/signers.h"
 
 #include "node/core/state.h"
+#include "node/transport/data_push.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -216,32 +217,52 @@ static bool is_small_or_from_others(struct network *net, struct datagram *datagr
     return !selkie_inet_same_address(&datagram->from, &net->members[NEWCOMER].address) || datagram->size < 400;
 }
 
-/* Rules: P34.19, P40.18. The receivers have asked in vain for so long that they ask only every 10 s. */
-static void a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls(void **state) {
-    (void)state;
+/* The receivers have asked in vain for so long that they ask only every 10 s. The fault ends `stall_s` after the send. */
+static void send_at_the_end_of_a_fault(unsigned fault_s, unsigned stall_s, unsigned timeout_s) {
     char padding[201];
     snprintf(padding, sizeof padding, "%0200d", 0);
-    for (unsigned fault_s = 20; fault_s < 30; fault_s += 2) {
-        signers_init(NEWCOMER + 1, fault_s, false);
-        network.on_lost = count_lost;
-        network.on_message = keep;
-        network.options.message_timeout_us = SELKIE_S(5);
-        kept_count = lost_count = 0;
-        network.on_datagram = is_small_or_from_others;
-        for (unsigned member = 0; member <= NEWCOMER; member++) {
-            network_start(&network, member, "10.0.0.1");
-        }
-        assert_int_equal(selkie_node_set_tag(node_of(NEWCOMER), "padding", padding), 0);
-        network_run(&network, SELKIE_S(fault_s));
-        network.on_datagram = NULL;
-        for (unsigned member = 0; member < 4; member++) {
-            assert_int_equal(selkie_node_send(node_of(NEWCOMER), &network.members[member].address, &hello), 0);
-        }
-        network_run(&network, SELKIE_S(6));
-        assert_int_equal(lost_count, 0);
-        assert_int_equal(kept_count, 4);
-        network_free(&network);
+    signers_init(NEWCOMER + 1, fault_s, false);
+    network.on_lost = count_lost;
+    network.on_message = keep;
+    network.options.message_timeout_us = SELKIE_S(timeout_s);
+    kept_count = lost_count = 0;
+    network.on_datagram = is_small_or_from_others;
+    for (unsigned member = 0; member <= NEWCOMER; member++) {
+        network_start(&network, member, "10.0.0.1");
     }
+    assert_int_equal(selkie_node_set_tag(node_of(NEWCOMER), "padding", padding), 0);
+    network_run(&network, SELKIE_S(fault_s));
+    for (unsigned member = 0; member < 4; member++) {
+        assert_int_equal(selkie_node_send(node_of(NEWCOMER), &network.members[member].address, &hello), 0);
+    }
+    network_run(&network, SELKIE_S(stall_s));
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(timeout_s - stall_s + 1));
+    assert_int_equal(lost_count, 0);
+    assert_int_equal(kept_count, 4);
+    network_free(&network);
+}
+
+/* Rules: P34.19, P40.18 */
+static void a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls(void **state) {
+    (void)state;
+    for (unsigned fault_s = 20; fault_s < 30; fault_s += 2) {
+        send_at_the_end_of_a_fault(fault_s, 0, 5);
+        send_at_the_end_of_a_fault(fault_s, 11, 14);
+    }
+}
+
+/* Rules: P34.19. A packet of the engine would tell its receiver that we are alive. */
+static void a_member_that_has_announced_its_leave_does_not_send_its_data(void **state) {
+    (void)state;
+    init(false);
+    network_start(&network, 0, "10.0.0.1");
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(selkie_node_leave(node_of(1), SELKIE_S(5)), 0);
+    const uint64_t sent = network.members[1].sent;
+    data_push_own(node_of(1), &network.members[0].address);
+    assert_int_equal(network.members[1].sent, sent);
 }
 
 int main(void) {
@@ -253,6 +274,7 @@ int main(void) {
         NETWORK_TEST(a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused),
         NETWORK_TEST(an_excluded_member_leaves_no_closed_channel_behind),
         NETWORK_TEST(a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls),
+        NETWORK_TEST(a_member_that_has_announced_its_leave_does_not_send_its_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
