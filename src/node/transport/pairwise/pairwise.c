@@ -217,8 +217,7 @@ static void reject_replay(selkie_node *node, const struct selkie_inet *from, con
 }
 
 static void note_answer(struct pairwise_session *asked, const struct pairwise_session *answered) {
-    if (asked != NULL && pairwise_sessions_share_process(asked, answered) &&
-        strcmp(asked->peer.certificate.name, answered->peer.certificate.name) == 0) {
+    if (asked != NULL && pairwise_sessions_share_process(asked, answered)) {
         asked->unanswered_since = NEVER;
     }
 }
@@ -258,7 +257,7 @@ static bool admit_payload(selkie_node *node, struct pairwise_session *session, s
         if (!selkie_inet_same_address(&source, &session->peer.address)) { /* P40.17 */
             return false;
         }
-        pairwise_session_note_generation(node, session, selkie_inet_generation(&source));
+        pairwise_session_note_generation(node, session, &source);
     }
     opened->kind = OPENED_IN_SESSION;
     opened->peer = &session->peer;

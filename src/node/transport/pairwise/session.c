@@ -142,12 +142,15 @@ void pairwise_session_close(selkie_node *node, struct pairwise_session *session)
 
 bool pairwise_sessions_share_process(const struct pairwise_session *one, const struct pairwise_session *other) {
     return selkie_inet_same_address(&one->peer.address, &other->peer.address) &&
+           strcmp(one->peer.certificate.name, other->peer.certificate.name) == 0 &&
            selkie_inet_generation(&one->peer.address) <= other->latest_generation &&
            selkie_inet_generation(&other->peer.address) <= one->latest_generation;
 }
 
-void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session, uint64_t generation) {
-    if (generation <= session->latest_generation) {
+void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session,
+                                      const struct selkie_inet *source) {
+    const uint64_t generation = selkie_inet_generation(source);
+    if (generation <= session->latest_generation || !signed_data_can_outbid(node, source)) {
         return;
     }
     struct pairwise_session *current = pairwise_session_at(node, &session->address, session->is_direct);

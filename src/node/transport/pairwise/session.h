@@ -65,7 +65,8 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
 void pairwise_session_confirm(selkie_node *node, struct pairwise_session *session);
 
 /* P40.14: a process gets a new generation when it rejoins, so we note those that the peer uses in a session. */
-void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session, uint64_t generation);
+void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session,
+                                      const struct selkie_inet *source);
 bool pairwise_sessions_share_process(const struct pairwise_session *one, const struct pairwise_session *other);
 
 /* Erases and frees it. */
