@@ -8,7 +8,8 @@
 
 /* What a node takes apart from messages. The figures have some headroom over what the swarm has measured. */
 enum { NODE_BYTES = 256 << 10, MEMBER_BYTES = 4 << 10, EVENT_OVERHEAD_BYTES = 256 };
-enum { WAITING_PAYLOADS_MAX = 16 }; /* P40.6 */
+enum { UNCONFIRMED_MAX = 1024, UNCONFIRMED_BYTES = 2 << 10 }; /* P40.5 */
+enum { WAITING_PAYLOADS_MAX = 16 };                           /* P40.6 */
 
 /* An event is kept in the log and in the queue of broadcasts, whose buffers grow by doubling. */
 static uint64_t event_limit(const struct world *world) {
@@ -23,6 +24,12 @@ static uint64_t handshake_limit(const struct process *process) {
     uint64_t waiting = process->node != NULL ? inside_waiting_bytes(process->node) : 0;
     uint64_t size = world->plan->max_datagram_size;
     return smaller(others * WAITING_PAYLOADS_MAX * size, waiting + size);
+}
+
+/* A node cannot tell a replayed Hello from a new one, so it keeps a session and a Reply for each. */
+static uint64_t unconfirmed_limit(const struct process *process) {
+    uint64_t count = process->node != NULL ? inside_unconfirmed_sessions(process->node) : 0;
+    return smaller(count, UNCONFIRMED_MAX) * UNCONFIRMED_BYTES;
 }
 
 /* A queue accepts a message while it is below its limit, so it may exceed the limit by one message. Segments that
@@ -49,8 +56,8 @@ static uint64_t request_limit(const struct process *process) {
 static void check_limit(struct process *process) {
     struct world *world = process->world;
     uint64_t limit = NODE_BYTES + (uint64_t)world->network.address_count * MEMBER_BYTES + event_limit(world) +
-                     handshake_limit(process) + message_limit(process) + request_limit(process) +
-                     kv_memory_limit(process);
+                     handshake_limit(process) + unconfirmed_limit(process) + message_limit(process) +
+                     request_limit(process) + kv_memory_limit(process);
     count_check(world, MEMORY_LIMIT);
     if (process->memory.bytes > limit) {
         violate(world, MEMORY_LIMIT, NO_SUBJECTS, "%s uses %zu bytes, and the limit is %" PRIu64, process->name,

@@ -7,4 +7,7 @@
 /* Returns the memory of the payloads that wait for handshakes. */
 size_t inside_waiting_bytes(const selkie_node *node);
 
+/* Returns the number of sessions whose Hello the node has answered, and which no datagram has confirmed. */
+size_t inside_unconfirmed_sessions(const selkie_node *node);
+
 #endif
