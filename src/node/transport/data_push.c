@@ -8,6 +8,9 @@
 static void send_data(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *identity,
                       uint32_t version, const void *data, size_t size) {
     static const unsigned char no_updates_and_changes[] = {0, 0, 3};
+    if (node_has_announced_leave(node)) { /* the packet would show us alive (P11.9) */
+        return;
+    }
     const struct selkie_header header = {.struct_size = sizeof header,
                                          .source = node_self(node),
                                          .destination = to,
@@ -37,7 +40,7 @@ void data_push_own(selkie_node *node, const struct selkie_inet *to) {
     const uint32_t version = signed_data_own_version(node);
     size_t size;
     const void *data = selkie_member_data(node->engine, node_self(node), &size);
-    if (version != 0 && !node_has_announced_leave(node)) { /* the packet would show us alive */
+    if (version != 0) {
         send_data(node, to, node_self(node), version, data, size);
     }
 }

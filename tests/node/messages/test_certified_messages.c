@@ -253,7 +253,7 @@ static void a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channe
 }
 
 /* Rules: P34.19. A packet of the engine would tell its receiver that we are alive. */
-static void a_member_that_has_announced_its_leave_does_not_send_its_data(void **state) {
+static void a_member_that_has_announced_its_leave_sends_no_data(void **state) {
     (void)state;
     init(false);
     network_start(&network, 0, "10.0.0.1");
@@ -261,7 +261,10 @@ static void a_member_that_has_announced_its_leave_does_not_send_its_data(void **
     network_run(&network, SELKIE_S(2));
     assert_int_equal(selkie_node_leave(node_of(1), SELKIE_S(5)), 0);
     const uint64_t sent = network.members[1].sent;
+    struct selkie_member other;
+    assert_true(selkie_find(node_of(1)->engine, &network.members[0].address, &other));
     data_push_own(node_of(1), &network.members[0].address);
+    data_push_held(node_of(1), &other, 1);
     assert_int_equal(network.members[1].sent, sent);
 }
 
@@ -274,7 +277,7 @@ int main(void) {
         NETWORK_TEST(a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused),
         NETWORK_TEST(an_excluded_member_leaves_no_closed_channel_behind),
         NETWORK_TEST(a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls),
-        NETWORK_TEST(a_member_that_has_announced_its_leave_does_not_send_its_data),
+        NETWORK_TEST(a_member_that_has_announced_its_leave_sends_no_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -229,11 +229,11 @@ static void a_renewal_keeps_the_session_of_a_process_with_a_new_generation(void 
 }
 
 /* Rules: P40.14 */
-static void a_generation_from_the_future_does_not_keep_a_session_past_a_restart(void **state) {
+static void an_implausible_generation_does_not_keep_a_session_past_a_restart(void **state) {
     (void)state;
     assert_int_equal(ping(A, B), 1);
     struct selkie_inet source = *node_self(node_of(B));
-    selkie_inet_set_generation(&source, UINT64_MAX);
+    selkie_inet_set_generation(&source, (UINT64_C(1) << 48) - 1);
     pairwise_session_note_generation(node_of(A), session_of(A, B), &source);
     start_member(B);
     assert_int_equal(ping(A, B), 1);
@@ -460,7 +460,7 @@ int main(void) {
         WITH_MEMBERS(simultaneous_handshakes_lose_nothing),
         WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses),
         WITH_MEMBERS(a_renewal_keeps_the_session_of_a_process_with_a_new_generation),
-        WITH_MEMBERS(a_generation_from_the_future_does_not_keep_a_session_past_a_restart),
+        WITH_MEMBERS(an_implausible_generation_does_not_keep_a_session_past_a_restart),
         WITH_MEMBERS(a_peer_with_another_name_is_another_process),
         WITH_MEMBERS(a_new_credential_or_address_gets_new_sessions),
         WITH_MEMBERS(silence_renews_a_session),
