@@ -155,14 +155,19 @@ int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *con
  *
  * Each write opens its file by name. Bytes for a file that was deleted or replaced would otherwise count as stored. */
 
-/* Closes the file, and describes it in *after. */
+/* Closes the file. *after has the size that it should have, so a change during the slow sync does not pass as ours. */
 static int write_and_close(int file, const struct selkie_kv_write *write, struct file_info *after) {
-    int error = file_write(file, write->bytes, write->size);
+    struct file_info before;
+    int error = file_describe(file, &before);
+    if (error == 0) {
+        error = file_write(file, write->bytes, write->size);
+    }
     if (error == 0 && write->must_sync) {
         error = file_sync(file);
     }
     if (error == 0) {
-        error = file_describe(file, after);
+        *after = before;
+        after->size += write->size;
     }
     const int close_error = file_close(file);
     return error != 0 ? error : close_error;

@@ -38,6 +38,11 @@ void revocation_file_report_damage(const struct selkie_uv_inner *inner) {
     }
 }
 
+static bool is_as_complete(const struct revocation_file *state, const struct file_info *found) {
+    return file_is_same(found, &state->complete) && found->size == state->complete.size &&
+           found->modified == state->complete.modified;
+}
+
 /* An editor or a power failure may have left the last line without its newline. */
 static int end_last_line(int file, uint64_t size) {
     char last = '\n';
@@ -49,15 +54,19 @@ static int end_last_line(int file, uint64_t size) {
     return error != 0 || last == '\n' ? error : file_write(file, "\n", 1);
 }
 
-static int finish_batch(struct revocation_file *state, int file) {
-    int error = file_sync(file);
-    if (error == 0) {
-        error = path_sync_directory(state->path);
+/* Another program may change the file at any time. Unless it has only grown by our lines, the next check compares. */
+static void note_appended(struct revocation_file *state, int file, const struct file_info *before, size_t size) {
+    struct file_info after;
+    if (is_as_complete(state, before) && file_describe(file, &after) == 0 && after.size == before->size + size) {
+        state->complete = after;
+    } else {
+        state->complete = (struct file_info){0};
     }
-    if (error == 0) {
-        (void)file_describe(file, &state->complete);
-    }
-    return error;
+}
+
+static int finish_batch(const struct revocation_file *state, int file) {
+    const int error = file_sync(file);
+    return error != 0 ? error : path_sync_directory(state->path);
 }
 
 /* The node repeats all lines of a batch that has failed. So a failure removes them, and any partial line. */
@@ -74,6 +83,7 @@ static int append_to_open(struct revocation_file *state, int file, const char *l
     if (error == 0) {
         error = file_write(file, lines, strlen(lines));
     }
+    note_appended(state, file, &before, strlen(lines));
     if (error == 0 && !has_more) {
         error = finish_batch(state, file);
     }
@@ -97,8 +107,7 @@ static int append_lines(struct revocation_file *state, const char *lines, bool h
 
 static bool is_unchanged(const struct revocation_file *state) {
     struct file_info now;
-    return path_describe(state->path, &now) == 0 && file_is_same(&now, &state->complete) &&
-           now.size == state->complete.size && now.modified == state->complete.modified;
+    return path_describe(state->path, &now) == 0 && is_as_complete(state, &now);
 }
 
 static int compare_lines(const void *a, const void *b) {
@@ -146,7 +155,7 @@ static char *list_missing(const selkie_node *node, const char *text) {
 /* The other lines stay: they may be of an authority that will be trusted again, or from another process. */
 static int append_missing(struct selkie_uv_inner *inner) {
     struct revocation_file *state = &inner->revocations;
-    struct file_info before;
+    struct file_info before = {0};
     char *text;
     (void)path_describe(state->path, &before);
     int error = revocation_file_load(state->path, &text);
@@ -156,10 +165,9 @@ static int append_missing(struct selkie_uv_inner *inner) {
     char *missing = list_missing(inner->handle->node, text != NULL ? text : "");
     if (missing == NULL) {
         error = UV_ENOMEM;
-    } else if (missing[0] != '\0') {
-        error = append_lines(state, missing, false);
     } else {
-        state->complete = before;
+        state->complete = before; /* or it will be, with the missing lines */
+        error = missing[0] != '\0' ? append_lines(state, missing, false) : 0;
     }
     free(missing);
     free(text);

@@ -4,6 +4,7 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,13 @@
 
 static char directory[] = "/tmp/selkie_credentials_XXXXXX";
 static char credential_file[100], revocations_file[100];
+
+/* Replaces the C library's function, and plays an editor that empties the file while the disk is busy. */
+static atomic_bool next_sync_empties_file;
+
+int fsync(int file) { /* NOLINT(readability-inconsistent-declaration-parameter-name) */
+    return atomic_exchange(&next_sync_empties_file, false) ? ftruncate(file, 0) : 0;
+}
 
 /* ---- Helpers ---- */
 
@@ -234,6 +242,22 @@ static void revocations_survive_restarts_and_a_damaged_file(void **state) {
     assert_int_equal(unlink(revocations_file), 0);
 }
 
+static void a_change_during_the_sync_of_the_file_loses_no_revocation(void **state) {
+    struct selkie_thread_options options = options_of("ops-1", "all");
+    (void)state;
+    options.revocations_path = revocations_file;
+    selkie_thread *thread = start_with(&options);
+    revoke_name(thread, "web-1");
+    revoke_name(thread, "web-2");
+    next_sync_empties_file = true;
+    revoke_name(thread, "web-3");
+    selkie_thread_stop(thread, ENOUGH);
+    assert_false(next_sync_empties_file);
+    assert_true(starts_revoked("web-1"));
+    assert_true(starts_revoked("web-3"));
+    assert_int_equal(unlink(revocations_file), 0);
+}
+
 static void a_failed_write_is_repeated_and_each_revocation_is_reported_once(void **state) {
     struct selkie_thread_options options = options_of("ops-1", "all");
     struct stat info;
@@ -289,6 +313,7 @@ int main(void) {
         cmocka_unit_test(each_thread_has_its_own_missing_right),
         cmocka_unit_test(certified_names_outlive_their_sender),
         cmocka_unit_test(revocations_survive_restarts_and_a_damaged_file),
+        cmocka_unit_test(a_change_during_the_sync_of_the_file_loses_no_revocation),
         cmocka_unit_test(a_failed_write_is_repeated_and_each_revocation_is_reported_once),
         cmocka_unit_test(without_a_file_each_revocation_is_reported_once),
     };

@@ -27,7 +27,7 @@ static char directory[100], path[120];
 /* ---- The disk ---- */
 
 static struct {
-    atomic_bool is_full, is_stuck, fails_to_sync;
+    atomic_bool is_full, is_stuck, fails_to_sync, is_emptied_in_sync;
     atomic_bool has_unsynced_data, has_unsynced_name, has_renamed_unsynced_data;
 } disk;
 
@@ -57,6 +57,9 @@ int fsync(int file) {
     if (disk.fails_to_sync) {
         errno = EIO;
         return -1;
+    }
+    if (has_type(file, S_IFREG) && atomic_exchange(&disk.is_emptied_in_sync, false)) {
+        return ftruncate(file, 0);
     }
     *(has_type(file, S_IFDIR) ? &disk.has_unsynced_name : &disk.has_unsynced_data) = false;
     return 0;
@@ -467,6 +470,20 @@ static void a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone(void 
     assert_stored("third", "3");
 }
 
+static void a_file_that_is_emptied_during_a_sync_is_written_again(void **state) {
+    (void)state;
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "a", "1");
+    disk.is_emptied_in_sync = true;
+    store(thread, "b", "2");
+    set(thread, "c", "3");
+    await_log(thread, "another program has changed or removed it");
+    await_healing(thread);
+    stop(thread);
+    assert_stored("a", "1");
+    assert_stored("b", "2");
+}
+
 static void a_stuck_disk_blocks_only_waits(void **state) {
     (void)state;
     selkie_thread *thread = start_store(NULL, path);
@@ -671,6 +688,7 @@ int main(void) {
         WITH_DIRECTORY(a_full_disk_fails_waits_until_it_has_space_again),
         WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
         WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone),
+        WITH_DIRECTORY(a_file_that_is_emptied_during_a_sync_is_written_again),
         WITH_DIRECTORY(a_stuck_disk_blocks_only_waits),
         WITH_DIRECTORY(a_merge_reaches_watches_and_its_errors_say_what_is_wrong),
         cmocka_unit_test(copies_outlive_the_node),
