@@ -1,5 +1,5 @@
 /* The copies of the store's file that libselkie-uv keeps (PATH.v1, PATH.stale and PATH.aside), and merging a file.
- * tests/thread/test_kv.c has damaged files, locks and failing disks. */
+ * tests/thread/test_kv_file.c has damaged files, locks and failing disks. */
 #define _GNU_SOURCE
 #include "selkie/uv.h"
 
