@@ -1,4 +1,5 @@
 /* The key-value store of nodes in threads: copies, errors, watches and waits. */
+#define _POSIX_C_SOURCE 200809L
 #include "stores.h"
 
 #include <stdio.h>
