@@ -155,19 +155,22 @@ int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *con
  *
  * Each write opens its file by name. Bytes for a file that was deleted or replaced would otherwise count as stored. */
 
-/* Closes the file. *after has the size that it should have, so a change during the slow sync does not pass as ours. */
-static int write_and_close(int file, const struct selkie_kv_write *write, struct file_info *after) {
-    struct file_info before;
-    int error = file_describe(file, &before);
-    if (error == 0) {
-        error = file_write(file, write->bytes, write->size);
-    }
+/* *known describes the file after our previous write, and on success after this one. Another size shows that another
+ * program has changed the file since then, most likely during the slow sync. */
+static int write_and_close(int file, const struct selkie_kv_write *write, struct file_info *known) {
+    struct file_info after;
+    int error = file_write(file, write->bytes, write->size);
     if (error == 0 && write->must_sync) {
         error = file_sync(file);
     }
     if (error == 0) {
-        *after = before;
-        after->size += write->size;
+        error = file_describe(file, &after);
+    }
+    if (error == 0 && after.size != known->size + write->size) {
+        error = CHANGED_BY_ANOTHER;
+    }
+    if (error == 0) {
+        *known = after;
     }
     const int close_error = file_close(file);
     return error != 0 ? error : close_error;
@@ -218,16 +221,18 @@ static int open_rewrite(const struct kv_disk *disk, const char *temporary, bool 
 
 static int continue_rewrite(struct kv_disk *disk, const struct selkie_kv_write *write) {
     char temporary[KV_PATH_SIZE];
-    struct file_info written;
+    if (write->is_first) {
+        disk->rewrite = (struct file_info){0};
+    }
     const int file = open_rewrite(disk, path_with(disk, ".new", temporary), write->is_first);
-    int error = file >= 0 ? write_and_close(file, write, &written) : file;
+    int error = file >= 0 ? write_and_close(file, write, &disk->rewrite) : file;
     if (error == 0 && write->is_last) {
         error = path_rename(temporary, disk->path);
     }
     if (error != 0) {
         (void)path_remove(temporary); /* it may be what fills the disk */
     } else if (write->is_last) {
-        disk->current = written;
+        disk->current = disk->rewrite;
         error = path_sync_directory(disk->path);
     }
     return error;

@@ -14,6 +14,7 @@ struct kv_disk {
     char *path;               /* absolute, and without symbolic links. NULL: not open */
     int lock;                 /* of PATH.lock. The file itself cannot hold the lock, because rewrites replace it */
     struct file_info current; /* the file, as it was after the latest write */
+    struct file_info rewrite; /* the same for PATH.new, while a rewrite is in progress */
 };
 
 /* Creates an empty file if there is none, and locks it. UV_EBUSY: another node has the lock. */

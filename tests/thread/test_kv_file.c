@@ -78,7 +78,7 @@ static void assert_all_is_synced(void) {
 
 static int make_directory(void **state) {
     (void)state;
-    disk.is_full = disk.is_stuck = disk.fails_to_sync = false;
+    disk.is_full = disk.is_stuck = disk.fails_to_sync = disk.is_emptied_in_sync = false;
     disk.has_unsynced_data = disk.has_unsynced_name = disk.has_renamed_unsynced_data = false;
     snprintf(directory, sizeof directory, "/tmp/selkie-kv-XXXXXX");
     assert_non_null(mkdtemp(directory));
@@ -434,11 +434,24 @@ static void a_file_that_is_emptied_during_a_sync_is_written_again(void **state) 
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "a", "1");
     disk.is_emptied_in_sync = true;
-    store(thread, "b", "2");
-    set(thread, "c", "3");
-    await_log(thread, "another program has changed or removed it");
+    set(thread, "b", "2");
     await_healing(thread);
     stop(thread);
+    assert_false(disk.is_emptied_in_sync);
+    assert_stored("a", "1");
+    assert_stored("b", "2");
+}
+
+static void a_rewrite_that_is_emptied_during_its_sync_is_repeated(void **state) {
+    (void)state;
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "a", "1");
+    assert_int_equal(unlink(path), 0); /* so the next sync is that of a rewrite */
+    disk.is_emptied_in_sync = true;
+    set(thread, "b", "2");
+    await_healing(thread);
+    stop(thread);
+    assert_false(disk.is_emptied_in_sync);
     assert_stored("a", "1");
     assert_stored("b", "2");
 }
@@ -504,6 +517,7 @@ int main(void) {
         WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
         WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone),
         WITH_DIRECTORY(a_file_that_is_emptied_during_a_sync_is_written_again),
+        WITH_DIRECTORY(a_rewrite_that_is_emptied_during_its_sync_is_repeated),
         WITH_DIRECTORY(a_stuck_disk_blocks_only_waits),
         WITH_DIRECTORY(a_merge_reaches_watches_and_its_errors_say_what_is_wrong),
     };
