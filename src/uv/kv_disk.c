@@ -155,9 +155,9 @@ int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *con
  *
  * Each write opens its file by name. Bytes for a file that was deleted or replaced would otherwise count as stored. */
 
-/* *known describes the file after our previous write, and on success after this one. Another size shows that another
- * program has changed the file since then, most likely during the slow sync. */
-static int write_and_close(int file, const struct selkie_kv_write *write, struct file_info *known) {
+/* *known describes the file after our previous write, and on success after this one. Another program may change or
+ * replace the file at any time, so the check follows the slow sync. */
+static int write_and_close(int file, const char *path, const struct selkie_kv_write *write, struct file_info *known) {
     struct file_info after;
     int error = file_write(file, write->bytes, write->size);
     if (error == 0 && write->must_sync) {
@@ -166,7 +166,7 @@ static int write_and_close(int file, const struct selkie_kv_write *write, struct
     if (error == 0) {
         error = file_describe(file, &after);
     }
-    if (error == 0 && after.size != known->size + write->size) {
+    if (error == 0 && (after.size != known->size + write->size || !file_has_path(file, path))) {
         error = CHANGED_BY_ANOTHER;
     }
     if (error == 0) {
@@ -186,7 +186,7 @@ static int append_to_file(struct kv_disk *disk, const struct selkie_kv_write *wr
         (void)file_close(file);
         return CHANGED_BY_ANOTHER;
     }
-    return write_and_close(file, write, &disk->current);
+    return write_and_close(file, disk->path, write, &disk->current);
 }
 
 /* A lock file that was removed, say with its directory, excludes nobody. The descriptor keeps its number, because
@@ -225,7 +225,7 @@ static int continue_rewrite(struct kv_disk *disk, const struct selkie_kv_write *
         disk->rewrite = (struct file_info){0};
     }
     const int file = open_rewrite(disk, path_with(disk, ".new", temporary), write->is_first);
-    int error = file >= 0 ? write_and_close(file, write, &disk->rewrite) : file;
+    int error = file >= 0 ? write_and_close(file, temporary, write, &disk->rewrite) : file;
     if (error == 0 && write->is_last) {
         error = path_rename(temporary, disk->path);
     }

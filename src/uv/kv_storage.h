@@ -10,7 +10,7 @@
 struct selkie_uv_inner;
 
 struct kv_storage {
-    struct kv_disk disk; /* the writer's thread changes disk.current while there is a job */
+    struct kv_disk disk; /* the writer's thread changes its descriptions of files while there is a job */
     struct file_writer writer;
     struct list jobs;   /* the first is being written. There are others only while the handle closes */
     bool is_running;    /* false: jobs wait, because selkie_uv_start may still fail */

@@ -24,7 +24,7 @@ static char directory[100], path[120];
 /* ---- The disk ---- */
 
 static struct {
-    atomic_bool is_full, is_stuck, fails_to_sync, is_emptied_in_sync;
+    atomic_bool is_full, is_stuck, fails_to_sync, is_emptied_in_sync, is_removed_in_sync;
     atomic_bool has_unsynced_data, has_unsynced_name, has_renamed_unsynced_data;
 } disk;
 
@@ -58,6 +58,9 @@ int fsync(int file) {
     if (has_type(file, S_IFREG) && atomic_exchange(&disk.is_emptied_in_sync, false)) {
         return ftruncate(file, 0);
     }
+    if (has_type(file, S_IFREG) && atomic_exchange(&disk.is_removed_in_sync, false)) {
+        return unlink(path);
+    }
     *(has_type(file, S_IFDIR) ? &disk.has_unsynced_name : &disk.has_unsynced_data) = false;
     return 0;
 }
@@ -78,7 +81,7 @@ static void assert_all_is_synced(void) {
 
 static int make_directory(void **state) {
     (void)state;
-    disk.is_full = disk.is_stuck = disk.fails_to_sync = disk.is_emptied_in_sync = false;
+    disk.is_full = disk.is_stuck = disk.fails_to_sync = disk.is_emptied_in_sync = disk.is_removed_in_sync = false;
     disk.has_unsynced_data = disk.has_unsynced_name = disk.has_renamed_unsynced_data = false;
     snprintf(directory, sizeof directory, "/tmp/selkie-kv-XXXXXX");
     assert_non_null(mkdtemp(directory));
@@ -429,17 +432,30 @@ static void a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone(void 
     assert_stored("third", "3");
 }
 
+/* Writes while the fault strikes once. A confirmation must mean that the file is whole again. */
+static void assert_survives(selkie_thread *thread, atomic_bool *fault) {
+    *fault = true;
+    set(thread, "b", "2");
+    await_healing(thread);
+    await_log(thread, "another program has changed or removed it");
+    stop(thread);
+    assert_false(*fault);
+    assert_stored("a", "1");
+    assert_stored("b", "2");
+}
+
 static void a_file_that_is_emptied_during_a_sync_is_written_again(void **state) {
     (void)state;
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "a", "1");
-    disk.is_emptied_in_sync = true;
-    set(thread, "b", "2");
-    await_healing(thread);
-    stop(thread);
-    assert_false(disk.is_emptied_in_sync);
-    assert_stored("a", "1");
-    assert_stored("b", "2");
+    assert_survives(thread, &disk.is_emptied_in_sync);
+}
+
+static void a_file_that_is_removed_during_a_sync_is_written_again(void **state) {
+    (void)state;
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "a", "1");
+    assert_survives(thread, &disk.is_removed_in_sync);
 }
 
 static void a_rewrite_that_is_emptied_during_its_sync_is_repeated(void **state) {
@@ -447,13 +463,7 @@ static void a_rewrite_that_is_emptied_during_its_sync_is_repeated(void **state) 
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "a", "1");
     assert_int_equal(unlink(path), 0); /* so the next sync is that of a rewrite */
-    disk.is_emptied_in_sync = true;
-    set(thread, "b", "2");
-    await_healing(thread);
-    stop(thread);
-    assert_false(disk.is_emptied_in_sync);
-    assert_stored("a", "1");
-    assert_stored("b", "2");
+    assert_survives(thread, &disk.is_emptied_in_sync);
 }
 
 static void a_stuck_disk_blocks_only_waits(void **state) {
@@ -517,6 +527,7 @@ int main(void) {
         WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
         WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone),
         WITH_DIRECTORY(a_file_that_is_emptied_during_a_sync_is_written_again),
+        WITH_DIRECTORY(a_file_that_is_removed_during_a_sync_is_written_again),
         WITH_DIRECTORY(a_rewrite_that_is_emptied_during_its_sync_is_repeated),
         WITH_DIRECTORY(a_stuck_disk_blocks_only_waits),
         WITH_DIRECTORY(a_merge_reaches_watches_and_its_errors_say_what_is_wrong),
