@@ -155,8 +155,17 @@ int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *con
  *
  * Each write opens its file by name. Bytes for a file that was deleted or replaced would otherwise count as stored. */
 
-/* *known describes the file after our previous write, and on success after this one. Another program may change or
- * replace the file at any time, so the check follows the slow sync. */
+/* Another program may change or replace the file at any time, so this check follows each slow sync. It needs the open
+ * file, because some file systems change the identity of a closed one. */
+static int check_file(int file, const char *path, uint64_t expected_size, struct file_info *found) {
+    const int error = file_describe(file, found);
+    if (error != 0) {
+        return error;
+    }
+    return found->size == expected_size && file_has_path(file, path) ? 0 : CHANGED_BY_ANOTHER;
+}
+
+/* *known describes the file after our previous write, and on success after this one. */
 static int write_and_close(int file, const char *path, const struct selkie_kv_write *write, struct file_info *known) {
     struct file_info after;
     int error = file_write(file, write->bytes, write->size);
@@ -164,10 +173,7 @@ static int write_and_close(int file, const char *path, const struct selkie_kv_wr
         error = file_sync(file);
     }
     if (error == 0) {
-        error = file_describe(file, &after);
-    }
-    if (error == 0 && (after.size != known->size + write->size || !file_has_path(file, path))) {
-        error = CHANGED_BY_ANOTHER;
+        error = check_file(file, path, known->size + write->size, &after);
     }
     if (error == 0) {
         *known = after;
@@ -219,6 +225,20 @@ static int open_rewrite(const struct kv_disk *disk, const char *temporary, bool 
     return file;
 }
 
+static int sync_new_name(const struct kv_disk *disk) {
+    struct file_info found;
+    const int file = file_open(disk->path, OPEN_NO_LINK); /* not for writing, which a virus scanner could refuse */
+    if (file < 0) {
+        return file == UV_ENOENT ? CHANGED_BY_ANOTHER : file;
+    }
+    int error = path_sync_directory(disk->path);
+    if (error == 0) {
+        error = check_file(file, disk->path, disk->current.size, &found);
+    }
+    (void)file_close(file);
+    return error;
+}
+
 static int continue_rewrite(struct kv_disk *disk, const struct selkie_kv_write *write) {
     char temporary[KV_PATH_SIZE];
     if (write->is_first) {
@@ -233,7 +253,7 @@ static int continue_rewrite(struct kv_disk *disk, const struct selkie_kv_write *
         (void)path_remove(temporary); /* it may be what fills the disk */
     } else if (write->is_last) {
         disk->current = disk->rewrite;
-        error = path_sync_directory(disk->path);
+        error = sync_new_name(disk);
     }
     return error;
 }

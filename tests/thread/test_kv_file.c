@@ -25,6 +25,7 @@ static char directory[100], path[120];
 
 static struct {
     atomic_bool is_full, is_stuck, fails_to_sync, is_emptied_in_sync, is_removed_in_sync;
+    atomic_bool is_emptied_in_directory_sync, is_removed_in_directory_sync;
     atomic_bool has_unsynced_data, has_unsynced_name, has_renamed_unsynced_data;
 } disk;
 
@@ -61,6 +62,12 @@ int fsync(int file) {
     if (has_type(file, S_IFREG) && atomic_exchange(&disk.is_removed_in_sync, false)) {
         return unlink(path);
     }
+    if (has_type(file, S_IFDIR) && atomic_exchange(&disk.is_emptied_in_directory_sync, false)) {
+        return truncate(path, 0);
+    }
+    if (has_type(file, S_IFDIR) && atomic_exchange(&disk.is_removed_in_directory_sync, false)) {
+        return unlink(path);
+    }
     *(has_type(file, S_IFDIR) ? &disk.has_unsynced_name : &disk.has_unsynced_data) = false;
     return 0;
 }
@@ -82,6 +89,7 @@ static void assert_all_is_synced(void) {
 static int make_directory(void **state) {
     (void)state;
     disk.is_full = disk.is_stuck = disk.fails_to_sync = disk.is_emptied_in_sync = disk.is_removed_in_sync = false;
+    disk.is_emptied_in_directory_sync = disk.is_removed_in_directory_sync = false;
     disk.has_unsynced_data = disk.has_unsynced_name = disk.has_renamed_unsynced_data = false;
     snprintf(directory, sizeof directory, "/tmp/selkie-kv-XXXXXX");
     assert_non_null(mkdtemp(directory));
@@ -458,12 +466,26 @@ static void a_file_that_is_removed_during_a_sync_is_written_again(void **state) 
     assert_survives(thread, &disk.is_removed_in_sync);
 }
 
-static void a_rewrite_that_is_emptied_during_its_sync_is_repeated(void **state) {
-    (void)state;
+static void assert_rewrite_survives(atomic_bool *fault) {
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "a", "1");
     assert_int_equal(unlink(path), 0); /* so the next sync is that of a rewrite */
-    assert_survives(thread, &disk.is_emptied_in_sync);
+    assert_survives(thread, fault);
+}
+
+static void a_rewrite_that_is_emptied_during_its_sync_is_repeated(void **state) {
+    (void)state;
+    assert_rewrite_survives(&disk.is_emptied_in_sync);
+}
+
+static void a_rewrite_that_is_emptied_after_its_rename_is_repeated(void **state) {
+    (void)state;
+    assert_rewrite_survives(&disk.is_emptied_in_directory_sync);
+}
+
+static void a_rewrite_that_is_removed_after_its_rename_is_repeated(void **state) {
+    (void)state;
+    assert_rewrite_survives(&disk.is_removed_in_directory_sync);
 }
 
 static void a_stuck_disk_blocks_only_waits(void **state) {
@@ -529,6 +551,8 @@ int main(void) {
         WITH_DIRECTORY(a_file_that_is_emptied_during_a_sync_is_written_again),
         WITH_DIRECTORY(a_file_that_is_removed_during_a_sync_is_written_again),
         WITH_DIRECTORY(a_rewrite_that_is_emptied_during_its_sync_is_repeated),
+        WITH_DIRECTORY(a_rewrite_that_is_emptied_after_its_rename_is_repeated),
+        WITH_DIRECTORY(a_rewrite_that_is_removed_after_its_rename_is_repeated),
         WITH_DIRECTORY(a_stuck_disk_blocks_only_waits),
         WITH_DIRECTORY(a_merge_reaches_watches_and_its_errors_say_what_is_wrong),
     };
