@@ -14,6 +14,7 @@ import tempfile
 import time
 
 import _failures
+import _loopback
 import _selkie
 
 DEADLINE = 120  # seconds; far more than anything here takes, also on a busy machine
@@ -47,13 +48,13 @@ class Agent:
     """An agent that runs, or ran: on loopback, or at the usual port in a network namespace."""
 
     def __init__(
-        self, folder, name, *flags, bind="127.0.0.1:0", namespace=None, environment=None, program=_selkie.SELKIE
+        self, folder, name, *flags, bind=None, namespace=None, environment=None, program=_selkie.SELKIE
     ):
         self.socket = folder / f"{name}.sock"
         self.log = folder / f"{name}.log"
         command = [program, "agent", "--socket", self.socket, *flags]
         if namespace is None:
-            command += ["--bind", bind]
+            command += ["--bind", bind or _loopback.member_address()]
         else:
             command = ["nsenter", f"--net=/run/netns/{namespace}", *command]
         with open(self.log, "ab") as log:

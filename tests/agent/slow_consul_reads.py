@@ -42,7 +42,7 @@ class Completeness(_consul_api.Case):
         for owner in owners:
             self.put(owner, "agent/service/register", {"Name": "web", "Port": 80, "Tags": TAGS})
         expected = self.until(owners[1], "health/service/web", lambda got: len(got) == 4).json
-        flags, bind = ["--join", owners[1].address], "127.0.0.1:0"
+        flags, bind = ["--join", owners[1].address], None
         for number in range(50):
             snapshot = ["--snapshot", self.agents.folder / "snapshot"] if number % 4 >= 2 else []
             agent = self.start("reader", *flags, *snapshot, bind=bind)

@@ -36,7 +36,7 @@ class Cluster(unittest.TestCase):
             except OSError as error:
                 self.skipTest(f"port 7946: {error}")
             seed.settimeout(_agents.DEADLINE)
-            agent = self.agents.start("--join", "127.0.0.1")
+            agent = self.agents.start("--join", "127.0.0.1", bind="127.0.0.1:0")
             self.assertEqual("127.0.0.1:%d" % seed.recvfrom(2048)[1][1], agent.address)
 
     def test_a_second_signal_stops_the_agent_at_once(self):

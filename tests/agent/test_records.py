@@ -136,7 +136,7 @@ class Losses(Case):
 
 
 class Failures(Case):
-    def start_owner(self, reader, name, bind="127.0.0.1:0"):
+    def start_owner(self, reader, name, bind=None):
         flags = "--service", f"{name}:80 id={name} meta=a=b", "--service", f"{name}_x:81 id={name}_x"
         return self.agents.start(*FAST, "--name", name, *flags, join=reader, bind=bind)
 
@@ -215,7 +215,7 @@ class Failures(Case):
 class Credentials(_certified.CertifiedCase):
     def test_a_member_that_restarts_never_lacks_its_instances(self):
         reader = self.start("reader", "store-read")
-        flags, address = ("--service", "web:80 id=a meta=a=b", "--service", "web:db.example.com:81 id=b"), "127.0.0.1:0"
+        flags, address = ("--service", "web:80 id=a meta=a=b", "--service", "web:db.example.com:81 id=b"), None
         for restarts in range(3):
             run = "--tag", f"weight={restarts}"
             web = self.start("web", "service:web,store-read", *flags, *run, join=reader, bind=address)

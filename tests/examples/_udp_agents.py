@@ -9,6 +9,8 @@ import threading
 import time
 from collections.abc import Callable
 
+from _loopback import member_address
+
 
 class Agent:
     """One udp_agent. What it knows of others is followed line by line; `changed` is the condition of its group."""
@@ -95,9 +97,9 @@ class Agents:
         for agent in self.all:
             agent.end()
 
-    def start(self, name: str, bind: str = "127.0.0.1:0", *arguments: str, seconds: float = 10) -> Agent:
+    def start(self, name: str, bind: str = "", *arguments: str, seconds: float = 10) -> Agent:
         """Start an agent and wait until it listens."""
-        agent = Agent(self.changed, self.program, name, bind, *arguments)
+        agent = Agent(self.changed, self.program, name, bind or member_address(), *arguments)
         self.all.append(agent)
         if self.wait(lambda: agent.address or agent.process.poll() is not None, seconds) is None or not agent.address:
             raise RuntimeError(f"{name} does not start: " + " ".join(agent.lines))

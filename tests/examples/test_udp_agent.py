@@ -8,7 +8,7 @@ import tempfile
 import time
 import unittest
 
-from _loopback import free_address, udp_socket
+from _loopback import free_address, member_address, udp_socket
 from _udp_agents import Agents, program_in
 
 PROGRAM = program_in(os.environ["SELKIE_BUILD_DIR"])
@@ -97,7 +97,7 @@ class Joining(AgentTest):
     def test_a_seed_that_starts_late_is_asked_until_it_answers(self):
         udp, address = udp_socket()
         with udp:
-            joiner = self.start("joiner", "127.0.0.1:0", "--join", address)
+            joiner = self.start("joiner", member_address(), "--join", address)
             for _ in range(3):
                 udp.recv(2048)
         seed = self.start("seed", address)
@@ -107,15 +107,15 @@ class Joining(AgentTest):
     def test_a_seed_that_starts_late_is_asked_by_those_who_know_each_other(self):
         udp, address = udp_socket()
         with udp:
-            first = self.start("first", "127.0.0.1:0", "--join", address)
-            second = self.start("second", "127.0.0.1:0", "--join", first.address)
+            first = self.start("first", member_address(), "--join", address)
+            second = self.start("second", member_address(), "--join", first.address)
             self.until_met(first, second)
         seed = self.start("seed", address)
         self.until_met(seed, first, second)
 
     def test_one_that_lost_all_others_asks_again(self):
         seed = self.start("seed", free_address())
-        joiner = self.start("joiner", "127.0.0.1:0", "--join", seed.address)
+        joiner = self.start("joiner", member_address(), "--join", seed.address)
         self.until_met(seed, joiner)
         seed.signal(signal.SIGKILL)
         self.assertEqual(seed.process.wait(SECONDS), -signal.SIGKILL)
@@ -135,7 +135,7 @@ class Joining(AgentTest):
     @unittest.skipUnless(has_ipv6(), "no IPv6 here")
     def test_a_dual_stack_member_meets_one_of_ipv4(self):
         dual = self.start("dual", "[::]:0", "--identity", "127.0.0.1:0")
-        plain = self.start("plain", "127.0.0.1:0", "--join", dual.address)
+        plain = self.start("plain", member_address(), "--join", dual.address)
         self.until_met(dual, plain)
         another = self.start("another", "[::]:0", "--identity", "127.0.0.1:0", "--join", plain.address)
         self.until_met(dual, plain, another)
@@ -146,8 +146,8 @@ class Going(AgentTest):
         for number in (signal.SIGINT, signal.SIGTERM):  # Ctrl-C, and what ends a service or a container
             with self.subTest(signal=number):
                 first = self.start("first")
-                second = self.start("second", "127.0.0.1:0", "--join", first.address)
-                third = self.start("third", "127.0.0.1:0", "--join", first.address)
+                second = self.start("second", member_address(), "--join", first.address)
+                third = self.start("third", member_address(), "--join", first.address)
                 self.until_met(first, second, third)
                 second.signal(number)
                 self.until(lambda: first.state_of(second) == "left" and third.state_of(second) == "left")
@@ -165,9 +165,9 @@ class Going(AgentTest):
 
     def thawed(self, codec):
         """One of three is frozen until the others say that it failed, then thawed. How much newer its identity is."""
-        first = self.start("first", "127.0.0.1:0", "--codec", codec)
-        second = self.start("second", "127.0.0.1:0", "--codec", codec, "--join", first.address)
-        third = self.start("third", "127.0.0.1:0", "--codec", codec, "--join", first.address)
+        first = self.start("first", member_address(), "--codec", codec)
+        second = self.start("second", member_address(), "--codec", codec, "--join", first.address)
+        third = self.start("third", member_address(), "--codec", codec, "--join", first.address)
         others = (first, third)
 
         def newest(other):
@@ -199,8 +199,8 @@ class Codecs(AgentTest):
     def test_two_with_the_same_codec_meet_and_hear_each_other(self):
         for codec in ("packed", "bincode1", "bincode2", "postcard"):
             with self.subTest(codec=codec):
-                first = self.start("first", "127.0.0.1:0", "--codec", codec)
-                second = self.start("second", "127.0.0.1:0", "--codec", codec, "--join", first.address)
+                first = self.start("first", member_address(), "--codec", codec)
+                second = self.start("second", member_address(), "--codec", codec, "--join", first.address)
                 self.until_met(first, second)
                 for hearer, sayer in ((first, second), (second, first)):
                     self.until(lambda: any(address == sayer.address for address, _ in hearer.hellos))
@@ -209,14 +209,14 @@ class Codecs(AgentTest):
 
     def test_one_that_is_quiet_hears_and_is_not_heard(self):
         first = self.start("first")
-        quiet = self.start("quiet", "127.0.0.1:0", "--quiet", "--join", first.address)
+        quiet = self.start("quiet", member_address(), "--quiet", "--join", first.address)
         self.until(lambda: len(quiet.hellos) >= 2)
         self.assertEqual(first.hellos, [])
 
     def test_one_with_another_codec_is_not_understood_and_harms_nobody(self):
-        first = self.start("first", "127.0.0.1:0", "--codec", "bincode2")
-        stranger = self.start("stranger", "127.0.0.1:0", "--codec", "packed", "--join", first.address)
-        second = self.start("second", "127.0.0.1:0", "--codec", "bincode2", "--join", first.address)
+        first = self.start("first", member_address(), "--codec", "bincode2")
+        stranger = self.start("stranger", member_address(), "--codec", "packed", "--join", first.address)
+        second = self.start("second", member_address(), "--codec", "bincode2", "--join", first.address)
         self.until_met(first, second)
         self.assertIsNone(first.state_of(stranger))
 
@@ -224,7 +224,7 @@ class Codecs(AgentTest):
         """A socket that an agent announced itself to in bincode 1, and both identities as they stood in the packet."""
         udp, address = udp_socket("127.0.0.1:0")
         self.addCleanup(udp.close)
-        agent = self.start("agent", "127.0.0.1:0", "--codec", "bincode1", "--join", address)
+        agent = self.start("agent", member_address(), "--codec", "bincode1", "--join", address)
         packet, _ = udp.recvfrom(2048)
         ours, theirs = (
             "007f000001fb" + place_of(place)[1].to_bytes(2, "little").hex() for place in (address, agent.address)
@@ -279,10 +279,10 @@ class MemberFile(AgentTest):
             return file.read()
 
     def test_it_holds_the_active_members_one_a_line(self):
-        first = self.start("first", "127.0.0.1:0", "--file", self.path)
+        first = self.start("first", member_address(), "--file", self.path)
         self.until(lambda: os.path.exists(self.path) and self.members() == "")
-        second = self.start("second", "127.0.0.1:0", "--join", first.address)
-        third = self.start("third", "127.0.0.1:0", "--join", first.address)
+        second = self.start("second", member_address(), "--join", first.address)
+        third = self.start("third", member_address(), "--join", first.address)
         both = sorted([second.address, third.address])
         self.until(lambda: sorted(self.members().splitlines()) == both)
         self.assertTrue(self.members().endswith("\n"))
@@ -290,11 +290,11 @@ class MemberFile(AgentTest):
         self.until(lambda: self.members() == third.address + "\n")
 
     def test_who_has_it_open_goes_on_reading_what_was_there(self):
-        first = self.start("first", "127.0.0.1:0", "--file", self.path)
-        second = self.start("second", "127.0.0.1:0", "--join", first.address)
+        first = self.start("first", member_address(), "--file", self.path)
+        second = self.start("second", member_address(), "--join", first.address)
         self.until(lambda: os.path.exists(self.path) and self.members() == second.address + "\n")
         with open(self.path, encoding="ascii") as before:
-            third = self.start("third", "127.0.0.1:0", "--join", first.address)
+            third = self.start("third", member_address(), "--join", first.address)
             self.until(lambda: third.address in self.members())
             self.assertEqual(before.read(), second.address + "\n")
         self.assertEqual(os.listdir(os.path.dirname(self.path)), ["members"])
@@ -312,7 +312,7 @@ class Strangers(AgentTest):
 
     def barrier(self, target):
         """When this returns, target has read all that was sent to it before."""
-        self.until_met(target, self.start("barrier", "127.0.0.1:0", "--join", target.address))
+        self.until_met(target, self.start("barrier", member_address(), "--join", target.address))
 
     def test_an_announce_in_the_name_of_another_is_not_answered(self):
         packet, sender, address = self.captured_announce()
