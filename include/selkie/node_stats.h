@@ -67,7 +67,9 @@
     X(sessions_opened, "pairwise sessions that were established")                                                      \
     X(kv_replays_refused, "relayed records that the store refused because they are old and may be replays")            \
     X(revocations_ignored, "revocations that were not valid, or beyond the limit")                                     \
-    X(revoked_names_returned, "times that a revoked name came back with a newer certificate")
+    X(revoked_names_returned, "times that a revoked name came back with a newer certificate")                          \
+    X(kv_catch_ups_cut_short, "times that the store went on without entries that it may lack")                         \
+    X(kv_link_timeouts, "times that a link of the store to a live member made no progress")
 
 struct selkie_node_stats {
     size_t struct_size;

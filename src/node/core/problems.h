@@ -34,6 +34,8 @@
       "this machine was restored from a VM snapshot: its key-value store catches up")                                  \
     X(KV_FORGOTTEN, kv_deletes_forgotten, WARNING, "the key-value store forgets deletes early, for lack of space")     \
     X(KV_REPLAY, kv_replays_refused, WARNING, "the key-value store refuses an old record as a possible replay, from")  \
+    X(KV_CUT_SHORT, kv_catch_ups_cut_short, ERROR, "entries may be missing from the key-value store")                  \
+    X(KV_LINK, kv_link_timeouts, WARNING, "the key-value store makes no progress on its link to")                      \
     X(PEER, peers_refused, WARNING, "refused a handshake with")                                                        \
     X(NOT_ALLOWED, refused_not_allowed, WARNING, "refused an unauthorized action")                                     \
     X(UNAUTHENTIC, refused_unauthentic, WARNING, "ignored unauthenticated data")                                       \
