@@ -499,7 +499,7 @@ static bool inject_poison_message(const struct fault *fault) {
     return process_can_call(fault->process) && workload_send_poison(fault->process);
 }
 
-static bool inject_failing_allocations(const struct fault *fault) {
+bool inject_failing_allocations(const struct fault *fault) {
     struct machine *machine = fault->machine;
     machine->allocations_fail_until_us = fault->until_us;
     machine->allocation_failure_percent = (unsigned)draw_between(fault->draw, 2, 70);

@@ -63,6 +63,8 @@
     X(KV_DURABLE, "kv-durable", TOPIC_KV | TOPIC_LOG)                                                                  \
     X(KV_FILE, "kv-file", TOPIC_KV | TOPIC_LOG)                                                                        \
     X(KV_LIMIT, "kv-limit", TOPIC_KV)                                                                                  \
+    X(KV_RESERVED, "kv-reserved", TOPIC_HEARTBEATS | TOPIC_LOG)                                                        \
+    X(KV_AVAILABLE, "kv-available", TOPIC_KV | TOPIC_HEARTBEATS | TOPIC_MEMBERS | TOPIC_LOG)                           \
     X(MEMORY_LIMIT, "memory-limit", TOPIC_MEMBERS)                                                                     \
     X(MEMORY_FREED, "memory-freed", TOPIC_MEMBERS)                                                                     \
     X(NODE_CONTRACT, "node-contract", TOPIC_MEMBERS | TOPIC_LOG)                                                       \
@@ -120,6 +122,10 @@ enum invariant {
     X(KV_POWER_CUT, "kv-power-cut")                                                                                    \
     X(KV_FILE_SET_ASIDE, "kv-file-set-aside")                                                                          \
     X(KV_FILE_MERGED, "kv-file-merged")                                                                                \
+    X(KV_RESERVED_WHILE_FULL, "kv-reserved-while-full")                                                                \
+    X(KV_RESERVED_WHILE_STALLED, "kv-reserved-while-stalled")                                                          \
+    X(BREAKAGE_WITH_RESTART, "breakage-with-restart")                                                                  \
+    X(BREAKAGE_WITH_NEWCOMER, "breakage-with-newcomer")                                                                \
     X(VM_RESTORED, "vm-restored")                                                                                      \
     X(KEY_ROTATED, "key-rotated")                                                                                      \
     X(CHANGED_BY_RESTART, "changed-by-restart")                                                                        \

@@ -79,6 +79,8 @@ static void add_result(struct summary *summary, const struct result *result) {
     add_counts(summary->coverage.faults, result->coverage.faults, FAULT_KIND_COUNT);
     add_counts(summary->coverage.checks, result->coverage.checks, INVARIANT_COUNT);
     add_counts(summary->coverage.situations, result->coverage.situations, SITUATION_COUNT);
+    add_counts(summary->coverage.breakages, result->coverage.breakages, BREAKAGE_KIND_COUNT);
+    add_counts(summary->coverage.exceptions, result->coverage.exceptions, EXCEPTION_COUNT);
 }
 
 static void report_violations(const struct plan *plan, const struct result *result, const struct arguments *arguments,
@@ -133,7 +135,8 @@ static unsigned print_count(const char *group, const char *name, uint64_t count)
 }
 
 /* Returns how many things were never exercised. */
-static unsigned print_coverage(const struct coverage *coverage, bool has_credentials) {
+static unsigned print_coverage(const struct coverage *coverage, const struct arguments *arguments) {
+    const bool has_credentials = arguments->has_credentials;
     unsigned missing = 0;
     for (unsigned i = 0; i < (has_credentials ? FAULT_KIND_COUNT : FIRST_CREDENTIAL_FAULT); i++) {
         missing += print_count("fault", fault_name(i), coverage->faults[i]);
@@ -145,6 +148,12 @@ static unsigned print_coverage(const struct coverage *coverage, bool has_credent
     }
     for (enum situation i = 0; i < (has_credentials ? SITUATION_COUNT : FIRST_CREDENTIAL_SITUATION); i++) {
         missing += print_count("situation", situation_name(i), coverage->situations[i]);
+    }
+    for (unsigned i = 0; i < BREAKAGE_KIND_COUNT; i++) { /* a run has at most one, so other modes have too few */
+        missing += print_count("breakage", breakage_name(i), coverage->breakages[i]) != 0 && arguments->only_store;
+    }
+    for (enum exception i = 0; i < EXCEPTION_COUNT; i++) {
+        (void)print_count("exception", exception_name(i), coverage->exceptions[i]);
     }
     return missing;
 }
@@ -274,7 +283,7 @@ int main(int argc, char **argv) {
         run_seed(arguments.first_seed + i, &arguments, &summary);
     }
     bool shows_coverage = arguments.requires_coverage || (!arguments.is_quiet && summary.seeds > 1);
-    unsigned missing = shows_coverage ? print_coverage(&summary.coverage, arguments.has_credentials) : 0;
+    unsigned missing = shows_coverage ? print_coverage(&summary.coverage, &arguments) : 0;
     print_failures(&summary);
     if (arguments.requires_coverage && missing > 0) {
         printf("FAILED: %u of the counts above are 0\n", missing);

@@ -25,7 +25,8 @@ enum stream {
     STREAM_CREDENTIALS_PLAN,
     STREAM_CREDENTIALS,
     STREAM_INTRUDERS,
-    STREAM_OUTSIDER
+    STREAM_OUTSIDER,
+    STREAM_BREAKAGE
 };
 
 /* What a run stresses. The store also takes part in some of the runs that stress messages. */

@@ -59,6 +59,10 @@ static void resolve_seed(void *ctx, uint32_t lookup, const char *name) {
     const struct world *world = process->world;
     struct selkie_inet addresses[MACHINES_MAX];
     (void)name;
+    if (selkie_inet_port(&process->machine->only_seed) != 0) {
+        selkie_node_resolved(process->node, lookup, &process->machine->only_seed, 1);
+        return;
+    }
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
         addresses[i] = network_inet(world, world->machines[i].address);
     }
@@ -124,6 +128,7 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     rights_on_change(process, member);
     events_on_change(process, change, member);
     kv_ephemeral_on_member_change(process, change, member);
+    available_on_member_change(process, change, member);
 }
 
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {

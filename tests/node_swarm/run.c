@@ -3,6 +3,7 @@
  *   faults and workload  ->  recovery, until the cluster has settled  ->  calm workload, until it has settled again
  *
  * With --credentials, the settled cluster then meets a procedure of the operator, an outsider and intruders.
+ * A run that stresses the store ends with a fault that stays (kv/breakage.h).
  * Safety invariants are checked all the time, and liveness invariants define what "settled" means. */
 #include "run.h"
 
@@ -55,7 +56,7 @@ static void sample_nodes(struct world *world, const struct action *action) {
         requests_check_deadlines(world);
         events_sample_isolation(world, SAMPLE_EVERY_US);
     }
-    if (world->phase != PHASE_FAULTS) {
+    if (world->phase == PHASE_RECOVERY || world->phase == PHASE_CALM) {
         kv_workload_operate(world);
         revocations_import_lost(world);
         operator_endorse_orphans(world);
@@ -145,20 +146,20 @@ static bool run_intrusion(struct world *world) {
 }
 
 /* None of this may disturb the settled cluster. */
-static void run_credential_phases(struct world *world) {
+static bool run_credential_phases(struct world *world) {
     const struct credentials_plan *plan = &world->plan->credentials;
     count_check(world, MEMBERS_CALM);
     leader_forget_handover(world);
     intruders_stop(world);
     world->outsider.until_us = plan->has_outsider ? NEVER : 0;
     if (plan->has_calm_procedure && !run_calm_procedure(world)) {
-        return;
+        return false;
     }
     if (operator_has_key(world)) {
-        return;
+        return true;
     }
     if (plan->when_settled.principal.kind != INTRUDER_NONE && !run_intrusion(world)) {
-        return;
+        return false;
     }
     intruders_stop(world);
     if (plan->outlasts_sessions) {
@@ -168,7 +169,7 @@ static void run_credential_phases(struct world *world) {
         secrecy_check_erased(world, old_keys);
     }
     run_with_traffic(world, 0);
-    (void)settle(world, CALM_HOLD_US, CALM_LIMIT_US);
+    return settle(world, CALM_HOLD_US, CALM_LIMIT_US);
 }
 
 /* ---- A run ---- */
@@ -204,8 +205,11 @@ static void run_phases(struct world *world) {
 
     world->phase = PHASE_CALM;
     trace(world, TOPIC_FAULTS, NULL, "the cluster has settled; every member sends and changes its tags");
-    if (run_calmly(world) && plan->credentials.is_on) {
-        run_credential_phases(world);
+    if (!run_calmly(world) || (plan->credentials.is_on && !run_credential_phases(world))) {
+        return;
+    }
+    if (plan->focus == FOCUS_STORE) {
+        breakage_run(world);
     }
 }
 

@@ -4,6 +4,8 @@
 
 #include "faults.h"
 #include "invariants.h"
+#include "node_swarm/kv/breakage.h"
+#include "node_swarm/kv/check_available.h"
 #include "plan.h"
 
 /* How often things were exercised. */
@@ -11,6 +13,8 @@ struct coverage {
     uint64_t faults[FAULT_KIND_COUNT];
     uint64_t checks[INVARIANT_COUNT];
     uint64_t situations[SITUATION_COUNT];
+    uint64_t breakages[BREAKAGE_KIND_COUNT];
+    uint64_t exceptions[EXCEPTION_COUNT]; /* the members that kv-available has judged, by the exception they needed */
 };
 
 struct result {

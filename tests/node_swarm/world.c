@@ -110,6 +110,19 @@ void world_run_until(struct world *world, uint64_t end_us) {
 
 /* ---- Creating and freeing ---- */
 
+struct machine *world_init_machine(struct world *world, unsigned index) {
+    const struct plan *plan = world->plan;
+    struct machine *machine = &world->machines[index];
+    *machine = (struct machine){.index = index, .name = {(char)('a' + index)}, .plan = &plan->machines[index]};
+    machine->clock.rate = CLOCK_RATE_EXACT;
+    machine->key_count = plan->is_encrypted ? 1 : 0;
+    network_assign_address(world, machine);
+    if (machine->plan->kv_size != 0) {
+        kv_disk_init(world, &machine->kv_disk);
+    }
+    return machine;
+}
+
 struct world *world_new(const struct plan *plan, const struct trace_filter *filter, struct result *result) {
     struct world *world = must_allocate_zeroed(1, sizeof *world);
     world->plan = plan;
@@ -120,14 +133,7 @@ struct world *world_new(const struct plan *plan, const struct trace_filter *filt
     world->host_draw = draw_stream(plan->seed, STREAM_HOSTS);
     world->network.draw = draw_stream(plan->seed, STREAM_NETWORK);
     for (unsigned i = 0; i < plan->machine_count; i++) {
-        struct machine *machine = &world->machines[i];
-        *machine = (struct machine){.index = i, .name = {(char)('a' + i)}, .plan = &plan->machines[i]};
-        machine->clock.rate = CLOCK_RATE_EXACT;
-        machine->key_count = plan->is_encrypted ? 1 : 0;
-        network_assign_address(world, machine);
-        if (machine->plan->kv_size != 0) {
-            kv_disk_init(world, &machine->kv_disk);
-        }
+        (void)world_init_machine(world, i);
     }
     kv_history_init(world);
     operator_init(world);

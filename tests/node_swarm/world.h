@@ -38,8 +38,9 @@ struct machine {
     struct process *process; /* NULL: none runs */
     unsigned start_count;
     unsigned address;
-    bool refuses_datagrams; /* while no process runs: the machine is up and answers with ICMP errors */
-    bool is_lost;           /* it never starts again */
+    struct selkie_inet only_seed; /* port 0: all machines are its seeds */
+    bool refuses_datagrams;       /* while no process runs: the machine is up and answers with ICMP errors */
+    bool is_lost;                 /* it never starts again */
 
     struct clock clock;
     int64_t wall_clock_error_ms;
@@ -74,7 +75,8 @@ struct action {
 enum phase {
     PHASE_FAULTS,   /* the workload runs, and faults are injected */
     PHASE_RECOVERY, /* neither; the cluster has to settle */
-    PHASE_CALM      /* the workload runs in the settled cluster, which must not be disturbed by it */
+    PHASE_CALM,     /* the workload runs in the settled cluster, which must not be disturbed by it */
+    PHASE_BREAKAGE  /* one machine or one path stays broken, and no operator helps */
 };
 
 struct world {
@@ -108,6 +110,8 @@ struct world {
     struct owner_history owners;
     struct event_history events;
     struct kv_history kv;
+    struct breakage breakage;
+    struct heartbeats heartbeats;
     struct recordings recordings;
 
     struct operator_state operator_state;
@@ -129,6 +133,9 @@ struct world {
 
 struct world *world_new(const struct plan *plan, const struct trace_filter *filter, struct result *result);
 void world_free(struct world *world);
+
+/* Sets up a machine of the plan, with an address and an empty disk. */
+struct machine *world_init_machine(struct world *world, unsigned index);
 
 /* Adds a machine with an address for an intruder or the outsider. It runs no process, and its links have no faults. */
 struct machine *world_add_hostile_machine(struct world *world, char name);

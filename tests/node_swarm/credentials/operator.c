@@ -66,6 +66,17 @@ void operator_init(struct world *world) {
     }
 }
 
+void operator_equip_newcomer(struct world *world, struct machine *machine) {
+    const struct machine *model = &world->machines[0];
+    memcpy(machine->keys, model->keys, sizeof machine->keys);
+    machine->key_count = model->key_count;
+    machine->rights = model->rights;
+    machine->trust = model->trust;
+    if (model->trust.signer.authority != 0) {
+        install(world, machine, model->trust.signer.authority, operator_next_serial(world));
+    }
+}
+
 uint64_t operator_next_serial(struct world *world) {
     uint64_t *latest = &world->operator_state.latest_serial;
     const uint64_t now_us = SELKIE_MS(WALL_CLOCK_START_MS) + world->now_us;

@@ -52,6 +52,9 @@ struct operator_state {
 /* Writes the first files of all machines. */
 void operator_init(struct world *world);
 
+/* Gives a new machine the keys and authorities of the others, and its own credential if they have one. */
+void operator_equip_newcomer(struct world *world, struct machine *machine);
+
 /* Returns the text of a machine's credential, or NULL. */
 const char *operator_credential(const struct machine *machine, char text[CREDENTIAL_TEXT_SIZE]);
 

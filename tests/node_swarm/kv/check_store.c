@@ -71,7 +71,8 @@ static uint64_t largest_size(const struct process *process) {
 /* Entries take half as much again as they count. */
 uint64_t kv_memory_limit(const struct process *process) {
     const struct world *world = process->world;
-    uint64_t entries = smaller(2 * world->kv.bytes, largest_size(process)) * 3 / 2;
+    uint64_t reserved = world->heartbeats.sizes[SPACE_RESERVED];
+    uint64_t entries = (smaller(2 * world->kv.bytes, largest_size(process)) + reserved) * 3 / 2;
     uint64_t tombstones = (uint64_t)world->plan->kv.key_count * TOMBSTONE_BYTES;
     uint64_t buffers = world->plan->machine_count * (STORE_BYTES + smaller(world->kv.bytes, LINK_BYTES));
     return process->kv.keys != NULL ? STORE_BYTES + entries + tombstones + buffers : 0;
@@ -119,6 +120,11 @@ void kv_on_end(struct process *process) {
 }
 
 void kv_on_change(struct process *process, const struct selkie_kv_entry *entry) {
+    if (heartbeats_own_key(entry->key)) {
+        trace(process->world, TOPIC_HEARTBEATS, process, "%s: shows %u", entry->key,
+              entry->value != NULL ? *(const unsigned char *)entry->value : 0u);
+        return;
+    }
     (entry->is_ephemeral ? kv_ephemeral_on_change : kv_entries_on_change)(process, entry);
 }
 
@@ -206,6 +212,22 @@ int kv_endorse_all(struct process *process) {
 }
 
 /* ---- Synced ---- */
+
+/* A member with a file aside cannot tell a synced store without entries from a cluster that has lost its store.
+ * And nobody becomes synced from a stalled member. */
+bool kv_is_any_synced_with_entries(struct world *world) {
+    struct selkie_kv_entry entry;
+    FOR_EACH_PROCESS(world, process) {
+        bool has_entry = selkie_node_kv_next(process->node, "k/", NULL, &entry);
+        while (has_entry && entry.is_ephemeral) {
+            has_entry = selkie_node_kv_next(process->node, "k/", &entry, &entry);
+        }
+        if (has_entry && kv_status(process).is_synced && !kv_status(process).is_stalled) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* The oldest member depends on the others to open their links, and a member may be behind any of them in the tree. */
 static bool could_reach_all(const struct process *process) {

@@ -14,9 +14,11 @@
 #ifndef NODE_SWARM_KV_CHECK_STORE_H
 #define NODE_SWARM_KV_CHECK_STORE_H
 
+#include "check_available.h"
 #include "check_entries.h"
 #include "check_ephemeral.h"
 #include "check_waits.h"
+#include "heartbeats.h"
 
 #define KV_REPORT_DELAY_MAX_US SELKIE_MS(1400)
 
@@ -36,6 +38,8 @@ struct kv_view {
     struct kv_key_view *keys; /* NULL: the process has no store */
     struct kv_ephemeral_view ephemeral;
     struct kv_wait wait;
+    struct available_view available;
+    struct heartbeat_log heartbeats[SPACE_COUNT];
     uint64_t created_us, ended_us, synced_us; /* the last two are NEVER at first */
     uint64_t restored_us;                     /* from a VM snapshot; 0: never */
     uint64_t stalled_us;                      /* when it was last seen stalled; 0: never */
@@ -47,7 +51,8 @@ struct kv_view {
     uint64_t activity, datagrams_sent;        /* its counters, when kv-quiet was last checked */
     uint64_t replays_refused;                 /* its counter, when the operator last looked */
     bool has_written_before_sync;
-    bool has_file_aside; /* since its start */
+    bool has_file_aside;  /* since its start */
+    bool has_synced_file; /* it has loaded the whole file of a synced store */
 };
 
 void kv_history_init(struct world *world);
@@ -58,6 +63,9 @@ uint64_t kv_generation(const struct process *process);
 
 /* Returns true if `other` runs with a store, and `process` lists its present identity as live. */
 bool kv_lists_store(const struct process *process, const struct process *other);
+
+/* Returns true if a member with a file aside has a source from which it may become synced. */
+bool kv_is_any_synced_with_entries(struct world *world);
 
 /* Returns the time since which a process could do its work. */
 uint64_t kv_undisturbed_since(const struct process *process);

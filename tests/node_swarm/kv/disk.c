@@ -144,6 +144,7 @@ int kv_disk_load(struct process *process) {
     if (state == SELKIE_KV_FILE_OTHER_CLUSTER) {
         set_aside(process);
     }
+    process->kv.has_synced_file = file->is_of_synced_store;
     process->kv.has_file_aside = kv_status(process).is_file_aside;
     if (file->has_aside_state && !process->kv.has_file_aside) {
         violate(process->world, KV_FILE, NO_SUBJECTS, "%s has forgotten that it has a file aside", process->name);
@@ -217,6 +218,7 @@ static void begin_write(struct process *process, const struct selkie_kv_write *w
     file->write = *write;
     file->write_wall_clock = process_wall_clock(process);
     file->current.has_aside_state = false;
+    file->current.is_of_synced_store &= !kv_status(process).is_stalled;
     if (write->is_first) {
         target->written.size = 0;
         target->keys = keys_of(process);
@@ -236,6 +238,7 @@ static void write_to_disk(struct world *world, struct kv_disk *file, size_t size
     }
     target->written.wall_clock = file->write_wall_clock;
     if (write->is_last) {
+        file->temporary.is_of_synced_store = current->is_of_synced_store;
         copy_bytes(current, &file->temporary);
         current->rewritten_size = current->written.size;
         file->temporary.written.size = 0;
@@ -285,6 +288,9 @@ void kv_disk_write(struct process *process, const struct selkie_kv_write *write)
     }
     file->is_writing = true;
     begin_write(process, write);
+    if (file->hangs) {
+        return;
+    }
     if (within_us == 0) {
         finish_write(process);
     } else {
@@ -307,6 +313,7 @@ static void note_flushed(struct process *process) {
     if (kv_status(process).file_size > 0) {
         kv_key_views_copy(process->world, current->synced.holds, process->kv.keys);
         current->has_aside_state = kv_status(process).is_file_aside;
+        current->is_of_synced_store = process->kv.synced_us != NEVER && !kv_status(process).is_stalled;
     }
 }
 
@@ -394,7 +401,7 @@ void kv_disk_crash(struct world *world, struct machine *machine) {
 static void forget_contents(struct world *world, struct kv_disk *file) {
     memset(file->current.written.holds, 0, world->plan->kv.key_count * sizeof(struct kv_key_view));
     file->current.written.wall_clock = 0;
-    file->current.has_aside_state = false;
+    file->current.has_aside_state = file->current.is_of_synced_store = false;
     copy_part(world, &file->current.synced, &file->current.written);
     file->lost_us = world->now_us;
 }

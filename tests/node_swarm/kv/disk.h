@@ -24,7 +24,8 @@ struct kv_file_copy {
     int64_t least_clock_error_us, most_clock_error_us; /* of all its writes */
     uint64_t clock_offset;                             /* of the wall clock from the monotonic clock, at its rewrite */
     bool may_be_torn, is_damaged, is_foreign;
-    bool has_aside_state; /* for certain */
+    bool has_aside_state;    /* for certain */
+    bool is_of_synced_store; /* for certain */
 };
 
 struct kv_disk {
@@ -35,6 +36,7 @@ struct kv_disk {
     struct selkie_kv_write write; /* that is in progress */
     uint64_t write_wall_clock;    /* when it began */
     uint64_t fails_until_us;
+    bool hangs;          /* no write ends any more */
     uint64_t failing_us; /* when the node last said that the file fails */
     uint64_t lost_us;    /* when a fault last took contents away that were synced */
 

@@ -81,16 +81,20 @@ bool inject_cloned_file(const struct fault *fault) {
     return true;
 }
 
-bool inject_foreign_file(const struct fault *fault) {
-    if (!fault->machine->plan->has_store_file ||
-        !fault_restart_process(fault, "is killed, and gets the store's file of another cluster", true)) {
-        return false;
-    }
+void kv_faults_install_foreign_file(const struct fault *fault) {
     struct kv_file_copy foreign;
     kv_file_copy_init(fault->world, &foreign);
     kv_foreign_file_make(fault->world, fault->machine, &foreign);
     kv_disk_replace(fault->world, fault->machine, &foreign);
     kv_file_copy_free(&foreign);
+}
+
+bool inject_foreign_file(const struct fault *fault) {
+    if (!fault->machine->plan->has_store_file ||
+        !fault_restart_process(fault, "is killed, and gets the store's file of another cluster", true)) {
+        return false;
+    }
+    kv_faults_install_foreign_file(fault);
     return true;
 }
 

@@ -21,6 +21,9 @@ bool inject_write_burst(const struct fault *fault);
 bool inject_sole_copy(const struct fault *fault);
 bool inject_full_stores(const struct fault *fault);
 
+/* Gives the victim, which runs no process, the file of another cluster. */
+void kv_faults_install_foreign_file(const struct fault *fault);
+
 /* A wait of this process has succeeded, which is the moment for a power cut. */
 void kv_faults_on_confirmed(struct process *process);
 

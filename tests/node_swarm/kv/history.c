@@ -16,7 +16,8 @@ const char *kv_key_text(unsigned key, char text[KV_KEY_TEXT_SIZE]) {
 }
 
 unsigned kv_key_number(const struct world *world, const char *text) {
-    unsigned key = strncmp(text, "k/", 2) == 0 ? (unsigned)strtoul(text + 2, NULL, 10) : world->plan->kv.key_count;
+    bool is_numbered = strncmp(text, "k/", 2) == 0 && !heartbeats_own_key(text);
+    unsigned key = is_numbered ? (unsigned)strtoul(text + 2, NULL, 10) : world->plan->kv.key_count;
     return key < world->plan->kv.key_count ? key : world->plan->kv.key_count;
 }
 

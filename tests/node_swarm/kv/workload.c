@@ -253,22 +253,6 @@ static void make_space(struct world *world) {
     }
 }
 
-/* A member with a file aside cannot tell a synced store without entries from a cluster that has lost its store.
- * And nobody becomes synced from a stalled member. */
-static bool is_any_synced_with_entries(struct world *world) {
-    struct selkie_kv_entry entry;
-    FOR_EACH_PROCESS(world, process) {
-        bool has_entry = selkie_node_kv_next(process->node, "k/", NULL, &entry);
-        while (has_entry && entry.is_ephemeral) {
-            has_entry = selkie_node_kv_next(process->node, "k/", &entry, &entry);
-        }
-        if (has_entry && kv_status(process).is_synced && !kv_status(process).is_stalled) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void resolve_file_aside(struct process *process) {
     const struct kv_file_copy *aside = &process->machine->kv_disk.aside;
     bool is_merged = aside->written.size > 0 && !aside->is_foreign && kv_disk_merge(process, aside, true) == 0;
@@ -364,7 +348,7 @@ static void settle_disputes(struct world *world) {
 void kv_workload_operate(struct world *world) {
     settle_disputes(world);
     FOR_EACH_PROCESS(world, process) {
-        if (process_can_call(process) && kv_status(process).is_file_aside && !is_any_synced_with_entries(world)) {
+        if (process_can_call(process) && kv_status(process).is_file_aside && !kv_is_any_synced_with_entries(world)) {
             resolve_file_aside(process);
         }
     }

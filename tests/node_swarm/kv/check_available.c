@@ -1,0 +1,220 @@
+/* Checks the deadlines of the healthy members, and judges the exceptions; check_available.h states the invariant. */
+#include "check_available.h"
+
+#include "node_swarm/world.h"
+
+#define DEADLINE_US SELKIE_S(30)
+#define CUT_SHORT_US SELKIE_S(60)
+
+static bool is_healthy(const struct process *process) {
+    return process->kv.keys != NULL && breakage_is_healthy(process->world, process->machine);
+}
+
+static bool is_synced(const struct process *process) {
+    return process != NULL && process->kv.synced_us != NEVER;
+}
+
+/* ---- Exceptions ---- */
+
+static bool is_stalled_by_larger_limit(const struct process *process) {
+    struct world *world = process->world;
+    uint64_t limit = process->machine->plan->kv_size, largest_limit = 0;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        largest_limit = larger(largest_limit, world->plan->machines[i].kv_size);
+    }
+    if (largest_limit == limit || !kv_status(process).is_stalled) {
+        return false;
+    }
+    uint64_t size = larger(world->heartbeats.size_before, kv_workload_merged_size(world));
+    return size + world->heartbeats.sizes[SPACE_ORDINARY] > 2 * limit;
+}
+
+/* Its only seed is stale or hard to reach, and no healthy member has found it. */
+static bool has_silent_seeds(const struct process *process) {
+    struct world *world = process->world;
+    const struct machine *machine = process->machine;
+    if (selkie_inet_port(&machine->only_seed) == 0) {
+        return false;
+    }
+    FOR_EACH_PROCESS(world, other) {
+        if (is_healthy(other) && selkie_inet_port(&other->machine->only_seed) == 0 && kv_lists_store(process, other)) {
+            return false;
+        }
+    }
+    const struct machine *victim = world->breakage.victim;
+    return world->breakage.scope == BREAKS_TRAFFIC || selkie_inet_port(&victim->only_seed) != 0;
+}
+
+static bool has_healthy_source(const struct process *process) {
+    FOR_EACH_PROCESS(process->world, other) {
+        if (is_healthy(other) && is_synced(other) && !is_stalled_by_larger_limit(other) && !has_silent_seeds(other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_only_source_broken(const struct process *process) {
+    const struct breakage *breakage = &process->world->breakage;
+    return breakage->scope == BREAKS_TRAFFIC && is_synced(breakage->victim->process) && !has_healthy_source(process);
+}
+
+static bool lacks_source_and_file(const struct process *process) {
+    return !process->kv.has_synced_file && is_only_source_broken(process);
+}
+
+static bool lacks_source_and_neighbour(const struct process *process) {
+    FOR_EACH_PROCESS(process->world, other) {
+        if (other != process && is_healthy(other) && !has_silent_seeds(other)) {
+            return false;
+        }
+    }
+    return is_only_source_broken(process);
+}
+
+void available_on_member_change(struct process *process, enum selkie_node_change change,
+                                const struct selkie_node_member *member) {
+    const struct world *world = process->world;
+    if (world->phase != PHASE_BREAKAGE ||
+        (change != SELKIE_NODE_FAILED && change != SELKIE_NODE_LEFT && change != SELKIE_NODE_RESTARTED)) {
+        return;
+    }
+    for (const struct process *other = world->processes; other < world->processes + world->process_count; other++) {
+        if (other->machine->address == network_address(&member->address) && is_synced(other) &&
+            other->kv.ended_us >= process->kv.created_us) {
+            process->kv.available.source_lost_us = world->now_us;
+        }
+    }
+}
+
+static bool is_cut_short(const struct process *process) {
+    uint64_t lost_us = process->kv.available.source_lost_us;
+    return lost_us != 0 && process->world->now_us < lost_us + CUT_SHORT_US && !process->kv.has_synced_file &&
+           !has_healthy_source(process);
+}
+
+static bool waits_with_file_aside(const struct process *process) {
+    return process->kv.has_file_aside && !kv_is_any_synced_with_entries(process->world);
+}
+
+static bool waits_for_orphans(const struct process *process) {
+    FOR_EACH_PROCESS(process->world, other) {
+        if (other != process && kv_has_orphans(other)) {
+            return process->kv.loaded_size == 0;
+        }
+    }
+    return false;
+}
+
+static const struct {
+    const char *name;
+    bool (*applies)(const struct process *process);
+} exceptions[EXCEPTION_COUNT] = {
+    [NO_EXCEPTION] = {"none", NULL},
+    [EXCEPT_NO_SYNCED_FILE] = {"broken-source-no-synced-file", lacks_source_and_file},
+    [EXCEPT_NO_NEIGHBOUR] = {"broken-source-no-neighbour", lacks_source_and_neighbour},
+    [EXCEPT_CUT_SHORT] = {"catch-up-cut-short", is_cut_short},
+    [EXCEPT_FILE_ASIDE] = {"file-aside", waits_with_file_aside},
+    [EXCEPT_ORPHANS] = {"orphans", waits_for_orphans},
+    [EXCEPT_SILENT_SEEDS] = {"silent-seeds", has_silent_seeds},
+    [EXCEPT_STALLED] = {"stalled-by-larger-limit", is_stalled_by_larger_limit},
+};
+
+const char *exception_name(enum exception exception) {
+    return exceptions[exception].name;
+}
+
+static void note_exceptions(struct process *process) {
+    for (enum exception i = NO_EXCEPTION + 1; i < EXCEPTION_COUNT; i++) {
+        if (exceptions[i].applies(process)) {
+            process->kv.available.applied_us[i] = process->world->now_us;
+        }
+    }
+}
+
+/* ---- Deadlines ---- */
+
+enum verdict { VERDICT_LATE, VERDICT_OPEN, VERDICT_EXCUSED };
+
+/* Judges something that has been due since `since_us`, with a set of exceptions. */
+static enum verdict judge_delay(struct process *process, uint64_t since_us, uint64_t allowed) {
+    struct available_view *view = &process->kv.available;
+    uint64_t now_us = process->world->now_us;
+    if (now_us <= since_us + DEADLINE_US) {
+        return VERDICT_OPEN;
+    }
+    enum exception latest = NO_EXCEPTION;
+    for (enum exception i = NO_EXCEPTION + 1; i < EXCEPTION_COUNT; i++) {
+        latest = (allowed & bit(i)) != 0 && view->applied_us[i] > view->applied_us[latest] ? i : latest;
+    }
+    if (now_us > view->applied_us[latest] + DEADLINE_US) {
+        return VERDICT_LATE;
+    }
+    view->needed = latest;
+    return view->applied_us[latest] == now_us ? VERDICT_EXCUSED : VERDICT_OPEN;
+}
+
+/* These return true if the outcome is known. */
+static bool check_synced(struct process *process) {
+    if (is_synced(process)) {
+        return true;
+    }
+    enum verdict verdict = judge_delay(process, process->kv.created_us, UINT64_MAX);
+    if (verdict == VERDICT_LATE) {
+        const struct breakage *breakage = &process->world->breakage;
+        violate(process->world, KV_AVAILABLE, NO_SUBJECTS, "%s of %s: %s, %s a synced file, is not synced since %.3f s",
+                breakage->name, breakage->victim->name, process->name, process->kv.has_synced_file ? "with" : "without",
+                seconds(process->kv.created_us));
+    }
+    return verdict != VERDICT_OPEN;
+}
+
+/* A member that is not synced still gets writes, and a stalled member still gets the reserved keys. */
+static bool check_writes(struct process *reader, struct process *writer, enum key_space space, uint64_t until_us) {
+    uint64_t written_us = heartbeats_missing_since(reader, writer, space);
+    if (written_us > until_us) {
+        return true;
+    }
+    uint64_t since_us = larger(written_us, reader->kv.created_us);
+    uint64_t allowed = bit(EXCEPT_SILENT_SEEDS) | (space == SPACE_ORDINARY ? bit(EXCEPT_STALLED) : 0);
+    enum verdict verdict = judge_delay(reader, since_us, allowed);
+    if (verdict == VERDICT_LATE) {
+        verdict = judge_delay(writer, since_us, bit(EXCEPT_SILENT_SEEDS));
+    }
+    if (verdict == VERDICT_LATE) {
+        const struct breakage *breakage = &reader->world->breakage;
+        violate(reader->world, KV_AVAILABLE, NO_SUBJECTS, "%s of %s: %s lacks the %s key that %s wrote at %.3f s",
+                breakage->name, breakage->victim->name, reader->name, space == SPACE_ORDINARY ? "ordinary" : "reserved",
+                writer->name, seconds(written_us));
+    }
+    return verdict != VERDICT_OPEN;
+}
+
+static bool check_member(struct process *process, uint64_t until_us) {
+    bool is_known = check_synced(process);
+    FOR_EACH_PROCESS(process->world, writer) {
+        for (enum key_space space = 0; space < SPACE_COUNT && is_healthy(writer); space++) {
+            is_known &= check_writes(process, writer, space, until_us);
+        }
+    }
+    return is_known;
+}
+
+bool available_check(struct world *world, uint64_t until_us) {
+    bool is_known = world->now_us >= until_us;
+    FOR_EACH_PROCESS(world, process) {
+        if (is_healthy(process)) {
+            note_exceptions(process);
+        }
+    }
+    FOR_EACH_PROCESS(world, process) {
+        is_known &= !is_healthy(process) || check_member(process, until_us);
+    }
+    FOR_EACH_PROCESS(world, process) {
+        if (is_known && is_healthy(process)) {
+            count_check(world, KV_AVAILABLE);
+            world->result->coverage.exceptions[process->kv.available.needed]++;
+        }
+    }
+    return is_known;
+}
