@@ -18,7 +18,7 @@ enum kv_handler_state {
     KV_HANDLER_IDLE,      /* there is nothing to deliver, or the handler may not start yet */
     KV_HANDLER_SCHEDULED, /* the timer starts the next run */
     KV_HANDLER_RUNNING,
-    KV_HANDLER_SETTLING, /* a run has succeeded, and the timer removes its changes step by step */
+    KV_HANDLER_SETTLING, /* a run has succeeded, and its changes are removed step by step */
     KV_HANDLER_RETIRED   /* removed from the settings while it was running. It is freed when that run ends */
 };
 
@@ -44,6 +44,7 @@ struct kv_handler {
     bool has_all_entries; /* a full run has succeeded */
     uint64_t retry_ms;    /* the latest delay; 0: the latest run succeeded */
     uv_timer_t timer;
+    uv_idle_t next_step; /* removes the changes that a run has delivered */
     struct kv_run run;
 };
 
@@ -136,7 +137,8 @@ static struct kv_handler *new_kv_handler(struct agent *agent, const char *text) 
     handler->feed = (struct kv_feed){.prefix = handler->walk.prefix, .notify = schedule_run, .context = handler};
     kv_feed_open(agent, &handler->feed);
     (void)uv_timer_init(&agent->loop, &handler->timer);
-    handler->timer.data = handler;
+    (void)uv_idle_init(&agent->loop, &handler->next_step);
+    handler->timer.data = handler->next_step.data = handler;
     kv_handlers_warn_if_unprotected(agent);
     return handler;
 }
@@ -147,10 +149,16 @@ static void free_kv_handler(uv_handle_t *timer) {
     free(handler);
 }
 
+static void close_kv_handler_timer(uv_handle_t *next_step) {
+    struct kv_handler *handler = next_step->data;
+    uv_close((uv_handle_t *)&handler->timer, free_kv_handler);
+}
+
 static void remove_kv_handler(struct kv_handler *handler) {
     list_remove(&handler->agent->kv.handlers, &handler->link);
     kv_feed_close(handler->agent, &handler->feed);
-    uv_close((uv_handle_t *)&handler->timer, free_kv_handler);
+    (void)uv_timer_stop(&handler->timer);
+    uv_close((uv_handle_t *)&handler->next_step, close_kv_handler_timer);
 }
 
 /* Empties `list`. Handlers that are running go back to the agent's list until their run ends. */
@@ -182,8 +190,8 @@ static void record_result(struct kv_handler *handler, const struct program_end *
 }
 
 /* Removes what the run has delivered. An entry that has changed again since the start of the run stays. */
-static void settle_changes(uv_timer_t *timer) {
-    struct kv_handler *handler = timer->data;
+static void settle_changes(uv_idle_t *next_step) {
+    struct kv_handler *handler = next_step->data;
     struct kv_change_set *changes = &handler->feed.changes;
     struct kv_run *run = &handler->run;
     SELKIE_ASSERT(handler->state == KV_HANDLER_SETTLING);
@@ -196,8 +204,9 @@ static void settle_changes(uv_timer_t *timer) {
         }
     }
     if (run->unsettled > 0) {
-        (void)uv_timer_start(timer, settle_changes, 1, 0); /* with 0, libuv would not poll in between */
+        (void)uv_idle_start(next_step, settle_changes);
     } else {
+        (void)uv_idle_stop(next_step);
         handler->state = KV_HANDLER_IDLE;
         schedule_run(handler);
     }
@@ -218,7 +227,7 @@ static void on_run_ended(void *context, const struct program_end *end) {
         schedule_runs(agent);
     } else {
         handler->state = KV_HANDLER_SETTLING;
-        settle_changes(&handler->timer);
+        settle_changes(&handler->next_step);
     }
 }
 

@@ -17,6 +17,7 @@
 struct selkie_uv_inner {
     selkie_uv *handle;
     uv_timer_t timer;
+    uv_idle_t soon;           /* replaces the timer when the node is due at once */
     uv_timer_t address_timer; /* checks whether the advertised address has changed */
     uv_timer_t retry;         /* retries a failed snapshot write */
     uv_async_t found;         /* signals that a resolver thread has finished */

@@ -6,6 +6,7 @@
 
 #include "platform/multicast.h"
 #include "uv/address.h"
+#include "uv/host.h"
 #include "uv/inner.h"
 
 enum { DATAGRAM_SIZE = 1500, BATCH_MAX = 64 };
@@ -70,6 +71,7 @@ static void listen_for_others(struct selkie_uv_inner *inner) {
         lan->poll.data = inner;
         inner->open_handles++;
         (void)uv_poll_start(&lan->poll, UV_READABLE, on_readable);
+        host_run_soon(inner);
     } else if (!lan->is_reported) {
         lan->is_reported = true;
         inner_log(inner, SELKIE_LOG_WARNING, "lan: others on this network cannot find this node: UDP port %d: %s",

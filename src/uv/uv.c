@@ -23,11 +23,12 @@ int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) {
         handle->inner = NULL;
         return error;
     }
-    inner->open_handles = 4;
+    inner->open_handles = 5;
     (void)uv_timer_init(loop, &inner->timer); /* cannot fail */
     (void)uv_timer_init(loop, &inner->address_timer);
     (void)uv_timer_init(loop, &inner->retry);
-    inner->timer.data = inner->address_timer.data = inner->retry.data = inner;
+    (void)uv_idle_init(loop, &inner->soon);
+    inner->timer.data = inner->soon.data = inner->address_timer.data = inner->retry.data = inner;
     return 0;
 }
 
@@ -90,6 +91,7 @@ void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     handle->node = NULL;
     uv_close((uv_handle_t *)&inner->found, on_closed);
     uv_close((uv_handle_t *)&inner->timer, on_closed);
+    uv_close((uv_handle_t *)&inner->soon, on_closed);
     uv_close((uv_handle_t *)&inner->address_timer, on_closed);
     uv_close((uv_handle_t *)&inner->retry, on_closed);
     lan_close(inner, on_closed);
