@@ -117,6 +117,8 @@ static json_t *describe_absolute_path(const char *path, struct error *error) {
     return absolute;
 }
 
+enum { MERGE_TIMEOUT_S = 600 }; /* a small machine verifies only a few thousand signatures per second */
+
 int kv_action_merge(const struct kv_options *options, const char *const *words, struct error *error) {
     char count[HUMAN_TEXT_SIZE];
     int code = EXIT_USAGE;
@@ -126,7 +128,9 @@ int kv_action_merge(const struct kv_options *options, const char *const *words, 
     }
     json_t *body = json_object();
     json_put(body, "path", path);
-    json_t *answer = kv_post(options, "/v1/kv/merge", body, &code, error);
+    struct kv_options slow = *options;
+    slow.common.wait_s = MERGE_TIMEOUT_S;
+    json_t *answer = kv_post(&slow, "/v1/kv/merge", body, &code, error);
     if (answer == NULL) {
         return code;
     }

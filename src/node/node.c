@@ -279,6 +279,14 @@ int selkie_node_kv_merge(selkie_node *node, const void *bytes, size_t size, bool
     return call_end(node, kv_file_merge(call_begin(node), bytes, size, any_cluster, state));
 }
 
+int selkie_node_kv_merge_step(selkie_node *node, const void *bytes, size_t size, bool any_cluster,
+                              enum selkie_kv_file *state) {
+    if (node->kv == NULL) {
+        return SELKIE_NODE_E_NO_KV;
+    }
+    return call_end(node, kv_file_merge_step(call_begin(node), bytes, size, any_cluster, state));
+}
+
 void selkie_node_kv_written(selkie_node *node, const char *why) {
     if (node->kv != NULL) {
         kv_file_written(call_begin(node), why);

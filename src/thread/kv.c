@@ -9,6 +9,7 @@
 
 #include "thread/call.h"
 #include "thread/inner.h"
+#include "thread/waiters.h"
 
 int kv_call_begin(selkie_thread *thread, selkie_node **node) {
     *node = thread_call_begin(thread);
@@ -174,12 +175,14 @@ int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephe
 
 /* ---- Merging ---- */
 
-static int merge_file(selkie_thread *thread, const char *path) {
-    switch (selkie_uv_kv_merge(&thread->member, path)) {
+static int translate_merge_error(int uv_error) {
+    switch (uv_error) {
     case 0:
         return 0;
     case UV_ENOMEM:
         return SELKIE_NODE_E_NO_MEMORY;
+    case UV_ECANCELED:
+        return SELKIE_NODE_E_LEAVING;
     case UV_ENOSPC:
         return SELKIE_NODE_E_KV_FULL;
     default:
@@ -192,6 +195,20 @@ static int explain(int error, const char *why, char *message) {
         snprintf(message, SELKIE_ERRMSG_SIZE, "%s", why != NULL ? why : selkie_node_strerror(error));
     }
     return error;
+}
+
+static int explain_merge(const selkie_uv *member, int uv_error, char *message) {
+    return explain(translate_merge_error(uv_error), selkie_uv_errmsg(member), message);
+}
+
+struct merge_wait {
+    struct waiter waiter;
+    char *message;
+};
+
+static void on_merged(selkie_uv *member, int uv_error, void *ctx) {
+    struct merge_wait *wait = ctx;
+    waiter_finish(&wait->waiter, explain_merge(member, uv_error, wait->message), NULL);
 }
 
 int selkie_thread_kv_merge(selkie_thread *thread, const char *path, char message[SELKIE_ERRMSG_SIZE]) {
@@ -207,6 +224,13 @@ int selkie_thread_kv_merge(selkie_thread *thread, const char *path, char message
     if (state == SELKIE_NODE_STATE_LEAVING || state == SELKIE_NODE_STATE_LEFT) {
         return thread_call_end(thread, explain(SELKIE_NODE_E_LEAVING, NULL, message));
     }
-    error = merge_file(thread, path);
-    return thread_call_end(thread, explain(error, selkie_uv_errmsg(&thread->member), message));
+    selkie_uv *member = &thread->member;
+    if (thread->lock.depth > 1) { /* inside selkie_thread_call, so the loop cannot run */
+        return thread_call_end(thread, explain_merge(member, selkie_uv_kv_merge(member, path), message));
+    }
+    struct list waiters = {0};
+    struct merge_wait wait = {.message = message};
+    waiter_add(&waiters, &wait.waiter);
+    error = explain_merge(member, selkie_uv_kv_start_merge(member, path, on_merged, &wait), message);
+    return waiter_block(thread, &waiters, &wait.waiter, error);
 }

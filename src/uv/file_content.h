@@ -1,4 +1,4 @@
-/* Reads a whole file into memory. It blocks, so only selkie_uv_start and selkie_uv_kv_merge use it. */
+/* Reads a whole file into memory. It blocks, so on the loop only selkie_uv_start and selkie_uv_kv_merge use it. */
 #ifndef SELKIE_UV_FILE_CONTENT_H
 #define SELKIE_UV_FILE_CONTENT_H
 

@@ -16,7 +16,8 @@ void inner_log(const struct selkie_uv_inner *inner, enum selkie_log_level level,
 }
 
 void inner_finish_close(struct selkie_uv_inner *inner) {
-    if (!inner->closing || inner->open_handles > 0 || inner->snapshot.busy || !list_is_empty(&inner->kv.jobs)) {
+    if (!inner->closing || inner->open_handles > 0 || inner->snapshot.busy || !list_is_empty(&inner->kv.jobs) ||
+        !list_is_empty(&inner->merges)) {
         return;
     }
     selkie_uv *handle = inner->handle;

@@ -32,6 +32,7 @@ struct selkie_uv_inner {
     void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.resolve, or NULL */
     struct snapshot_file snapshot;
     struct kv_storage kv;
+    struct list merges; /* of selkie_uv_kv_start_merge; the first is in progress */
     struct revocation_file revocations;
     bool (*revoked)(void *ctx, const struct selkie_revocation *revocation); /* the application's, or NULL */
     char *key_file;                                                         /* NULL: none */

@@ -180,16 +180,21 @@ static int explain_merged_state(struct selkie_uv_inner *inner, const char *path,
     }
 }
 
+static int read_file_to_merge(const char *path, struct file_content *content) {
+    const int error = file_content_read(path, SIZE_MAX / 2, content);
+    return error == 0 && content->bytes == NULL ? UV_ENOENT : error;
+}
+
+static int explain_read_error(struct selkie_uv_inner *inner, const char *path, int error) {
+    return describe_file_error(inner, path, error, error == UV_EINVAL ? "expected a regular file" : uv_strerror(error));
+}
+
 static int merge_file(struct selkie_uv_inner *inner, const char *path, bool any_cluster) {
     struct file_content content;
     enum selkie_kv_file state = SELKIE_KV_FILE_FOREIGN;
-    int error = file_content_read(path, SIZE_MAX / 2, &content);
-    if (error == 0 && content.bytes == NULL) {
-        error = UV_ENOENT;
-    }
+    int error = read_file_to_merge(path, &content);
     if (error != 0) {
-        return describe_file_error(inner, path, error,
-                                   error == UV_EINVAL ? "expected a regular file" : uv_strerror(error));
+        return explain_read_error(inner, path, error);
     }
     if (content.size > 0) {
         error = selkie_node_kv_merge(inner->handle->node, content.bytes, content.size, any_cluster, &state);
@@ -207,7 +212,12 @@ static bool is_own_file(const struct selkie_uv_inner *inner, const char *path) {
     return is_own;
 }
 
-int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
+static int refuse_own_file(struct selkie_uv_inner *inner, const char *path) {
+    return describe_file_error(inner, path, UV_EINVAL,
+                               "it is this member's own file, which is loaded: expected one such as PATH" ASIDE_SUFFIX);
+}
+
+static int check_merge_arguments(const selkie_uv *handle, const char *path) {
     struct selkie_uv_inner *inner = handle->inner;
     if (inner == NULL) {
         return UV_EINVAL;
@@ -218,12 +228,130 @@ int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
     if (inner->closing || handle->node == NULL) {
         return describe_file_error(inner, path, UV_EINVAL, "cannot merge it, because the member is not running");
     }
-    if (is_own_file(inner, path)) {
-        return describe_file_error(
-            inner, path, UV_EINVAL,
-            "it is this member's own file, which is loaded: expected one such as PATH" ASIDE_SUFFIX);
+    return 0;
+}
+
+int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
+    struct selkie_uv_inner *inner = handle->inner;
+    const int error = check_merge_arguments(handle, path);
+    if (error != 0) {
+        return error;
     }
-    return merge_file(inner, path, true);
+    return is_own_file(inner, path) ? refuse_own_file(inner, path) : merge_file(inner, path, true);
+}
+
+/* ---- Merging without blocking the loop ---- */
+
+struct merge_job {
+    struct list_link link;
+    struct file_writer reader;
+    uv_idle_t next_step;
+    void (*done)(selkie_uv *handle, int error, void *ctx);
+    void *ctx;
+
+    /* The reader's thread sets these. */
+    bool is_own_file;
+    int read_error;
+    struct file_content content;
+
+    /* The results of the last step. */
+    int node_error;
+    enum selkie_kv_file state;
+
+    char path[];
+};
+
+static struct merge_job *current_merge(const struct selkie_uv_inner *inner) {
+    return LIST_FRONT(&inner->merges, struct merge_job, link);
+}
+
+static int explain_merge_job(struct selkie_uv_inner *inner, const struct merge_job *job) {
+    if (inner->closing || job->node_error == SELKIE_NODE_E_LEAVING) {
+        return describe_file_error(inner, job->path, UV_ECANCELED,
+                                   "the member is stopping, and may have merged only a part: merge the file again");
+    }
+    if (job->is_own_file) {
+        return refuse_own_file(inner, job->path);
+    }
+    if (job->read_error != 0) {
+        return explain_read_error(inner, job->path, job->read_error);
+    }
+    return job->node_error != 0 ? explain_merge_error(inner, job->path, job->node_error)
+                                : explain_merged_state(inner, job->path, job->state);
+}
+
+static void start_merge_job(struct selkie_uv_inner *inner);
+
+static void finish_merge_job(uv_handle_t *next_step) {
+    struct selkie_uv_inner *inner = next_step->data;
+    struct merge_job *job = current_merge(inner);
+    list_remove(&inner->merges, &job->link);
+    free(job->content.bytes);
+    free(job);
+    if (!list_is_empty(&inner->merges)) {
+        start_merge_job(inner);
+    }
+    inner_finish_close(inner);
+}
+
+static void run_merge_step(uv_idle_t *next_step) {
+    struct selkie_uv_inner *inner = next_step->data;
+    struct merge_job *job = current_merge(inner);
+    if (!inner->closing && job->content.size > 0) {
+        job->node_error =
+            selkie_node_kv_merge_step(inner->handle->node, job->content.bytes, job->content.size, true, &job->state);
+    }
+    if (inner->closing || job->node_error <= 0) {
+        uv_close((uv_handle_t *)next_step, finish_merge_job);
+        job->done(inner->handle, explain_merge_job(inner, job), job->ctx);
+    }
+}
+
+static void start_merge_steps(struct selkie_uv_inner *inner) {
+    uv_idle_t *next_step = &current_merge(inner)->next_step;
+    (void)uv_idle_init(inner->handle->loop, next_step);
+    next_step->data = inner;
+    (void)uv_idle_start(next_step, run_merge_step);
+}
+
+static void read_merge_job(struct selkie_uv_inner *inner) {
+    struct merge_job *job = current_merge(inner);
+    job->is_own_file = is_own_file(inner, job->path);
+    if (!job->is_own_file) {
+        job->read_error = read_file_to_merge(job->path, &job->content);
+    }
+}
+
+static void start_merge_job(struct selkie_uv_inner *inner) {
+    if (inner->closing) {
+        start_merge_steps(inner); /* the first of which ends the job */
+    } else {
+        file_writer_start(&current_merge(inner)->reader, inner, read_merge_job, start_merge_steps);
+    }
+}
+
+int selkie_uv_kv_start_merge(selkie_uv *handle, const char *path, void (*done)(selkie_uv *handle, int error, void *ctx),
+                             void *ctx) {
+    struct selkie_uv_inner *inner = handle->inner;
+    const int error = check_merge_arguments(handle, path);
+    if (error != 0) {
+        return error;
+    }
+    if (done == NULL) {
+        return describe_file_error(inner, path, UV_EINVAL, "expected a callback for its merge, got NULL");
+    }
+    const size_t path_size = strlen(path) + 1;
+    struct merge_job *job = malloc(sizeof *job + path_size);
+    if (job == NULL) {
+        return explain_read_error(inner, path, UV_ENOMEM);
+    }
+    *job = (struct merge_job){.done = done, .ctx = ctx, .state = SELKIE_KV_FILE_FOREIGN};
+    memcpy(job->path, path, path_size);
+    list_append(&inner->merges, &job->link);
+    if (current_merge(inner) == job) {
+        start_merge_job(inner);
+    }
+    return 0;
 }
 
 /* ---- Files that are aside ---- */

@@ -114,14 +114,14 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
         return false;
     }
     struct kv_record record;
-    bool has_updates = false;
+    size_t update_count = 0;
     while (next_in_block(reader->is_legacy, &records, &record)) {
         const bool is_shared_update = record.type == KV_UPDATE && !record.update.is_ephemeral;
         const bool is_legacy = record.type == KV_LEGACY_LIST || record.type == KV_LEGACY_DELTA_END;
         if (!is_shared_update && !is_legacy && record.type != KV_CERTIFICATE && record.type != KV_HORIZON) {
             return false;
         }
-        has_updates = has_updates || is_shared_update;
+        update_count += is_shared_update;
     }
     if (records.in.failed) {
         return false;
@@ -130,23 +130,15 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
         reader->cluster = cluster.cluster;
         reader->fingerprints = cluster.hashes;
     }
-    reader->has_updates = reader->has_updates || has_updates;
+    reader->update_count += update_count;
     reader->last_block_time = max_u64(reader->last_block_time, block->time);
     return true;
 }
 
-static enum selkie_kv_file survey_blocks(struct kv_file_reader *reader) {
-    struct selkie_reader rest = reader->rest;
-    struct kv_block block;
-    bool is_in_rewrite = true; /* every file starts with one */
-    while (kv_block_read(&rest, reader->salt, reader->block_count, &block)) {
-        if (!survey_block(reader, &block)) {
-            return SELKIE_KV_FILE_DAMAGED;
-        }
-        reader->block_count++;
-        is_in_rewrite = block.is_continued;
-    }
-    if (is_in_rewrite) { /* P39.21: a rewrite is synced before it becomes the file, so no crash explains this */
+/* Judges what follows the last valid block. */
+static enum selkie_kv_file survey_end(const struct kv_file_reader *reader) {
+    const struct selkie_reader rest = reader->unvalidated;
+    if (reader->is_in_rewrite) { /* P39.21: a rewrite is synced before it becomes the file, so no crash explains this */
         return SELKIE_KV_FILE_DAMAGED;
     }
     if (rest.left == 0) {
@@ -155,14 +147,37 @@ static enum selkie_kv_file survey_blocks(struct kv_file_reader *reader) {
     return kv_block_is_short(rest, reader->salt, reader->block_count) ? SELKIE_KV_FILE_TORN : SELKIE_KV_FILE_DAMAGED;
 }
 
-void kv_file_reader_init(struct kv_file_reader *reader, const void *bytes, size_t size) {
+void kv_file_reader_open(struct kv_file_reader *reader, const void *bytes, size_t size) {
     *reader = (struct kv_file_reader){.state = SELKIE_KV_FILE_INTACT, .rest = {bytes, size, false}};
     if (size == 0) {
         return;
     }
     reader->state = kv_file_header_read(&reader->rest, &reader->salt, &reader->is_legacy);
-    if (reader->state == SELKIE_KV_FILE_INTACT) {
-        reader->state = survey_blocks(reader);
+    reader->unvalidated = reader->rest;
+    reader->is_in_rewrite = true; /* every file starts with one */
+}
+
+bool kv_file_reader_validate_next(struct kv_file_reader *reader) {
+    struct kv_block block;
+    if (reader->state != SELKIE_KV_FILE_INTACT) {
+        return false;
+    }
+    if (!kv_block_read(&reader->unvalidated, reader->salt, reader->block_count, &block)) {
+        reader->state = survey_end(reader);
+        return false;
+    }
+    if (!survey_block(reader, &block)) {
+        reader->state = SELKIE_KV_FILE_DAMAGED;
+        return false;
+    }
+    reader->block_count++;
+    reader->is_in_rewrite = block.is_continued;
+    return true;
+}
+
+void kv_file_reader_init(struct kv_file_reader *reader, const void *bytes, size_t size) {
+    kv_file_reader_open(reader, bytes, size);
+    while (kv_file_reader_validate_next(reader)) {
     }
 }
 

@@ -9,4 +9,8 @@ int kv_file_load(selkie_node *node, const void *bytes, size_t size, enum selkie_
 int kv_file_merge(selkie_node *node, const void *bytes, size_t size, bool any_cluster, enum selkie_kv_file *state);
 void kv_file_set_aside(selkie_node *node, bool is_aside);
 
+/* See selkie_node_kv_merge_step. */
+int kv_file_merge_step(selkie_node *node, const void *bytes, size_t size, bool any_cluster, enum selkie_kv_file *state);
+void kv_file_merge_free(selkie_node *node);
+
 #endif

@@ -11,6 +11,9 @@ enum { KV_FILE_RECEIVER = 0, KV_RECEIVERS = 41 };
 #define KV_FILE_BIT UINT64_C(1)
 #define KV_ALL_LINKS (~KV_FILE_BIT)
 
+/* The source of the certificates of a merge in steps. A rewrite of our file forgets those of KV_FILE_BIT. */
+#define KV_MERGE_BIT (UINT64_C(1) << KV_RECEIVERS)
+
 struct kv_queue {
     struct list entries;
     struct kv_entry *cursors[KV_RECEIVERS]; /* no earlier entry is due for this receiver; NULL: none is */

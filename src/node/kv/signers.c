@@ -70,7 +70,8 @@ bool kv_signers_receive(selkie_node *node, const struct certificate *certificate
     if (signer == NULL) {
         return false;
     }
-    if (source == KV_FILE_BIT || signer->validity != CERTIFICATE_UNTRUSTED || may_keep_untrusted(node, signer)) {
+    const bool is_from_file = source == KV_FILE_BIT || source == KV_MERGE_BIT;
+    if (is_from_file || signer->validity != CERTIFICATE_UNTRUSTED || may_keep_untrusted(node, signer)) {
         signer->received_from |= source;
     }
     kv_signer_free_if_unused(node, signer);
