@@ -182,7 +182,7 @@ static void step(struct input *input) {
 static struct selkie_kv_status status_at(unsigned index) {
     struct selkie_kv_status status;
     selkie_node_kv_get_status(node_at(index), &status);
-    FUZZ_MUST(status.size <= 2 * status.limit);
+    FUZZ_MUST(status.size <= 2 * status.limit && status.reserved_size <= 2 * status.limit);
     return status;
 }
 

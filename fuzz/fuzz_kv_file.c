@@ -25,7 +25,8 @@ enum {
     IS_STALE = 64,
     IS_UNFINISHED = 128,      /* it ends within a rewrite */
     HAS_CLUSTER_RECORD = 256, /* otherwise the file gets one with our fingerprint */
-    MERGES_ANY_CLUSTER = 512
+    MERGES_ANY_CLUSTER = 512,
+    MERGES_IN_STEPS = 1024 /* each input runs with and without it */
 };
 
 static struct file {
@@ -128,7 +129,12 @@ static int load_file(const struct host *host, const struct file *file, enum selk
 
 static int merge_file(const struct host *host, unsigned what, enum selkie_kv_file *state) {
     void *bytes = exact_copy(&given);
-    const int error = selkie_node_kv_merge(host->node, bytes, given.size, (what & MERGES_ANY_CLUSTER) != 0, state);
+    const bool any_cluster = (what & MERGES_ANY_CLUSTER) != 0;
+    int error;
+    do {
+        error = what & MERGES_IN_STEPS ? selkie_node_kv_merge_step(host->node, bytes, given.size, any_cluster, state)
+                                       : selkie_node_kv_merge(host->node, bytes, given.size, any_cluster, state);
+    } while (error == 1);
     free(bytes);
     return error;
 }
@@ -215,7 +221,9 @@ static void check_merge(const selkie_node *loaded, enum selkie_kv_file loaded_st
     store_must_cover(host.node, &before);
     store_copy_free(&before);
     const struct kv_entries *entries = &host.node->kv->entries;
-    FUZZ_MUST(entries->size <= UINT64_C(2) * LIMIT);
+    for (unsigned i = 0; i < KV_SPACES; i++) {
+        FUZZ_MUST(entries->spaces[i].size <= UINT64_C(2) * LIMIT);
+    }
     if (error == 0) {
         FUZZ_MUST(state == loaded_state || state == SELKIE_KV_FILE_OTHER_CLUSTER || (what & MERGES_ANY_CLUSTER));
         FUZZ_MUST(state != SELKIE_KV_FILE_OTHER_CLUSTER || entries->visible_count + entries->tombstone_count == 1);
@@ -239,9 +247,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     host.allocations_until_failure = 0;
     FUZZ_MUST(error == 0 || (error == SELKIE_NODE_E_NO_MEMORY && (what & LACKS_MEMORY)));
     FUZZ_MUST(!is_damaged || (state != SELKIE_KV_FILE_INTACT && state != SELKIE_KV_FILE_TORN));
-    FUZZ_MUST(state <= SELKIE_KV_FILE_DAMAGED || host.node->kv->entries.by_hash == NULL);
+    FUZZ_MUST(state <= SELKIE_KV_FILE_DAMAGED || host.node->kv->entries.added_bytes == 0);
     host_look(&host);
-    check_merge(host.node, state, what, position);
+    check_merge(host.node, state, what & ~(unsigned)MERGES_IN_STEPS, position);
+    check_merge(host.node, state, what | MERGES_IN_STEPS, position);
     if (error == 0) {
         check_empty_list(&host, what);
         check_legacy_write(&host);

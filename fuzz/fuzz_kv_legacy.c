@@ -71,7 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         const struct kv_link *link = legacy_link();
         FUZZ_MUST(link == NULL || (link->is_legacy && link->session.sent_count <= 1));
     }
-    FUZZ_MUST(wire.hosts[0].node->kv->entries.size <= UINT64_C(2) * LIMIT);
+    FUZZ_MUST(wire.hosts[0].node->kv->entries.spaces[KV_MAIN_SPACE].size <= UINT64_C(2) * LIMIT);
     store_must_add_up(wire.hosts[0].node);
     wire_end(&wire);
     return 0;

@@ -66,13 +66,15 @@ void store_must_add_up(const selkie_node *node) {
         const struct kv_name name = kv_entry_name(entry);
         FUZZ_MUST(kv_entries_find(node, &name) == entry);
         expected.tombstone_count += entry->is_tombstone;
-        expected.size += entry->is_tombstone ? 0 : kv_cost(entry->key_size, entry->value_size);
+        expected.spaces[entry->space].size += entry->is_tombstone ? 0 : kv_cost(entry->key_size, entry->value_size);
         expected.total_sum += kv_entry_is_hidden(entry) ? 0 : cursor.hash;
         expected.visible_count += kv_entry_is_visible(entry);
         expected.digest += kv_entry_is_visible(entry) ? cursor.hash : 0;
     }
     FUZZ_MUST(entries->visible_count == expected.visible_count && entries->tombstone_count == expected.tombstone_count);
-    FUZZ_MUST(entries->size == expected.size);
+    for (unsigned i = 0; i < KV_SPACES; i++) {
+        FUZZ_MUST(entries->spaces[i].size == expected.spaces[i].size);
+    }
     FUZZ_MUST(entries->total_sum == expected.total_sum && entries->digest == expected.digest);
 }
 

@@ -102,8 +102,7 @@ struct own_records {
 };
 
 /* Adds or replaces the record with this service and ID. An unchanged record is not written again, and a change of
- * status succeeds in a full store. The reason for draining is left out if there is no room for it. While the agent
- * starts, the limit of the store does not apply: the records replace those of its previous run.
+ * status succeeds even if the reserved space is full. The reason for draining is left out if it does not fit.
  *
  * Returns 0, or changes nothing and describes one of these errors of the node: INVALID, KV_TOO_LARGE, KV_FULL (also at
  * the limits of one member), NO_KV, NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */

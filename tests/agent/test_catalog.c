@@ -114,15 +114,14 @@ static void member_data_decides_the_health_of_an_instance_that_it_describes_alon
     assert_string_equal(listed(), "a critical, b passing");
 }
 
-static void a_full_store_takes_changes_of_status_but_no_new_record(void **state) {
+static void a_full_reserved_space_takes_changes_of_status_but_no_new_record(void **state) {
     (void)state;
-    char key[16];
-    const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key};
-    agent->services.is_running = true; /* the records of a starting agent may exceed the limit */
+    char key[32];
+    const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key, .may_be_reserved = true};
     assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
     unsigned count = 0;
     do {
-        snprintf(key, sizeof key, "%u", count++);
+        snprintf(key, sizeof key, SELKIE_KV_RESERVED_PREFIX "%u", count++);
     } while (selkie_node_kv_set(agent->member.node, &filler) == 0);
     assert_int_equal(publish("b", RECORD_PASSING, NULL), SELKIE_NODE_E_KV_FULL);
     char reason[200] = "";
@@ -230,7 +229,7 @@ int main(void) {
         cmocka_unit_test(the_format_of_records_is_stable),
         CATALOG_TEST(a_marked_instance_is_hidden_until_its_record_arrives),
         CATALOG_TEST(member_data_decides_the_health_of_an_instance_that_it_describes_alone),
-        CATALOG_TEST(a_full_store_takes_changes_of_status_but_no_new_record),
+        CATALOG_TEST(a_full_reserved_space_takes_changes_of_status_but_no_new_record),
         CATALOG_TEST(an_unchanged_record_is_not_written_again),
         CATALOG_TEST(only_the_invalid_record_is_ignored),
         CATALOG_TEST(the_records_of_each_member_are_bounded),

@@ -80,8 +80,7 @@ static int write_record(selkie_node *node, const struct selkie_inet *owner, cons
                                           .value = value,
                                           .value_size = size,
                                           .is_ephemeral = true,
-                                          .may_be_reserved = true,
-                                          .may_exceed_limit = true};
+                                          .may_be_reserved = true};
     struct selkie_inet *identity = (struct selkie_inet *)node_self(node);
     const struct selkie_inet self = *identity;
     node->kv->own.identity = *identity = *owner;

@@ -71,20 +71,31 @@ static void receive_horizon(selkie_node *node, const struct kv_link *link, const
     }
 }
 
-/* P43.7: such a signer must not stall us, which would hold up all other members. */
-static bool is_restricted_update(const selkie_node *node, const struct kv_update *update) {
-    return trust_own(node) != NULL && update->signature.signer != NULL && update->signature.signer->is_restricted;
+/* P39.11, P43.7: neither a restricted signer nor reserved keys may stall us, which would hold up all other writes. */
+static void refuse_for_lack_of_space(selkie_node *node, struct kv_link *link, const struct kv_update *update) {
+    const struct kv_signer *signer = update->signature.signer;
+    const bool lacks_certificate = update->signature.bytes != NULL && signer == NULL;
+    const bool is_reserved = kv_space_of(update) == KV_RESERVED_SPACE;
+    const char *reason;
+    if (trust_own(node) != NULL && signer != NULL && signer->is_restricted) {
+        reason = is_reserved ? "members without store:* have written more than their share of the reserved space"
+                             : "members without store:* have written more than their share";
+    } else if (is_reserved && !lacks_certificate) {
+        reason = "its reserved space is at twice the limit. Remove instances or jobs, or raise the size of the store";
+    } else {
+        kv_stall_refuse(node, link, update);
+        return;
+    }
+    problem_report(node, PROBLEM_KV_STALL, NULL, reason);
+    kv_link_note_refusal(node, link, update);
 }
 
 static void receive_update(selkie_node *node, struct kv_link *link, struct kv_update update) {
     const uint64_t applied_before = node->stats.kv_writes_received;
     (void)kv_signers_resolve(node, &update.signature);
     const int error = kv_merge(node, update, link);
-    if (error == SELKIE_NODE_E_KV_FULL && is_restricted_update(node, &update)) {
-        problem_report(node, PROBLEM_KV_STALL, NULL, "members without store:* have written more than their share");
-        kv_link_note_refusal(node, link, &update);
-    } else if (error == SELKIE_NODE_E_KV_FULL) {
-        kv_stall_refuse(node, link, &update);
+    if (error == SELKIE_NODE_E_KV_FULL) {
+        refuse_for_lack_of_space(node, link, &update);
     } else if (error == SELKIE_NODE_E_NO_MEMORY) {
         note_lack_of_memory(node, link);
     } else if (node->stats.kv_writes_received != applied_before) {

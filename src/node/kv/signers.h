@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "node/credentials/trust.h"
 #include "node/kv/records.h"
+#include "node/kv/space.h"
 #include "node/kv/tree.h"
 
 struct kv_signer {
@@ -25,8 +26,8 @@ struct kv_signer {
     uint64_t received_from; /* these may refer to it, so it stays */
 
     /* Of its entries; entries.c maintains them. */
-    uint64_t shared_count, tombstone_size, digest;
-    struct kv_tree *tombstones_by_end;
+    uint64_t shared_count, digest;
+    struct kv_tombstone_set tombstones[KV_SPACES];
 
     unsigned char bytes[];
 };

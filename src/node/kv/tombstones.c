@@ -79,10 +79,10 @@ static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
 }
 
 /* Deleting a value does not add to the second sum, so even deleting everything evicts none of those tombstones. */
-static bool has_too_many_tombstones(const struct kv *kv) {
-    const struct kv_entries *entries = &kv->entries;
-    return entries->tombstone_size > max_u64(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN) &&
-           entries->size + entries->tombstone_size > kv->limit;
+static bool has_too_many_tombstones(const struct kv *kv, enum kv_space_id id) {
+    const struct kv_space *space = &kv->entries.spaces[id];
+    return space->tombstones.size > max_u64(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN) &&
+           space->size + space->tombstones.size > kv->limit;
 }
 
 static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
@@ -93,17 +93,17 @@ static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
     collect_tombstone(node, entry);
 }
 
-static void end_tombstones(selkie_node *node) {
+static void end_tombstones(selkie_node *node, enum kv_space_id space) {
     for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
-        struct kv_entry *entry = kv_entries_first_tombstone_to_end(node);
+        struct kv_entry *entry = kv_entries_first_tombstone_to_end(node, space);
         if (entry == NULL) {
             return;
         }
         if (kv_has_come(node, kv_entry_end(entry))) {
             end_tombstone(node, entry);
-        } else if (has_too_many_tombstones(node->kv)) {
+        } else if (has_too_many_tombstones(node->kv, space)) {
             count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_STEPS_PER_END);
-            evict_tombstone(node, kv_entries_tombstone_to_evict(node));
+            evict_tombstone(node, kv_entries_tombstone_to_evict(node, space));
         } else {
             return;
         }
@@ -113,5 +113,6 @@ static void end_tombstones(selkie_node *node) {
 
 void kv_tombstones_run(selkie_node *node) {
     end_values(node);
-    end_tombstones(node);
+    end_tombstones(node, KV_MAIN_SPACE);
+    end_tombstones(node, KV_RESERVED_SPACE);
 }

@@ -45,7 +45,7 @@ static void a_mark_follows_checked_and_all_updates(void **state) {
     scripted_start(1, 0, SECTION_KV, 0);
     assert_int_equal(selkie_node_kv_wait(stores_node(0), 0, NULL), 0);
     scripted_connect(false, 0);
-    STORES_UNTIL(scripted.records[KV_MARK] > 0, SELKIE_S(1));
+    STORES_UNTIL(scripted.records[KV_SCOPED_MARK] > 0, SELKIE_S(1));
     assert_string_equal(scripted.order, "ASEUCYM");
     scripted_forget();
     stores_set(0, "a", "1");

@@ -1,0 +1,230 @@
+#include "node/kv/space.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/panic.h"
+#include "node/kv/store.h"
+
+enum kv_space_id kv_space_of(const struct kv_update *update) {
+    const size_t size = sizeof SELKIE_KV_RESERVED_PREFIX - 1;
+    const bool is_reserved = update->key_size >= size && memcmp(update->key, SELKIE_KV_RESERVED_PREFIX, size) == 0;
+    return is_reserved ? KV_RESERVED_SPACE : KV_MAIN_SPACE;
+}
+
+static struct kv_space *space_of_update(const selkie_node *node, const struct kv_update *update) {
+    return &node->kv->entries.spaces[kv_space_of(update)];
+}
+
+static struct kv_space *space_of_entry(const selkie_node *node, const struct kv_entry *entry) {
+    return &node->kv->entries.spaces[entry->space];
+}
+
+/* ---- Accounts (P43.7) ---- */
+
+/* The size of the values that restricted signers with one name have. It goes by name, because a machine can keep its
+ * former certificates. An account exists while it has values. */
+struct kv_account {
+    struct kv_tree by_name; /* comes first, for order_accounts */
+    uint64_t size, hidden_size;
+    uint64_t next_search_at; /* for its hidden values */
+    char name[CERTIFIED_NAME_MAX + 1];
+};
+
+static int order_accounts(const void *name, const struct kv_tree *at) {
+    return strcmp(name, ((const struct kv_account *)at)->name);
+}
+
+static struct kv_account *find_account(const struct kv_space *space, const char *name) {
+    return CONTAINER_OF(kv_tree_find(space->accounts, name, order_accounts), struct kv_account, by_name);
+}
+
+/* Returns NULL if the entry counts for no account. */
+static const char *account_name_of(const struct kv_entry *entry) {
+    const bool counts = entry->is_signed && !entry->is_tombstone && kv_entry_signer(entry)->is_restricted;
+    return counts ? kv_entry_signer(entry)->certificate.name : NULL;
+}
+
+bool kv_space_charge(selkie_node *node, const struct kv_entry *entry) {
+    const char *name = account_name_of(entry);
+    if (name == NULL) {
+        return true;
+    }
+    struct kv_space *space = space_of_entry(node, entry);
+    struct kv_account *account = find_account(space, name);
+    if (account == NULL) {
+        account = node_allocate(node, sizeof *account);
+        if (account == NULL) {
+            return false;
+        }
+        *account = (struct kv_account){.size = 0};
+        SELKIE_ASSERT(strlen(name) < sizeof account->name);
+        memcpy(account->name, name, strlen(name));
+        kv_tree_insert(&space->accounts, &account->by_name, name, order_accounts);
+    }
+    account->size += kv_cost(entry->key_size, entry->value_size);
+    return true;
+}
+
+void kv_space_refund(selkie_node *node, const struct kv_entry *entry) {
+    const char *name = account_name_of(entry);
+    if (name == NULL) {
+        return;
+    }
+    struct kv_space *space = space_of_entry(node, entry);
+    struct kv_account *account = find_account(space, name);
+    account->size -= kv_cost(entry->key_size, entry->value_size);
+    if (account->size == 0) {
+        kv_tree_remove(&space->accounts, &account->by_name, name, order_accounts);
+        node_release(node, account, sizeof *account);
+    }
+}
+
+void kv_space_count(selkie_node *node, const struct kv_entry *entry, uint64_t sign) {
+    struct kv_space *space = space_of_entry(node, entry);
+    const uint64_t change = sign * kv_cost(entry->key_size, entry->value_size);
+    if (entry->is_tombstone) {
+        space->tombstones.size += change;
+        if (entry->is_signed) {
+            kv_entry_signer(entry)->tombstones[entry->space].size += change;
+        }
+        return;
+    }
+    space->size += change;
+    const char *name = account_name_of(entry);
+    if (name == NULL) {
+        return;
+    }
+    space->restricted_size += change;
+    if (kv_entry_is_hidden(entry)) {
+        space->restricted_hidden += change;
+        find_account(space, name)->hidden_size += change;
+    }
+}
+
+static bool is_in_account(const struct kv_entry *entry, const char *name) {
+    const char *owner = entry != NULL ? account_name_of(entry) : NULL;
+    return owner != NULL && strcmp(owner, name) == 0;
+}
+
+void kv_space_drop_hidden(selkie_node *node, const struct kv_update *update, const struct kv_entry *kept) {
+    const char *name = update->signature.signer->certificate.name;
+    const struct kv_space *space = space_of_update(node, update);
+    struct kv_account *account = find_account(space, name);
+    if (account == NULL || node->now < account->next_search_at) {
+        return;
+    }
+    account->next_search_at = node->now + SELKIE_S(1); /* a signer could cause a search with each record */
+    struct kv_entry *next = kv_entries_first_value_to_end(node);
+    while (next != NULL && kv_entry_end(next) <= node->now + KV_HIDDEN_US) {
+        struct kv_entry *entry = next;
+        next = kv_entries_next_value_to_end(node, entry);
+        if (entry != kept && kv_entry_is_hidden(entry) && space_of_entry(node, entry) == space &&
+            is_in_account(entry, name)) {
+            kv_replays_note_abandoned(node, entry);
+            kv_entries_remove(node, entry);
+        }
+    }
+}
+
+/* ---- Limits ---- */
+
+/* P43.7: the part of a limit that signers without `store:*` get. */
+static uint64_t restricted_share(uint64_t limit) {
+    return limit / 4 * 3;
+}
+
+/* P43.7: the part of a limit that such signers get if they have the same certified name. */
+static uint64_t name_quota(uint64_t limit) {
+    return limit / 4;
+}
+
+static bool fits_size(uint64_t size, const struct kv_entry *old, const struct kv_update *update, uint64_t limit) {
+    const uint64_t added = update->is_tombstone ? 0 : kv_cost(update->key_size, update->value_size);
+    const uint64_t freed = old == NULL || old->is_tombstone ? 0 : kv_cost(old->key_size, old->value_size);
+    return added <= freed || size + (added - freed) <= limit;
+}
+
+static bool fits_restricted_share(uint64_t size, const struct kv_entry *old, const struct kv_update *update,
+                                  uint64_t limit) {
+    const bool frees_share = old != NULL && account_name_of(old) != NULL;
+    return fits_size(size, frees_share ? old : NULL, update, restricted_share(limit));
+}
+
+static bool fits_twice_the_shares(const selkie_node *node, const char *name, const struct kv_entry *old,
+                                  const struct kv_update *update) {
+    const struct kv_space *space = space_of_update(node, update);
+    const struct kv_account *account = find_account(space, name);
+    const uint64_t of_name = account != NULL ? account->size : 0;
+    const uint64_t limit = 2 * node->kv->limit;
+    return fits_restricted_share(space->restricted_size, old, update, limit) &&
+           fits_size(of_name, is_in_account(old, name) ? old : NULL, update, name_quota(limit));
+}
+
+bool kv_space_accepts(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update) {
+    const struct kv_signer *signer = update->signature.signer;
+    if (!fits_size(space_of_update(node, update)->size, old, update, 2 * node->kv->limit)) {
+        return false;
+    }
+    return signer == NULL || !signer->is_restricted ||
+           fits_twice_the_shares(node, signer->certificate.name, old, update);
+}
+
+/* ---- Our writes ---- */
+
+static const char *space_name_of(const struct kv_update *update) {
+    return kv_space_of(update) == KV_RESERVED_SPACE ? "the reserved space of the store" : "the store";
+}
+
+/* P43.7: the hidden values of restricted signers do not count, nor what else they have beyond their share. */
+static bool fits_own_limit(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size) {
+    const struct kv_space *space = space_of_update(node, update);
+    const uint64_t share = restricted_share(node->kv->limit);
+    const uint64_t excess = space->restricted_size - min_u64(space->restricted_size, share);
+    const uint64_t limit = node->kv->limit + max_u64(excess, min_u64(space->restricted_hidden, share));
+    if (fits_size(space->size, NULL, update, limit) ||
+        fits_size(space->size, kv_entries_find_for(node, update), update, limit)) {
+        return true;
+    }
+    snprintf(text, text_size,
+             "%s is full: it has %" PRIu64 " bytes, the entry counts %" PRIu64 ", and the limit is %" PRIu64,
+             space_name_of(update), space->size, kv_cost(update->key_size, update->value_size), node->kv->limit);
+    return false;
+}
+
+/* P43.7: a restart leaves hidden values behind for a minute. They only count against what the others would accept. */
+static bool fits_own_shares(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size) {
+    const char *name = trust_own(node)->name;
+    const struct kv_space *space = space_of_update(node, update);
+    const struct kv_account *account = find_account(space, name);
+    const struct kv_entry *old = kv_entries_find_for(node, update);
+    const uint64_t of_name = account != NULL ? account->size - account->hidden_size : 0;
+    const uint64_t of_all = space->restricted_size - space->restricted_hidden;
+    const uint64_t cost = kv_cost(update->key_size, update->value_size);
+    const uint64_t limit = node->kv->limit;
+    if (!fits_size(of_name, is_in_account(old, name) ? old : NULL, update, name_quota(limit))) {
+        snprintf(text, text_size,
+                 "%s is full for this member: without store:*, its name gets %" PRIu64 " bytes, has %" PRIu64
+                 ", and the entry counts %" PRIu64,
+                 space_name_of(update), name_quota(limit), of_name, cost);
+        return false;
+    }
+    if (!fits_restricted_share(of_all, old, update, limit)) {
+        snprintf(text, text_size,
+                 "%s is full for members without store:*: together they get %" PRIu64 " bytes, have %" PRIu64
+                 ", and the entry counts %" PRIu64,
+                 space_name_of(update), restricted_share(limit), of_all, cost);
+        return false;
+    }
+    if (!fits_twice_the_shares(node, name, old, update)) {
+        snprintf(text, text_size, "the entries of stopped members fill this member's part of %s, for up to a minute",
+                 space_name_of(update));
+        return false;
+    }
+    return true;
+}
+
+bool kv_space_allows_write(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size) {
+    return fits_own_limit(node, update, text, text_size) &&
+           (trust_allows(node, RIGHT_STORE, "") || fits_own_shares(node, update, text, text_size));
+}

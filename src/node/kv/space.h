@@ -1,0 +1,54 @@
+/* What counts against the limit (P39.10, P39.11, P43.7). The reserved keys and all other keys each have a *space* of that
+ * size, so that a program which fills the store does not stop registrations and jobs, nor the reverse. */
+#ifndef SELKIE_NODE_KV_SPACE_H
+#define SELKIE_NODE_KV_SPACE_H
+
+#include "selkie/node.h"
+
+#include "node/kv/records.h"
+#include "node/kv/tree.h"
+
+struct kv_entry;
+
+enum kv_space_id { KV_MAIN_SPACE, KV_RESERVED_SPACE, KV_SPACES };
+
+/* The tombstones in one space: all of them, or those of one signer. */
+struct kv_tombstone_set {
+    struct kv_tree *by_end;
+    uint64_t size;
+};
+
+struct kv_space {
+    uint64_t size;              /* of the values */
+    uint64_t restricted_size;   /* of the values whose signers lack `store:*` */
+    uint64_t restricted_hidden; /* the part of that which is hidden */
+    struct kv_tree *accounts;   /* what each certified name has of restricted_size */
+    struct kv_tombstone_set tombstones;
+};
+
+static inline uint64_t kv_cost(size_t key_size, size_t value_size) {
+    return SELKIE_KV_ENTRY_COST + key_size + value_size;
+}
+
+enum kv_space_id kv_space_of(const struct kv_update *update);
+
+/* Returns false if our program must not make this write. `text` then gets the error message. */
+bool kv_space_allows_write(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size);
+
+/* Returns true if an update from elsewhere fits into twice the limit, in place of `old`, which may be NULL. */
+bool kv_space_accepts(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update);
+
+/* P43.7: removes the hidden values that the name of a restricted signer has in the space of its update, except `kept`.
+ * It does so at most once per second. */
+void kv_space_drop_hidden(selkie_node *node, const struct kv_update *update, const struct kv_entry *kept);
+
+/* ---- For entries.c ---- */
+
+/* An entry is charged for as long as it is in the store. kv_space_charge returns false if out of memory. */
+bool kv_space_charge(selkie_node *node, const struct kv_entry *entry);
+void kv_space_refund(selkie_node *node, const struct kv_entry *entry);
+
+/* Adds `sign` times the cost of a charged entry to the sums of its space. */
+void kv_space_count(selkie_node *node, const struct kv_entry *entry, uint64_t sign);
+
+#endif
