@@ -264,7 +264,7 @@ char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains,
                         (drains != NULL ? strlen(drains) : 0) + (states != NULL ? strlen(states) : 0);
     char *text = memory_resize(NULL, size, 1);
     char *end = put_entries(text + snprintf(text, size, "{\n \"version\": %d", VERSION), "registrations", basic);
-    end = json_array_size(others) > 0 ? put_entries(end, "definitions", others) : end;
+    end = put_entries(end, "definitions", others); /* even if empty: see file.h */
     end = drains != NULL ? put_field(end, "client_drains", drains) : end;
     end = states != NULL ? put_field(end, "states", states) : end;
     memcpy(end, "\n}", sizeof "\n}");

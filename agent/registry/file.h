@@ -2,16 +2,15 @@
  *
  *     {"version": 1, "registrations": [{"instance": "web:8080 tag=canary", "ttl_s": 30}]}
  *
- * Since version 0.4, an entry that was registered through a client socket has that socket's path in `client_socket`.
- * Version 0.3 restores such an entry, and drops the field at its next write. Only the control socket can change the
- * entry after that, which is safe.
+ * An entry that was registered through a client socket has that socket's path in `client_socket`.
  *
- * Entries that version 0.3 would not understand are in the list `definitions`, and have `definition` instead of
+ * Entries that are not basic (instance_spec_is_basic) are in the list `definitions`, and have `definition` instead of
  * `instance`: the body of POST /v1/register as a string, so that no object within it can pass for an entry of a damaged
  * file. The object `states` is described in services/states.h.
  *
- * Version 0.3 drops both at its next write. So from the first such entry on, each write goes to a copy first. If the
- * copy has `definitions` and the file has none, the file is from version 0.3, and the copy completes it.
+ * Version 0.4 keeps a copy of the file, because 0.3 drops both fields. If the copy has `definitions` and the file lacks
+ * that field, the copy completes the file. We remove the copy after a write. We also always write `definitions`, so
+ * neither we nor 0.4 revive deregistered instances from a copy that has survived, as in a crash before its removal.
  *
  * The list `client_drains` names the drained instances of client sockets, including attached ones (drains.h).
  *

@@ -156,9 +156,6 @@ static void save(const struct registry *registry) {
             json_append(instance_spec_is_basic(each->spec) ? basic : others, json_incref(each->entry));
         }
     }
-    if (json_array_size(others) > 0) {
-        writer_keep_copy(registry->writer, registry->copy_path);
-    }
     writer_set(registry->writer, registry_file_format(basic, others, registry->saved_drains, registry->saved_states));
 }
 
@@ -539,13 +536,9 @@ static void restore_from_copy(void *context, const struct definition *definition
     }
 }
 
-/* The copy must not fall behind the file, or it would bring back what has been deregistered. */
-static void follow_copy(struct agent *agent) {
-    struct registry *registry = agent->registry;
+static void complete_from_copy(struct agent *agent) {
+    const struct registry *registry = agent->registry;
     struct error error;
-    if (access(registry->copy_path, F_OK) == 0) {
-        writer_keep_copy(registry->writer, registry->copy_path);
-    }
     if (registry->needs_copy && !registry_file_read_copy(registry->copy_path, restore_from_copy, agent, &error)) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "%s is damaged: %s. Register the missing instances again",
                   registry->copy_path, error.text);
@@ -569,8 +562,9 @@ static void restore_from(struct agent *agent, const char *path) {
     char *copy = memory_copy(path);
     registry->is_writable = access(path, W_OK) == 0 || access(dirname(copy), W_OK) == 0;
     free(copy);
+    complete_from_copy(agent); /* before there is a writer, so that no write has only a part of the copy */
     registry->writer = writer_new(&agent->loop, path, &agent->options.log);
-    follow_copy(agent);
+    writer_supersede(registry->writer, registry->copy_path);
     if (aside != NULL) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
                   "%s is damaged: %s. Register the missing instances again; the file is kept as %s", path, error.text,

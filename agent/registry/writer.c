@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     SLOW_MS = 3000, /* the longest wait for a write, since waiting clients occupy connections */
@@ -25,7 +26,7 @@ struct waiter {
 struct writer {
     const struct log *log;
     char *path;
-    char *copy_path; /* NULL: there is no copy. It is set only once */
+    char *obsolete_path; /* may be NULL */
     enum writer_state state;
     bool is_closing;
     char *text;           /* the latest contents; NULL: the job has them, or has written them */
@@ -36,7 +37,6 @@ struct writer {
     struct {
         uv_work_t work;
         char *text;
-        const char *copy_path, *last_path;
         uint64_t version;
         bool is_last_attempt;
         int error;
@@ -60,7 +60,7 @@ static void on_closed(uv_handle_t *timer) {
     struct writer *writer = timer->data;
     free(writer->text);
     free(writer->path);
-    free(writer->copy_path);
+    free(writer->obsolete_path);
     free(writer);
 }
 
@@ -79,7 +79,7 @@ static void on_slow(uv_timer_t *timer) {
 static void record_result(struct writer *writer, int failed) {
     struct error problem = {""};
     if (failed != 0) {
-        error_set(&problem, "cannot write %s: %s", writer->job.last_path, uv_strerror(failed));
+        error_set(&problem, "cannot write %s: %s", writer->path, uv_strerror(failed));
     }
     if (failed != 0 && writer->job.is_last_attempt) {
         log_write(writer->log, SELKIE_LOG_ERROR, "%s: the latest changes are lost", problem.text);
@@ -116,16 +116,11 @@ static void on_written(uv_work_t *work, int status) {
     }
 }
 
-static bool write_to(struct writer *writer, const char *path) {
-    writer->job.last_path = path;
-    writer->job.error = selkie_file_save(path, writer->job.text, strlen(writer->job.text), NULL);
-    return writer->job.error == 0;
-}
-
 static void write_in_thread(uv_work_t *work) {
     struct writer *writer = work->data;
-    if (writer->job.copy_path == NULL || write_to(writer, writer->job.copy_path)) {
-        (void)write_to(writer, writer->path);
+    writer->job.error = selkie_file_save(writer->path, writer->job.text, strlen(writer->job.text), NULL);
+    if (writer->job.error == 0 && writer->obsolete_path != NULL) {
+        (void)unlink(writer->obsolete_path);
     }
 }
 
@@ -133,7 +128,6 @@ static void start_write(struct writer *writer) {
     writer->state = WRITER_WRITING;
     writer->job.text = writer->text;
     writer->text = NULL;
-    writer->job.copy_path = writer->copy_path;
     writer->job.version = writer->version;
     writer->job.is_last_attempt = writer->is_closing;
     (void)uv_timer_start(&writer->timer, on_slow, SLOW_MS, SLOW_MS);
@@ -159,10 +153,8 @@ void writer_set(struct writer *writer, char *text) {
     }
 }
 
-void writer_keep_copy(struct writer *writer, const char *path) {
-    if (writer->copy_path == NULL) {
-        writer->copy_path = memory_copy(path);
-    }
+void writer_supersede(struct writer *writer, const char *path) {
+    writer->obsolete_path = memory_copy(path);
 }
 
 void writer_wait(struct writer *writer, writer_done *done, void *context) {

@@ -128,7 +128,7 @@ bool instance_spec_needs_record(const struct instance_spec *spec);
 /* Returns false if its record is too large. Default IDs and names of checks are not counted. */
 bool instance_spec_fits_record(const struct instance_spec *spec);
 
-/* Returns true if version 0.3 understands the description. */
+/* Returns true if the file of registrations stores the description as the words of instance_spec_format. */
 bool instance_spec_is_basic(const struct instance_spec *spec);
 
 /* Refuses options that would have no effect. */

@@ -122,22 +122,12 @@ static void mark_if_drained_setting(json_t *object, const struct own_instance *i
     }
 }
 
-/* Returns true if the snapshot has the drain, and version 0.3 would have the instance, and so could end the drain. */
-static bool is_drain_in_snapshot(const struct own_instance *instance) {
-    struct selkie_node_instance entry;
-    const bool is_known_to_0_3 = instance->origin == ORIGIN_SETTINGS || instance_spec_is_basic(instance->spec);
-    return is_known_to_0_3 && own_instance_find_entry(instance, &entry) && entry.is_draining;
-}
-
 static json_t *describe_state(const struct own_instance *instance) {
     json_t *state = json_object();
     json_t *checks =
         instance->saved_checks != NULL ? json_incref(instance->saved_checks) : checks_save(&instance->checks);
     if (instance->drain != NULL) {
         json_put(state, "drain", json_text(instance->drain));
-    }
-    if (instance->drain != NULL && is_drain_in_snapshot(instance)) {
-        json_put(state, "drain_in_snapshot", json_true());
     }
     if (checks != NULL) {
         json_put(state, "checks", checks);
@@ -152,8 +142,8 @@ static char *format_fields(json_t *object) {
     return fields;
 }
 
-/* Each registration describes all instances, so an instance keeps its text. That of a drained instance also depends on
- * member data, and so on the other instances. */
+/* Each registration describes all instances, so an instance keeps its text. A drain has no version to compare,
+ * so the text of a drained instance is not kept. */
 static void update_state_text(struct own_instance *instance) {
     const bool is_cacheable = instance->drain == NULL && !instance->has_stale_checks;
     if (is_cacheable && instance->state.is_cached && instance->state.checks_version == instance->checks.version) {

@@ -7,8 +7,8 @@
  * A field such as "setting web-1": "web:80" says that a drained instance is from the settings, and gives its endpoint.
  * The next start can then tell a removed setting from a wrapper that has not returned yet.
  *
- * Version 0.3 can end a drain without changing this object. So a drain with "drain_in_snapshot": true lasts only if the
- * node's snapshot still has it. */
+ * Only version 0.4 writes "drain_in_snapshot": true. Such a drain lasts only if the node's snapshot still has it,
+ * because 0.3 may have ended the drain without changing this object. */
 #ifndef SELKIE_AGENT_SERVICES_STATES_H
 #define SELKIE_AGENT_SERVICES_STATES_H
 

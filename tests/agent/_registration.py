@@ -26,6 +26,7 @@ class Case(unittest.TestCase):
         self.agents = self.enterContext(_agents.Agents())
         self.snapshot = self.agents.folder / "snapshot"
         self.file = self.agents.folder / "snapshot.registrations"
+        self.copy = self.agents.folder / "snapshot.registrations-0.4"
 
     def start(self, *flags, **options):
         return self.agents.start("--snapshot", self.snapshot, *flags, **options)

@@ -18,6 +18,14 @@ def described(agent, field):
     return {service["id"]: service.get(field) for service in listed}
 
 
+def as_version_0_4(file, *keys):
+    """The text of a file of registrations, with the mark that 0.4 gives these drains."""
+    contents = json.loads(file.read_text())
+    for key in keys:
+        contents["states"][key]["drain_in_snapshot"] = True
+    return json.dumps(contents)
+
+
 class Case(_registration.Case):
     def expect(self, agent, expected):
         until(lambda: instances(agent) == expected, agent)
@@ -232,7 +240,7 @@ class Lifetimes(Case):
         agent = self.start(*flags[:-1], flags[-1] + " meta=large=" + "x" * 900)
         self.expect(self.agents.start("--kv-size", "4000", join=agent), {"a": "failing", "d": "passing"})
 
-    def test_registrations_outlast_a_rollback_that_rewrites_the_file(self):
+    def test_the_copy_of_version_0_4_completes_a_file_that_0_3_has_rewritten(self):
         agent = self.start()
         self.register(agent, "web:80", id="a")
         for service in "db:1", "api:2":
@@ -241,6 +249,7 @@ class Lifetimes(Case):
         self.succeed(agent, "drain", "a")
         stop(agent)
         self.assertEqual(self.stored(), ["plain:3"])
+        self.file.rename(self.copy)
         self.file.write_text('{"version": 1, "registrations": [{"instance": "db:1"}]}')
         for _ in range(2):
             agent = self.start()
@@ -252,7 +261,7 @@ class Lifetimes(Case):
         stop(agent)
         self.assertEqual(instances(self.start()), {"db:1": "passing"})
 
-    def test_a_drain_that_was_ended_after_a_rollback_does_not_return(self):
+    def test_a_drain_that_was_ended_under_version_0_3_does_not_return(self):
         """An agent without the file of registrations stands in for 0.3, which changes only the snapshot."""
         flags = "--service", "web:80 id=w, kept:81 id=k, db:none"
         for rewrites_file in False, True:
@@ -261,13 +270,12 @@ class Lifetimes(Case):
             self.register(agent, "api:4", id="a")
             self.succeed(agent, "drain", "web", "kept", "db", "plain", "api")
             stop(agent)
-            files = {path: path.read_text() for path in self.agents.folder.glob("snapshot.registrations*")}
-            for path in files:
-                path.unlink()
+            text = as_version_0_4(self.file, "operator w", "operator k", "operator plain:3")
+            self.file.unlink()
             agent = self.start("--service", "web:80, kept:81, plain:3, api:4")
             self.succeed(agent, "undrain", "web", "plain", "api")
             stop(agent)
-            for path, text in files.items():
+            for path in self.file, self.copy:
                 path.write_text(text)
             if rewrites_file:
                 self.file.write_text('{"version": 1, "registrations": [{"instance": "plain:3"}]}')
@@ -277,7 +285,7 @@ class Lifetimes(Case):
                 self.assertEqual(instances(agent), expected)
                 stop(agent)
 
-    def test_the_drain_of_a_client_that_was_ended_after_a_rollback_does_not_return(self):
+    def test_the_drain_of_a_client_that_was_ended_under_version_0_3_does_not_return(self):
         client = types.SimpleNamespace(socket=self.agents.folder / "web.client")
         flags = "--client-socket", f"{client.socket} allow=service:web"
         agent = self.start(*flags)
@@ -285,7 +293,7 @@ class Lifetimes(Case):
             self.register(client, service)
         self.succeed(agent, "drain", "web")
         stop(agent)
-        text = self.file.read_text()
+        text = as_version_0_4(self.file, "client web:1", "client web:2")
         self.file.unlink()
         agent = self.start("--service", "web:1, web:2")
         self.succeed(agent, "undrain", "web:1")

@@ -10,6 +10,8 @@ from _registration import Case, instances, request, stop
 VERSION_1 = """{"version": 1, "registrations": [
  {"instance": "web:172.17.0.5:8080 tag=canary,v2 weight=3 strict=yes"},
  {"instance": "worker:9000", "ttl_s": 3600.0}]}"""
+COPY = r"""{"version": 1, "registrations": [],
+ "definitions": [{"definition": "{\"service\":\"web:80\",\"id\":\"a\"}"}]}"""
 
 
 class Sharing(Case):
@@ -134,6 +136,32 @@ class Storing(Case):
         self.assertEqual(request(agent, "POST", "deregister", {"service": "worker"})[0], 200)
         self.assertNotIn("worker:9000", self.stored())
         self.assertIn("worker:9000", instances(agent))
+
+
+class CopyOfVersion04(Case):
+    def setUp(self):
+        super().setUp()
+        self.file.write_text('{"version": 1, "registrations": []}')  # as 0.3 leaves it
+        self.copy.write_text(COPY)
+
+    def test_it_is_removed_only_when_the_file_has_its_entries(self):
+        obstacle = self.file.with_name(f"{self.file.name}.new")
+        obstacle.mkdir()
+        agent = self.start()
+        self.assertIn("cannot write", self.register(agent, "db:1", id="b")["warning"])
+        self.assertEqual(self.copy.read_text(), COPY)
+        obstacle.rmdir()
+        self.assertIsNone(self.register(agent, "db:1", id="b")["warning"])
+        self.assertFalse(self.copy.exists())
+        stop(agent)
+        self.assertEqual(sorted(instances(self.start())), ["a", "b"])
+
+    def test_it_revives_nothing_after_a_crash_before_its_removal(self):
+        agent = self.start()
+        self.assertEqual(agent.run("deregister", "a")[0], 0)
+        stop(agent)
+        self.copy.write_text(COPY)
+        self.assertEqual(instances(self.start()), {})
 
 
 if __name__ == "__main__":
