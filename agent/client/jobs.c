@@ -147,9 +147,7 @@ static int forget_job(const struct jobs_options *options, const char *name, stru
     int code;
     json_t *body = json_object();
     json_put(body, "name", job_name_describe(name));
-    if (options->stale) { /* an agent of version 0.3 refuses the field */
-        json_put(body, "stale", json_true());
-    }
+    json_put(body, "stale", json_boolean(options->stale));
     json_t *answer = client_request(&options->common, "POST", "/v1/jobs/forget", body, &code, error);
     if (answer == NULL) {
         return code;

@@ -58,23 +58,11 @@ struct service_wrapper {
 
 /* ---- With a command: registering ---- */
 
-static void open_stream(struct service_wrapper *wrapper, bool reports_loss, int *code, struct error *error) {
-    wrapper->definition.reports_loss = reports_loss;
-    wrapper->stream = client_stream_open(&wrapper->options, "POST", "/v1/register",
-                                         definition_describe(&wrapper->definition), code, error);
-}
-
 /* Returns an exit status. */
 static int try_to_register(struct service_wrapper *wrapper, struct error *error) {
-    struct error refusal;
     int code;
-    open_stream(wrapper, true, &code, &refusal);
-    if (wrapper->stream < 0 && code != EXIT_NO_AGENT) { /* perhaps an agent of version 0.3 */
-        open_stream(wrapper, false, &code, &refusal);
-    }
-    if (wrapper->stream < 0) {
-        *error = refusal;
-    }
+    wrapper->stream = client_stream_open(&wrapper->options, "POST", "/v1/register",
+                                         definition_describe(&wrapper->definition), &code, error);
     wrapper->state = wrapper->stream >= 0 ? STATE_REGISTERED : STATE_RETRYING;
     wrapper->due_us = selkie_clock_us() + RETRY_US;
     wrapper->definition.is_resumed |= wrapper->stream >= 0;
@@ -157,7 +145,7 @@ static void handle_stop_request(struct service_wrapper *wrapper) {
 static void close_stream(const struct service_wrapper *wrapper) {
     const bool is_planned = wrapper->was_asked_to_stop || wrapper_exit_status(&wrapper->command) == EXIT_SUCCESS ||
                             wrapper_fatal_signal(&wrapper->command) == SIGINT;
-    if (is_planned && wrapper->definition.reports_loss && !wrapper->was_deregistered) {
+    if (is_planned && !wrapper->was_deregistered) {
         struct error ignored;
         int code;
         json_t *body = json_object();
@@ -409,6 +397,7 @@ static int register_words(struct register_options *options, const struct argumen
     }
     uint64_t delay_us = options->drain_delay_us != NOT_GIVEN ? options->drain_delay_us : DRAIN_DELAY_US;
     options->definition.is_attached = true;
+    options->definition.reports_loss = true;
     return registered_command_run(&options->common, &options->definition, delay_us, arguments, error);
 }
 

@@ -25,15 +25,12 @@ static void print_result(const json_t *result) {
     }
 }
 
-/* An agent of version 0.3 takes no body. */
 static int reload(void *values, const struct arguments *arguments, struct error *error) {
     const struct reload_options *options = values;
-    json_t *body = options->force ? json_object() : NULL;
+    json_t *body = json_object();
     int code;
     (void)arguments;
-    if (options->force) {
-        json_put(body, "force", json_true());
-    }
+    json_put(body, "force", json_boolean(options->force));
     json_t *result = client_request(&options->common, "POST", "/v1/reload", body, &code, error);
     if (result == NULL) {
         return code;

@@ -21,15 +21,8 @@ static json_t *get_list(const struct client_options *options, const char *target
     return list;
 }
 
-/* An agent of version 0.3 refuses the parameter, and never waits. */
 json_t *rotation_list(const struct client_options *options, int *code, struct error *error) {
-    struct error refusal;
-    json_t *list = get_list(options, "/v1/services?stale=true", code, &refusal);
-    if (list == NULL && *code == EXIT_NO_AGENT) {
-        *error = refusal;
-        return NULL;
-    }
-    return list != NULL ? list : get_list(options, "/v1/services", code, error);
+    return get_list(options, "/v1/services?stale=true", code, error);
 }
 
 /* ---- The snapshot ---- */

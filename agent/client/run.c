@@ -57,12 +57,10 @@ static bool owns_job(const json_t *answer) {
     return json_is_true(json_object_get(json_array_get(json_object_get(answer, "owners"), 0), "self"));
 }
 
-/* An agent of version 0.3 pings nobody, so only its member list counts. */
 static bool check_quorum(const struct run_options *options, const json_t *answer, struct error *error) {
-    const json_t *pinged = json_object_get(answer, "answering");
     const uint64_t alive = json_count_of(answer, "alive");
-    const uint64_t answering = json_is_integer(pinged) ? (uint64_t)json_integer_value(pinged) : alive;
-    if (answering >= options->quorum) {
+    const uint64_t answering = json_count_of(answer, "answering");
+    if (options->quorum <= 1 || answering >= options->quorum) {
         return true;
     }
     if (answering == alive) {
@@ -92,8 +90,7 @@ static json_t *find_owner(const struct run_options *options, int *code, struct e
 /* Only the owner needs the quorum, so only the owner asks again, and makes its agent ping the others. */
 static json_t *find_owner_with_quorum(const struct run_options *options, int *code, struct error *error) {
     json_t *answer = find_owner(options, code, error);
-    const bool can_ping = json_object_get(answer, "answering") != NULL;
-    if (options->quorum <= 1 || !owns_job(answer) || !can_ping) {
+    if (options->quorum <= 1 || !owns_job(answer)) {
         return answer;
     }
     struct owner_request request = options->request;

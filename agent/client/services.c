@@ -122,16 +122,13 @@ static bool wants_only_own(const struct services_options *options) {
     return is_own;
 }
 
-/* An agent of version 0.3 refuses the parameter `stale`, and never waits. */
 static json_t *request_services(const struct services_options *options, int *code, struct error *error) {
-    struct client_options patient = options->common;
-    struct error ignored;
-    json_t *answer = NULL;
     if (options->stale || wants_only_own(options)) {
-        answer = client_request(&options->common, "GET", "/v1/services?stale=true", NULL, code, &ignored);
+        return client_request(&options->common, "GET", "/v1/services?stale=true", NULL, code, error);
     }
+    struct client_options patient = options->common;
     patient.takes_long = true;
-    return answer != NULL ? answer : client_request(&patient, "GET", "/v1/services", NULL, code, error);
+    return client_request(&patient, "GET", "/v1/services", NULL, code, error);
 }
 
 static json_t *select_matching(const struct service_filter *filter, const json_t *services) {

@@ -74,14 +74,10 @@ static bool parse_definition(const struct selkie_kv_entry *entry, struct job *jo
     return is_valid;
 }
 
-/* That flag can be true only if a member has no store. While members of version 0.3 are alive, they set it for the jobs
- * of all upgraded owners. */
+/* That flag outlasts an upgrade until the job is next due. It can be true only if a member has no store. */
 static bool trusts_flag_of_version_0_3(const struct agent *agent) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    if (kv_status_of(agent).outdated_members > 0) {
-        return false;
-    }
     while (selkie_node_next(agent->member.node, &cursor, &member)) {
         const bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
         if (is_live && selkie_node_kv_is_off_at(agent->member.node, &member.address)) {

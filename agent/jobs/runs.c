@@ -3,7 +3,6 @@
 #include "agent/agent_state.h"
 #include "agent/api/respond.h"
 #include "agent/jobs/catalog.h"
-#include "agent/kv/diagnosis.h"
 #include "agent/kv/store.h"
 #include "agent/own_member.h"
 #include "cli/memory.h"
@@ -268,9 +267,7 @@ static void advance(struct local_run *local) {
     } else if (rival == RIVAL_NONE && local->is_confirmed) {
         admit(local);
     } else if (waited_ms >= JOB_ADMISSION_MS) {
-        if (!kv_explain_outdated(agent, &local->warning)) {
-            error_set(&local->warning, "the store has not confirmed its start within %d s", JOB_ADMISSION_MS / 1000);
-        }
+        error_set(&local->warning, "the store has not confirmed its start within %d s", JOB_ADMISSION_MS / 1000);
         admit(local);
     }
 }

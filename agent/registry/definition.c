@@ -276,11 +276,7 @@ json_t *definition_describe(const struct definition *definition) {
     put_seconds(object, "ttl_s", definition->ttl_us);
     json_put(object, "attached", json_boolean(definition->is_attached));
     json_put(object, "resumed", json_boolean(definition->is_resumed));
-    if (definition->reports_loss) { /* version 0.3 refuses the field */
-        json_put(object, "report_loss", json_true());
-    }
-    if (!instance_spec_is_basic(spec)) { /* and these */
-        put_extensions(object, spec);
-    }
+    json_put(object, "report_loss", json_boolean(definition->reports_loss));
+    put_extensions(object, spec);
     return object;
 }
