@@ -64,7 +64,6 @@ static void read_data(const unsigned char *data, size_t size) {
         must_lie_in(tag, data, size);
         FUZZ_MUST(tag[0] != '=' && strchr(tag, '='));
     }
-    FUZZ_MUST(tags_lead_without_votes(data, size) == ((labels.flags & 48) == 16));
     read_services(labels.services, data, size);
     struct candidacy candidacy = tags_read_candidacy(data, size);
     FUZZ_MUST(candidacy.term <= SELKIE_NODE_TERM_MAX && (candidacy.can_lead || candidacy.term == 0));

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { KNOWS_ANSWERS = 8, CASTS_VOTES = 32, RUNS_NO_JOBS = 64, KNOWS_REQUESTS = 128 };
+enum { KNOWS_ANSWERS = 8, RUNS_NO_JOBS = 64, KNOWS_REQUESTS = 128 };
 
 static void clear_flags(selkie_node *node, int flags) {
     struct tags *own = &node->tags;
@@ -18,12 +18,4 @@ static void clear_flags(selkie_node *node, int flags) {
 
 void earlier_takes_no_long_answers(selkie_node *node) {
     clear_flags(node, KNOWS_ANSWERS | RUNS_NO_JOBS | KNOWS_REQUESTS);
-}
-
-void earlier_casts_no_votes(selkie_node *node) {
-    clear_flags(node, CASTS_VOTES);
-}
-
-void earlier_knows_no_requests(selkie_node *node) {
-    clear_flags(node, KNOWS_REQUESTS);
 }

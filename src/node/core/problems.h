@@ -41,7 +41,6 @@
     X(UNAUTHENTIC, refused_unauthentic, WARNING, "ignored unauthenticated data")                                       \
     X(REVOCATION, revocations_ignored, ERROR, "ignored a revocation")                                                  \
     X(RETURNED, revoked_names_returned, WARNING, "a revoked name is back with a newer certificate, at")                \
-    X(OLD_VOTER, quorum_warnings, WARNING, "there can be two leaders, because of the voter of version 0.2 at")         \
     X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
 
 enum problem {

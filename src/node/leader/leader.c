@@ -187,7 +187,6 @@ void leader_notify(selkie_node *node, const struct selkie_notification *notifica
     turn_notify(node, notification);
     if (is_data) {
         known_add_elections_of(node, &notification->member);
-        voters_check_version(node, &notification->member);
     }
     FOR_EACH_ELECTION(node, election) {
         known_notify(node, election, notification);

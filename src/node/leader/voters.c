@@ -215,15 +215,6 @@ void voters_note_quorum_of_other(selkie_node *node, struct election *election) {
     }
 }
 
-void voters_check_version(selkie_node *node, const struct selkie_member *member) {
-    size_t size = 0;
-    const void *data = selkie_member_data(node->engine, member->identity, &size);
-    if (tags_lead_without_votes(data, size)) { /* P36.38 */
-        problem_report(node, PROBLEM_OLD_VOTER, member->identity,
-                       "upgrade it to version 0.3, and then to this version");
-    }
-}
-
 void voters_check_quorum(selkie_node *node, struct election *election) {
     uint32_t voters = voters_count(node, election).voters, majority = voters / 2 + 1;
     bool was_too_small = election->is_quorum_too_small;

@@ -76,9 +76,6 @@ void voters_quorum_changed(selkie_node *node, struct election *election);
 /* Another voter has asked for a vote, so it has a quorum. Warns if this voter has none. */
 void voters_note_quorum_of_other(selkie_node *node, struct election *election);
 
-/* The data of a member has arrived. Warns if it can lead without votes. */
-void voters_check_version(selkie_node *node, const struct selkie_member *member);
-
 /* The timer: warns if the quorum is no majority. */
 void voters_check_quorum(selkie_node *node, struct election *election);
 

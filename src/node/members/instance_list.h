@@ -4,8 +4,8 @@
  * the section SECTION_INSTANCES, including its header, whose first byte cannot begin a name. Both forms know their own
  * size, so one pointer is enough to read or copy a list.
  *
- * The full form is validated while it is read: an invalid entry ends it. Version 0.3 takes the trailer, which says what
- * the member has in the store (P31.52), for such an entry. */
+ * The full form is validated while it is read: an invalid entry ends it. Its trailer says what the member has in the
+ * store (P31.52). */
 #ifndef SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 #define SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 

@@ -13,13 +13,13 @@ enum { NAME_SIZE = 256 };
 enum {
     VERSION = 1,
     KNOWS_EVENTS = 1,    /* always set, and never read */
-    KNOWS_RECEIVERS = 2, /* always set; version 0.3 binds datagrams only to members that have it */
+    KNOWS_RECEIVERS = 2, /* always set */
     KNOWS_MESSAGES = 4,  /* its program takes them */
     KNOWS_ANSWERS = 8,   /* over a message channel */
     CAN_LEAD = 16,
-    CASTS_VOTES = 32, /* only with CAN_LEAD */
+    CASTS_VOTES = 32, /* set with CAN_LEAD; version 0.4 reads it */
     RUNS_NO_JOBS = 64,
-    KNOWS_REQUESTS = 128 /* and the tag `owner-id` */
+    KNOWS_REQUESTS = 128 /* always set; version 0.4 reads it */
 };
 
 /* ---- Reading ---- */
@@ -112,16 +112,8 @@ struct selkie_reader tags_read_section(const void *data, size_t size, enum data_
     return find_section(read_layout(data, size).sections, kind);
 }
 
-bool tags_lead_without_votes(const void *data, size_t size) {
-    return (tags_read(data, size).flags & (CAN_LEAD | CASTS_VOTES)) == CAN_LEAD;
-}
-
 bool tags_accept_messages(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_MESSAGES) != 0;
-}
-
-bool tags_know_requests(const void *data, size_t size) {
-    return (tags_read(data, size).flags & KNOWS_REQUESTS) != 0;
 }
 
 bool tags_accept_answers(const void *data, size_t size) {

@@ -41,18 +41,12 @@ struct candidacy tags_read_candidacy(const void *data, size_t size);
 /* Returns the contents of a section. They are empty if the data has no such section. */
 struct selkie_reader tags_read_section(const void *data, size_t size, enum data_section kind);
 
-/* Returns true if the member with this data can lead, but casts no votes: it runs version 0.2. */
-bool tags_lead_without_votes(const void *data, size_t size);
-
 /* Returns true if the program of the member with this data accepts messages. */
 bool tags_accept_messages(const void *data, size_t size);
 
 /* Returns true if the member with this data accepts answers over a message channel, even if its program accepts no
  * messages. */
 bool tags_accept_answers(const void *data, size_t size);
-
-/* Returns true if the member with this data understands requests and the tag `owner-id`. */
-bool tags_know_requests(const void *data, size_t size);
 
 /* Returns true if the member with this data can own jobs. */
 bool tags_run_jobs(const void *data, size_t size);

@@ -114,8 +114,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
     return 0;
 }
 
-/* Returns 0 and the member, MUST_WAIT or an error. A member of version 0.2 would take a request for a message, so
- * nothing is sent before the member's data has arrived (P38.4). */
+/* Returns 0 and the member, MUST_WAIT or an error. Only the member's data says whether it takes requests (P38.4). */
 static int find_receiver(const selkie_node *node, const struct selkie_inet *to, struct selkie_member *member) {
     size_t size;
     if (!node_find_active(node, to, member)) {
@@ -125,7 +124,7 @@ static int find_receiver(const selkie_node *node, const struct selkie_inet *to, 
     if (data == NULL || signed_data_is_missing(node, member)) {
         return MUST_WAIT;
     }
-    return tags_know_requests(data, size) && tags_accept_messages(data, size) ? 0 : SELKIE_NODE_E_NO_REQUESTS;
+    return tags_accept_messages(data, size) ? 0 : SELKIE_NODE_E_NO_REQUESTS;
 }
 
 /* Copies the frame if an earlier attempt still uses it. Returns false if out of memory. */

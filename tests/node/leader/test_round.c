@@ -6,7 +6,6 @@
 #include "common/test.h"
 
 #include "node/core/state.h"
-#include "node/earlier.h"
 
 enum { HELD_MAX = 256 };
 
@@ -282,17 +281,6 @@ static void votes_are_released_after_the_host_was_told(void **state) {
     assert_int_not_equal(election_wait(0, 3, SELKIE_S(1)), leader);
 }
 
-/* Rules: P36.38 */
-static void a_voter_of_version_0_2_is_named_in_a_warning(void **state) {
-    (void)state;
-    election_settle(3, 2, 14);
-    assert_int_equal(network_logged(&cluster, 0, "version 0.2"), 0);
-    earlier_casts_no_votes(election_node(1));
-    network_run(&cluster, SELKIE_S(2));
-    assert_int_equal(network_logged(&cluster, 0, "the voter of version 0.2 at 10.0.0.2:7946"), 1);
-    assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         ELECTION_TEST(the_lease_counts_from_the_request_and_not_from_the_reply),
@@ -309,7 +297,6 @@ int main(void) {
         ELECTION_TEST(a_candidate_with_a_stuck_disk_makes_way),
         ELECTION_TEST(voters_with_slow_disks_elect_a_leader),
         ELECTION_TEST(votes_are_released_after_the_host_was_told),
-        ELECTION_TEST(a_voter_of_version_0_2_is_named_in_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

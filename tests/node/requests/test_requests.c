@@ -1,6 +1,5 @@
 /* Requests between two members: responses, errors, deadlines, cancellation and limits. */
 #include "node/core/state.h"
-#include "node/earlier.h"
 #include "node/exchange.h"
 #include "node/fixture.h"
 
@@ -240,31 +239,33 @@ static void the_callback_may_free_the_node(void **state) {
 /* ---- Members that cannot respond ---- */
 
 /* Rules: P38.4 */
-static void a_member_without_a_handler_or_of_an_earlier_version_fails_clearly(void **state) {
+static void a_member_without_a_handler_fails_clearly(void **state) {
     (void)state;
     exchange_init(4);
     exchange.processes[0].is_absent = exchange.processes[1].is_absent = true;
     ledger_start();
-    earlier_knows_no_requests(ledger_node(2));
+    exchange.processes[2].is_absent = true;
+    ledger.network.on_message = NULL;
+    ledger_restart(2);
     network_crash(&ledger.network, 3);
     ledger_run(SELKIE_S(20));
     ask(1, "", 0);
     expect(1, SELKIE_NODE_E_NO_REQUESTS, "");
     assert_int_equal(exchange_ask(0, "", 0, 0), SELKIE_NODE_E_NO_REQUESTS);
     assert_int_equal(exchange_ask(2, "", 0, 0), SELKIE_NODE_E_NO_REQUESTS);
-    assert_int_equal(exchange_ask_owner(ledger_key("2"), 0), SELKIE_NODE_E_NO_REQUESTS);
     assert_int_equal(exchange_ask(3, "", 0, 0), SELKIE_NODE_E_UNKNOWN_MEMBER);
 }
 
 /* Rules: P38.4 */
-static void a_request_waits_until_the_version_of_its_receiver_is_known(void **state) {
+static void a_request_waits_until_the_data_of_its_receiver_is_known(void **state) {
     (void)state;
     exchange_init(2);
     network_start(&ledger.network, 0, NULL);
     ledger.network.options.name = "newcomer";
     ledger.network.on_datagram = newcomer_is_hidden;
+    exchange.processes[1].is_absent = true;
+    ledger.network.on_message = NULL;
     network_start(&ledger.network, 1, "10.0.0.1");
-    earlier_knows_no_requests(ledger_node(1));
     ledger_run(SELKIE_S(1));
     ask(1, "", SELKIE_S(60));
     ledger.network.on_datagram = NULL;
@@ -367,8 +368,8 @@ int main(void) {
         LEDGER_TEST(a_request_ends_at_its_deadline_and_a_late_response_is_dropped),
         LEDGER_TEST(a_cancelled_request_ends_at_once_and_its_receiver_is_told),
         LEDGER_TEST(the_callback_may_free_the_node),
-        LEDGER_TEST(a_member_without_a_handler_or_of_an_earlier_version_fails_clearly),
-        LEDGER_TEST(a_request_waits_until_the_version_of_its_receiver_is_known),
+        LEDGER_TEST(a_member_without_a_handler_fails_clearly),
+        LEDGER_TEST(a_request_waits_until_the_data_of_its_receiver_is_known),
         LEDGER_TEST(a_program_that_takes_only_requests_rejects_messages),
         LEDGER_TEST(invalid_arguments_have_no_effect),
         LEDGER_TEST(unanswered_requests_fill_the_receivers_buffer_and_then_the_requesters),
