@@ -127,6 +127,19 @@ struct kv_update kv_entry_to_update(const selkie_node *node, const struct kv_ent
     return update;
 }
 
+/* P43.9: a copy can claim any author, or none. Only a signer with `store:*` may vouch for another name. */
+const char *kv_entry_author(const struct kv_entry *entry) {
+    const struct kv_signer *signer = kv_entry_signer(entry);
+    if (signer == NULL) {
+        return NULL;
+    }
+    const char *claimed = kv_entry_head(entry)->signature.author;
+    if (entry->endorsements > 0 && signer->is_restricted && !certified_name_covers(signer->certificate.name, claimed)) {
+        return signer->certificate.name;
+    }
+    return claimed[0] != '\0' ? claimed : NULL;
+}
+
 struct selkie_kv_entry kv_entry_describe(const selkie_node *node, const struct kv_entry *entry, uint64_t now) {
     struct selkie_kv_entry described = {.struct_size = sizeof described,
                                         .key = entry->bytes,

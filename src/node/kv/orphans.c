@@ -167,6 +167,8 @@ int kv_endorse(selkie_node *node, const char *key) {
     if (signer == NULL) {
         copy.signature = describe_unsigned_write(node, &copy, entry->source);
     }
+    const char *author = kv_entry_author(entry); /* we must not vouch for a claim that we do not believe */
+    copy.signature.author = author != NULL ? author : "";
     copy.is_relayed = false; /* we vouch for it, so that members which have joined since can get it */
     copy.signature.endorsements = (uint8_t)min_u64(copy.signature.endorsements + UINT64_C(1), UINT8_MAX);
     const uint8_t source = entry->source; /* the copy of an early write can still lose (P39.26) */

@@ -58,6 +58,38 @@ static void after_revoking_the_author_of_all_entries_old_and_new_members_agree(v
     }
 }
 
+static void expect_author(unsigned member, const char *key, const char *author, const char *endorser) {
+    struct selkie_kv_record record = {0};
+    do {
+        assert_true(selkie_node_kv_next_record(stores_node(member), record.key, &record));
+    } while (strcmp(record.key, key) != 0);
+    assert_non_null(record.author);
+    assert_string_equal(record.author, author);
+    assert_string_equal(stores_entry(member, key).author, author);
+    assert_string_equal(stores_entry(member, key).endorser, endorser);
+}
+
+/* Rules: P43.9. The second copy claims that its original was unsigned. */
+static void a_restricted_endorser_is_the_author_of_its_copies_also_after_a_later_endorsement(void **state) {
+    (void)state;
+    const char *const claims[] = {"m0", ""};
+    for (unsigned i = 0; i < 2; i++) {
+        certified_form(RIGHTS_OF("all", "store-read", "store:a"), LIMIT);
+        const struct kv_signature claim = {.author = claims[i], .endorsements = 1};
+        certified_forge(2, (struct kv_update){"a", "1", .time = stores_wall_clock(2), .signature = claim});
+        stores_run(SELKIE_S(1));
+        expect_author(0, "a", "m2", "m2");
+        certified_restart(1);
+        expect_author(1, "a", "m2", "m2");
+
+        certified_revoke(0, 2);
+        assert_int_equal(certified_endorse(0), 1);
+        stores_run(SELKIE_S(5));
+        expect_author(0, "a", "m2", "m0");
+        expect_author(1, "a", "m2", "m0");
+    }
+}
+
 /* Rules: P43.8 */
 static void an_accomplice_cannot_add_records_of_a_revoked_member(void **state) {
     (void)state;
@@ -606,6 +638,7 @@ static void the_file_of_a_lost_authority_is_merged_and_endorsed(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(after_revoking_the_author_of_all_entries_old_and_new_members_agree),
+        STORES_TEST(a_restricted_endorser_is_the_author_of_its_copies_also_after_a_later_endorsement),
         STORES_TEST(an_accomplice_cannot_add_records_of_a_revoked_member),
         STORES_TEST(an_endorser_that_is_behind_takes_back_no_write),
         STORES_TEST(a_copy_replaces_no_later_write_and_an_old_write_no_orphan),
