@@ -93,7 +93,7 @@ PARTLY = {
     "src/node/keys/keys.c": "",
     "src/node/join/lan.c": "should_ignore",
     "src/node/kv/kv.c": "",
-    "src/node/kv/topology.c": "",
+    "src/node/kv/repair.c": "",
     "src/node/kv/waits.c": "receive_confirmation answer_confirmation_request",
     "src/node/kv/store.c": "",
     "src/node/kv/reconcile.c": "kv_reconcile_start has_missed_delete",

@@ -8,7 +8,7 @@
 #include "node/join/absent.h"
 #include "node/join/lan.h"
 #include "node/join/source_check.h"
-#include "node/kv/topology.h"
+#include "node/kv/repair.h"
 #include "node/kv/waits.h"
 #include "node/leader/leader.h"
 #include "node/messages/inbox.h"

@@ -1,0 +1,28 @@
+/* Covers the paths that fail while both their members are alive. Every few seconds a member sends its digest to a
+ * random member, which opens a temporary link if its own digest differs (P39.17). */
+#ifndef SELKIE_NODE_KV_REPAIR_H
+#define SELKIE_NODE_KV_REPAIR_H
+
+#include "selkie/node.h"
+
+struct kv_repair {
+    uint64_t send_at;
+    uint64_t repaired_at;    /* when we last opened a link because of a digest */
+    uint64_t ask_stalled_at; /* when we may next open a link to a stalled member */
+    uint64_t pause_us;       /* before that time */
+    uint64_t refusals;       /* kv_replays_refused, when we last opened one */
+};
+
+void kv_repair_init(selkie_node *node);
+
+/* Timer. */
+void kv_repair_run(selkie_node *node);
+
+/* A handler of payloads: see transport/payloads.h. */
+void kv_repair_receive_digest(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
+                              size_t size);
+
+/* Our parent should have brought something, and has not. Opens its link anew if it has been silent. */
+void kv_repair_doubt_parent(selkie_node *node);
+
+#endif
