@@ -1,11 +1,10 @@
-"""The records of the key-value store of version 0.3, for kv_seeds.py."""
+"""The records in the files of version 0.3, for kv_seeds.py."""
 
 from __future__ import annotations
 
 import struct
 
-OPEN, ACCEPT, CLOSE, VECTOR, VECTOR_END, DELTA, EPHEMERAL_DELTA, DELTAS_END, DIGEST, SUM = range(1, 11)
-SUMS_END, LIST, LISTS_END, CHECKED, SYNCED, UNSETTLED, SETTLED = range(11, 18)
+OPEN, DELTA, EPHEMERAL_DELTA, LIST = 1, 6, 7, 12
 TOMBSTONE, TTL, DATE = 1, 2, 4
 
 
@@ -36,18 +35,10 @@ def listing(source: bytes, start: int, *distances: int, beyond: int = 0) -> byte
 
 
 ITEMS = item(b"a", b"value"), item(b"b", b"", TTL), item(b"c", b"", TOMBSTONE), item(b"a", b"again")
-SKIPPED = (
-    (bytes([VECTOR]) + word(2) + number(1))
-    + (bytes([DIGEST]) + word(0))
-    + (bytes([SUM]) + word(2) + number(0) + number(9) + word(0))
-    + bytes([VECTOR_END, SUMS_END, LISTS_END, UNSETTLED, SETTLED])
-)
 INVALID = (
     b"\0",
-    bytes([SETTLED + 1]),
-    bytes([VECTOR]) + word(2) + b"\x80" * 10,
+    bytes([LIST]) + word(2) + b"\x80" * 10,
     delta(word(2), 2**62),
-    delta(identity(3)[:5] + bytes(8), 0),
     delta(word(2), 0, item(b"")),
     delta(word(2), 0, item(b"a\nb")),
     delta(word(2), 0, item(b"a", b"v", TOMBSTONE)),

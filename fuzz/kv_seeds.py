@@ -1,4 +1,4 @@
-"""The seed corpora of fuzz_kv.c, fuzz_kv_legacy.c, fuzz_kv_file.c and fuzz_kv_signed.c, which fuzz/seeds.py writes."""
+"""The seed corpora of fuzz_kv.c, fuzz_kv_file.c and fuzz_kv_signed.c, which fuzz/seeds.py writes."""
 
 from __future__ import annotations
 
@@ -176,35 +176,6 @@ def links() -> Seeds:
     yield "answer-no-memory", bytes([WRITE, WAITS, 1, FAIL_ALLOCATION, 0]) + confirmation(1, 2, OWN_ORIGIN, 1)
 
 
-# ---- fuzz_kv_legacy.c ----
-
-LEGACY_FRAME, LEGACY_WRITE, LEGACY_FAIL_ALLOCATION, LEGACY_RUN = range(4)
-
-
-def legacy_links() -> Seeds:
-    def send(records: bytes, flags: int = 0) -> bytes:
-        return bytes([LEGACY_FRAME, flags, len(records)]) + records
-
-    def wait(milliseconds: int) -> bytes:
-        return bytes([LEGACY_RUN + 16 * (milliseconds.bit_length() - 2)])
-
-    accept = send(bytes([legacy.ACCEPT, 0, 9]))
-    deltas = b"".join(send(legacy.delta(source, 0, *legacy.ITEMS)) for source in (word(2), word(4), identity(2)) * 2)
-    ends = send(bytes([legacy.DELTAS_END, legacy.CHECKED, legacy.SYNCED]))
-    yield "deltas", bytes([LEGACY_WRITE, 0]) + accept + deltas + ends + wait(4096)
-    lists = legacy.listing(word(2), 0, 2, beyond=9) + legacy.listing(word(4), 0, beyond=9)
-    yield "lists", accept + deltas + send(lists)
-    yield "skipped", accept + send(legacy.SKIPPED)
-    yield "second-accept", accept + send(bytes([legacy.SYNCED, legacy.ACCEPT, 0, 9]))
-    yield "open", accept + send(bytes([legacy.OPEN, 1, 9]), NEW_SESSION + FIRST_FRAME) + wait(512)
-    yield "close", send(bytes([CLOSE])) + wait(2048)
-    yield "full", accept + send(legacy.delta(word(2), 0, *(legacy.item(bytes([65 + key])) for key in range(50)))) + ends
-    yield "no-memory", accept + bytes([LEGACY_FAIL_ALLOCATION + 4]) + deltas + wait(2048)
-    reopen = send(bytes([CLOSE])) + wait(128)
-    for first in (0, 6):
-        yield f"invalid-{first}", b"".join(accept + send(bad) + reopen for bad in legacy.INVALID[first:][:6])
-
-
 # ---- fuzz_kv_file.c ----
 
 IS_RAW, IS_CUT, IS_DAMAGED, LACKS_MEMORY, IS_LEGACY, IS_NEWER, IS_STALE, IS_UNFINISHED = (1 << n for n in range(8))
@@ -253,6 +224,8 @@ def legacy_files() -> Seeds:
     yield "0.3-only-lists", file((0, lists), flags=IS_LEGACY)
     dates = (legacy.item(key, b"", legacy.TTL | legacy.DATE, 9000, date) for key, date in ((b"t", 1), (b"u", LATE)))
     yield "0.3-ttls", file((100, first), (2, legacy.delta(word(4), 0, *dates)), flags=IS_LEGACY)
+    for index, invalid in enumerate(legacy.INVALID):
+        yield f"0.3-invalid-{index}", file((0, first), (0, invalid), flags=IS_LEGACY)
     yield "0.3-ephemeral", file((0, legacy.delta(identity(3), 0, *legacy.ITEMS)), flags=IS_LEGACY)
     for position in range(12, 18):  # the allocations after those of the entries
         yield f"0.3-no-memory-{position}", file(*blocks, flags=IS_LEGACY | LACKS_MEMORY, position=position)

@@ -922,7 +922,6 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("frames", frame_seeds.frames),
         ("kv", kv_seeds.links),
         ("kv_file", kv_seeds.files),
-        ("kv_legacy", kv_seeds.legacy_links),
         ("kv_signed", kv_seeds.signed_records),
         ("snapshot", snapshot),
         ("tags", tags),

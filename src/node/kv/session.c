@@ -4,7 +4,6 @@
 
 #include "base/panic.h"
 #include "node/core/codec.h"
-#include "node/kv/legacy.h"
 #include "node/kv/link.h"
 #include "node/kv/reconcile.h"
 #include "node/kv/signing.h"
@@ -44,9 +43,7 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
         link->session.peer.claimed_horizon = max_u64(opening->claimed_horizon, opening->horizon);
         link->session.peer.horizon = 0;
     }
-    if (!link->is_legacy) {
-        kv_reconcile_start(link);
-    }
+    kv_reconcile_start(link);
     warn_of_other_limit(node, link);
     return true;
 }
@@ -146,8 +143,6 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
         link->session.is_peer_incomplete = record->is_incomplete; /* P39.18 */
         return true;
     case KV_CHECKED:
-    case KV_LEGACY_DELTA_END:
-    case KV_LEGACY_LIST: /* P39.29: that a member of version 0.3 lacks an entry deletes nothing */
         return true;
     default:
         return false;
@@ -167,7 +162,7 @@ static bool receive_link_record(selkie_node *node, struct kv_link *link, const s
     return true;
 }
 
-/* These two return false if a record is not valid. */
+/* Returns false if a record is not valid. */
 static bool receive_link_records(selkie_node *node, struct kv_link *link, struct selkie_reader in) {
     struct kv_record record;
     while (in.left > 0 && link->session.state != KV_LINK_BROKEN) {
@@ -176,17 +171,6 @@ static bool receive_link_records(selkie_node *node, struct kv_link *link, struct
         }
     }
     return true;
-}
-
-static bool receive_legacy_records(selkie_node *node, struct kv_link *link, struct selkie_reader in) {
-    struct kv_legacy_reader reader = {.in = in};
-    struct kv_record record;
-    while (link->session.state != KV_LINK_BROKEN && kv_legacy_next(&reader, &record)) {
-        if (!receive_link_record(node, link, &record)) {
-            return false;
-        }
-    }
-    return !reader.in.failed;
 }
 
 /* ---- Receiving frames ---- */
@@ -213,10 +197,6 @@ struct kv_frame_head {
 
 /* These two return the link that the rest of the frame is for, or NULL if there is nothing more to do. */
 static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, const struct kv_frame_head *head) {
-    if (link != NULL && link->is_legacy) { /* we cannot accept its session, so we replace that by our own */
-        kv_link_break(node, link, KV_RETRY_US);
-        return NULL;
-    }
     const bool is_opening = link != NULL && link->session.state == KV_LINK_OPENING;
     if (is_opening && kv_compare_ages(head->sender, node_self(node)) < 0) {
         /* Both ends open at once, and the session of the younger member wins. But the neighbour may have accepted ours
@@ -225,7 +205,7 @@ static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, con
         kv_wake(node);
         return NULL;
     }
-    link = head->first_type == KV_OPEN ? kv_link_accept(node, head->sender, head->session) : NULL;
+    link = kv_link_accept(node, head->sender, head->session);
     if (link == NULL) {
         kv_link_refuse(node, head->sender, head->session);
     }
@@ -234,7 +214,7 @@ static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, con
 
 static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_head *head) {
     struct kv_link *link = kv_link_find(node, head->sender);
-    if (head->number == 0 && (head->first_type == KV_OPEN || head->first_type == KV_LEGACY_OPEN)) {
+    if (head->number == 0 && head->first_type == KV_OPEN) {
         return receive_open(node, link, head);
     }
     if (link == NULL && head->first_type != KV_CLOSE) {
@@ -251,7 +231,7 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
         kv_link_free(node, link);
         return NULL;
     }
-    const bool is_accept = head->first_type == (link->is_legacy ? KV_LEGACY_ACCEPT : KV_ACCEPT);
+    const bool is_accept = head->first_type == KV_ACCEPT;
     const uint64_t position = kv_link_position(link, link->session.received_count, link->session.received_hash);
     if (head->number != position || is_accept != is_opening) { /* P39.14: a frame was lost */
         kv_link_break(node, link, KV_RETRY_US);
@@ -273,9 +253,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
     link->session.received_count++;
     link->session.received_hash = hash_frame(link, bytes, size);
     link->session.heard_at = node->now;
-    const bool is_valid =
-        link->is_legacy ? receive_legacy_records(node, link, in) : receive_link_records(node, link, in);
-    if (!is_valid) {
+    if (!receive_link_records(node, link, in)) {
         problem_report(node, PROBLEM_BAD_PACKET, sender, "a record of the key-value store");
         kv_link_break(node, link, KV_INVALID_RETRY_US); /* P39.1 */
     }
@@ -320,12 +298,6 @@ static void write_opening(const selkie_node *node, const struct kv_link *link, s
 /* Returns false if the frame ends before the link has sent all that it can. */
 static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_writer *out) {
     struct kv_session *session = &link->session;
-    if (link->is_legacy) {
-        if (session->sent_count == 0) {
-            kv_legacy_write_opening(out, kv_wall_clock(node));
-        }
-        return true;
-    }
     if (session->sent_count == 0) {
         write_opening(node, link, out);
     }

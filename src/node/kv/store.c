@@ -36,13 +36,12 @@ struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     struct selkie_reader section = tags_read_section(data, size, SECTION_KV);
     uint8_t flags;
     if (selkie_get_u8(&section, &flags)) {
-        return (struct kv_peer){.kind = KV_PEER_CURRENT,
+        return (struct kv_peer){.kind = KV_PEER_WITH_STORE,
                                 .is_stalled = (flags & KV_PEER_STALLED) != 0,
                                 .is_file_aside = (flags & KV_PEER_FILE_ASIDE) != 0,
                                 .is_incomplete = (flags & KV_PEER_INCOMPLETE) != 0};
     }
-    const bool is_legacy = tags_read_section(data, size, SECTION_KV_LEGACY).left > 0;
-    return (struct kv_peer){.kind = is_legacy ? KV_PEER_LEGACY : KV_PEER_WITHOUT_STORE};
+    return (struct kv_peer){.kind = KV_PEER_WITHOUT_STORE};
 }
 
 static uint8_t peer_flags(const struct kv_peer *peer) {
@@ -54,7 +53,7 @@ static uint8_t peer_flags(const struct kv_peer *peer) {
 
 int kv_peers_announce(selkie_node *node) {
     struct kv *kv = node->kv;
-    const struct kv_peer own = {KV_PEER_CURRENT, kv->stall.is_stalled, kv->file.is_aside, kv_is_incomplete(node)};
+    const struct kv_peer own = {KV_PEER_WITH_STORE, kv->stall.is_stalled, kv->file.is_aside, kv_is_incomplete(node)};
     const uint8_t flags = peer_flags(&own);
     if (kv->announced.kind == own.kind && peer_flags(&kv->announced) == flags) {
         return 0;
@@ -83,7 +82,7 @@ bool kv_next_active(const selkie_node *node, struct selkie_cursor *cursor, struc
 bool kv_next_alive(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_inet *identity) {
     struct selkie_member member;
     while (selkie_next(node->engine, cursor, &member)) {
-        if (member.state == SELKIE_ALIVE && kv_peer_of(node, member.identity).kind == KV_PEER_CURRENT) {
+        if (member.state == SELKIE_ALIVE && kv_peer_of(node, member.identity).kind == KV_PEER_WITH_STORE) {
             *identity = node_identity_of(&member);
             return true;
         }

@@ -28,9 +28,6 @@ static void note_record(const struct kv_record *record) {
 }
 
 static void note_frame(uint32_t session, struct selkie_reader in) {
-    scripted.frames++;
-    scripted.frame_size = in.left;
-    memcpy(scripted.frame, in.next, (size_t)min_u64(in.left, sizeof scripted.frame));
     const bool is_first = kv_get_number(&in) == 0;
     if (is_first && in.next[0] != KV_CLOSE && session != scripted.session) {
         scripted.session = session;
@@ -79,19 +76,19 @@ static bool is_known_to_neighbour(void) {
     const struct selkie_inet *identity = node_self(stores_node(scripted.member));
     const selkie_node *neighbour = stores_node(scripted.neighbour);
     struct selkie_member member;
-    return kv_find_active(neighbour, identity, &member) && kv_peer_of(neighbour, identity).kind >= KV_PEER_LEGACY;
+    return kv_find_active(neighbour, identity, &member) && kv_peer_of(neighbour, identity).kind == KV_PEER_WITH_STORE;
 }
 
-void scripted_start(unsigned member, unsigned neighbour, enum data_section section, int64_t clock_error_s) {
+void scripted_start(unsigned member, unsigned neighbour, int64_t clock_error_s) {
     const uint64_t limit = stores.network.options.kv_size;
     scripted = (struct scripted){.member = member, .neighbour = neighbour};
     stores.network.on_datagram = intercept_segment;
     stores.network.options.kv_size = 0;
     stores_start(member, clock_error_s);
     stores.network.options.kv_size = limit;
-    const uint8_t first_byte = section == SECTION_KV_LEGACY;
+    const uint8_t flags = 0; /* as in version 0.4 */
     selkie_node *node = call_begin(stores_node(member));
-    assert_int_equal(call_end(node, tags_set_section(node, section, &first_byte, sizeof first_byte)), 0);
+    assert_int_equal(call_end(node, tags_set_section(node, SECTION_KV, &flags, sizeof flags)), 0);
     STORES_UNTIL(is_known_to_neighbour(), SELKIE_S(10));
     stores_run(SELKIE_MS(200));
 }

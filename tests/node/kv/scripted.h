@@ -23,8 +23,8 @@ extern struct scripted {
     struct kv_update update;   /* the last, without its key and value */
 } scripted;
 
-/* Starts the member, and runs until the neighbour knows its data. `section` is SECTION_KV or SECTION_KV_LEGACY. */
-void scripted_start(unsigned member, unsigned neighbour, enum data_section section, int64_t clock_error_s);
+/* Starts the member, and runs until the neighbour knows its data. */
+void scripted_start(unsigned member, unsigned neighbour, int64_t clock_error_s);
 
 void scripted_forget(void);
 

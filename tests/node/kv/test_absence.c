@@ -107,7 +107,7 @@ static void return_to_empty_neighbour(struct return_case given) {
     stores_restart(0, given.file_age_s);
     stores_set(0, "written", "2");
     stores_run(given.was_synced_before ? SELKIE_S(16) : 0);
-    scripted_start(1, 0, SECTION_KV, given.file_age_s);
+    scripted_start(1, 0, given.file_age_s);
     scripted_connect(given.is_neighbour_synced, latest_time + given.horizon_lead_us);
     assert_string_equal(stores_list(0), given.list);
     assert_int_equal(scripted.records[KV_UPDATE], stores_status(0).entries + 1);
@@ -138,7 +138,7 @@ static void empty_lists_the_highest_horizon_and_expired_tombstones_remove_nothin
     }
     stores_set(1, "c", "3");
     stores_until_equal(SELKIE_S(5));
-    scripted_start(3, 0, SECTION_KV, 41 * DAY_S);
+    scripted_start(3, 0, 41 * DAY_S);
     for (scripted.neighbour = 0; scripted.neighbour < 3; scripted.neighbour++) {
         STORES_UNTIL(network_status(&stores.network, 3, scripted.neighbour) == SELKIE_MEMBER_ALIVE, SELKIE_S(5));
         scripted_forget();

@@ -1,4 +1,4 @@
-/* The files and links of version 0.3. That version wrote the samples, which are in hexadecimal. */
+/* The files of version 0.3. That version wrote the samples, which are in hexadecimal. */
 #include "node/kv/scripted.h"
 
 #include <sodium.h>
@@ -24,23 +24,12 @@ static const char rewritten_file[] =
 #define WRITER UINT64_C(0x011f35fce67abcec)
 #define FIRST_TIME UINT64_C(1700001002710000) /* of `kept` */
 
-/* What a member sends to a new, empty child, without the numbers of the frames. First Accept, its vector, a=1, t=2 for
- * 84 s, a tombstone for `gone`, its ephemeral entry e=3, DeltasEnd and Synced. Then Digest, Settled and Checked. */
-static const char first_frame[] =
-    "0200f286f8a5c5c4820304ecbc7ae6fc351f01c498a19ec5c482030495f5a48e862143e0c298a19ec5c482030506ecbc7ae6fc351f0100c0"
-    "98a19ec5c482030108613101010ab98f057432030401676f6e65000007000a0000011f0a018bcff4ae2800c298a19ec5c482030108653300"
-    "00080f";
-static const char second_frame[] = "09b34faf6c3a43193b110e";
-static const char frame_that_deletes_a[] = "06ecbc7ae6fc351f01c498a19ec5c4820380d1ca080101610000";
-
 static struct stores_file decode(const char *hex) {
     static unsigned char bytes[512];
     struct stores_file decoded = {bytes, 0};
     assert_int_equal(sodium_hex2bin(bytes, sizeof bytes, hex, strlen(hex), NULL, &decoded.size, NULL), 0);
     return decoded;
 }
-
-/* ---- Files ---- */
 
 static void start_from_legacy_file(unsigned member, const char *hex, size_t size) {
     const struct stores_file file = decode(hex);
@@ -94,7 +83,7 @@ static void a_version_vector_deletes_only_permanent_values_that_it_covers_and_on
         stores_init(2, LIMIT);
         stores_put_file(0, file.bytes, file.size);
         stores_start(0, FILE_AGE_S);
-        scripted_start(1, 0, SECTION_KV, FILE_AGE_S);
+        scripted_start(1, 0, FILE_AGE_S);
         scripted_connect(false, 0);
         scripted_send_value("covered", "1", FIRST_TIME + 1, WRITER);
         scripted_send_value("later", "1", FIRST_TIME + HOURS(1), WRITER);
@@ -125,80 +114,12 @@ static void a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged(v
     assert_int_equal(selkie_node_kv_merge(stores_node(0), file.bytes, file.size, true, &loaded), SELKIE_NODE_E_INVALID);
 }
 
-/* ---- Links ---- */
-
-static void send_hex(const char *hex) {
-    const struct stores_file frame = decode(hex);
-    scripted_send_bytes(frame.bytes, frame.size);
-}
-
-/* Member 0 plays version 0.3, with the identity that the frames have. It is younger than the root, member 1. */
-static void start_beside_legacy_member(void) {
-    stores_init(3, LIMIT);
-    stores_start(1, 0);
-    stores_start(2, 0);
-    scripted_start(0, 1, SECTION_KV_LEGACY, 1);
-    STORES_UNTIL(scripted.frames > 0, SELKIE_S(2));
-}
-
-/* Rules: P39.29 */
-static void the_root_joins_a_member_of_version_0_3_as_an_empty_child_and_only_listens(void **state) {
-    (void)state;
-    start_beside_legacy_member();
-    assert_true(scripted.frame_size == 3 + 8 + 5); /* with a wall-clock time of 8 bytes */
-    assert_memory_equal(scripted.frame, "\0\x01\x01", 3);
-    assert_memory_equal(scripted.frame + 3 + 8, "\x05\x08\x0d\x0e\x11", 5);
-    send_hex(first_frame);
-    send_hex(second_frame);
-    stores_until_equal(SELKIE_S(5));
-    stores_run(SELKIE_S(2));
-    assert_true(stores_parent(1) == 0 && stores_parent(2) == 1);
-    stores_expect_everywhere("a=1 e@0=3 t=2");
-    assert_in_range(stores_entry(2, "t").ttl_us, SELKIE_S(75), SELKIE_S(84));
-    stores_set(2, "t", "new");
-    send_hex(frame_that_deletes_a);
-    stores_run(SELKIE_S(20));
-    stores_expect_everywhere("e@0=3 t=new");
-    assert_int_equal(scripted.frames, 1);
-    assert_int_equal(stores_stats(1).ignored_invalid, 0);
-}
-
-/* Rules: P39.29 */
-static void a_list_of_version_0_3_removes_nothing(void **state) {
-    (void)state;
-    start_beside_legacy_member();
-    send_hex(first_frame);
-    send_hex("0cecbc7ae6fc351f010000ffffffffffffffff3f0d"); /* its writer has no entry at any time */
-    assert_string_equal(stores_list(1), "a=1 e@0=3 t=2");
-    assert_int_equal(stores_stats(1).ignored_invalid, 0);
-}
-
-/* Rules: P39.19, P39.29 */
-static void beside_version_0_3_nobody_is_synced_by_itself_and_waits_fail(void **state) {
-    (void)state;
-    start_beside_legacy_member();
-    send_hex("02000008"); /* Accept and DeltasEnd, of a member that is not synced */
-    stores_run(SELKIE_S(20));
-    assert_false(stores_status(1).is_synced || stores_status(2).is_synced);
-    send_hex("0f");
-    stores_until_equal(SELKIE_S(1));
-    assert_int_equal(stores_status(2).outdated_members, 1);
-    assert_true(selkie_node_kv_is_outdated_at(stores_node(2), node_self(stores_node(0))));
-    stores_set(2, "a", "1");
-    assert_int_equal(stores_wait(2, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
-    assert_int_equal(stores.hosts[2].waited.missing_total, 1);
-    assert_memory_equal(&stores.hosts[2].missing, node_self(stores_node(0)), sizeof(struct selkie_inet));
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(a_file_of_version_1_is_loaded_in_any_cluster_and_converted),
         STORES_TEST(the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file),
         STORES_TEST(a_version_vector_deletes_only_permanent_values_that_it_covers_and_only_if_it_is_undamaged),
         STORES_TEST(a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged),
-        STORES_TEST(the_root_joins_a_member_of_version_0_3_as_an_empty_child_and_only_listens),
-        STORES_TEST(a_list_of_version_0_3_removes_nothing),
-        STORES_TEST(beside_version_0_3_nobody_is_synced_by_itself_and_waits_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

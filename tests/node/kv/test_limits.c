@@ -92,7 +92,7 @@ static void nobody_becomes_synced_from_a_stalled_member(void **state) {
     stores_crash(2);
     stores_fill(1, 0, 8, 1000);
     stores_run(SELKIE_S(2));
-    scripted_start(2, 0, SECTION_KV, 0);
+    scripted_start(2, 0, 0);
     scripted_connect(false, 0);
     assert_true(stores_status(0).is_synced && !scripted.opening.is_synced);
     assert_true(scripted.records[KV_CHECKED] == 1 && scripted.records[KV_SYNCED] == 0);

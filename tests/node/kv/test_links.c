@@ -10,7 +10,7 @@ static void start_with_entries(unsigned count, uint64_t limit) {
     stores_start(0, 0);
     stores_fill(0, 0, count, 1);
     stores_until_equal(SELKIE_S(20));
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
 }
 
 /* ---- The tree ---- */
@@ -93,7 +93,7 @@ static void a_member_leaves_a_parent_that_accepts_and_then_is_silent(void **stat
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
-    scripted_start(2, 1, SECTION_KV, -YEAR_S);
+    scripted_start(2, 1, -YEAR_S);
     STORES_UNTIL(scripted.records[KV_OPEN] > 0, SELKIE_S(1));
     assert_true(scripted.opening.is_child);
     scripted_send_record((struct kv_record){.type = KV_ACCEPT}, NULL, 0);
@@ -154,7 +154,7 @@ static void news_goes_to_the_other_links_and_an_outdated_update_is_answered(void
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
-    scripted_start(2, 0, SECTION_KV, 0);
+    scripted_start(2, 0, 0);
     scripted_connect(true, 0);
     scripted_send_value("a", "1", 5, 1);
     scripted_send_value("a", "1", 5, 1);
@@ -341,7 +341,7 @@ static void lists_of_large_buckets_are_split_without_a_gap(void **state) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_fill(0, 0, COUNT, 1);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_open((struct kv_opening){.bucket_bits = 1, .count = 100000, .sum = 1});
     scripted_send_record((struct kv_record){.type = KV_SUMS}, (const uint64_t[]){1, 1}, 2);
     STORES_UNTIL(scripted.records[KV_LISTS_END] > 0, SELKIE_S(1));

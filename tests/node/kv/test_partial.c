@@ -5,7 +5,7 @@
 static void cut_catch_up_short(void) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_open((struct kv_opening){.is_synced = true, .was_synced = true, .count = 2, .sum = 1});
     scripted_send_value("a", "1", 5, 1);
     stores_crash(1);
@@ -30,7 +30,7 @@ static void a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon
     stores_init(2, LIMIT);
     stores_start(0, 0);
     kv_tombstones_raise_horizon(stores_node(0), 1000);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_open((struct kv_opening){.is_synced = true, .count = 2, .sum = 1});
     stores_run(SELKIE_S(2));
     scripted_send_value("a", "1", 5, 1);
@@ -40,7 +40,7 @@ static void a_catch_up_that_is_cut_short_counts_after_60_s_and_without_a_horizon
     stores_run(SELKIE_MS(200));
     assert_true(stores_status(0).is_synced && stores_status(0).is_incomplete);
     assert_int_equal(stores_logged(0, "cut short"), 1);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_connect(false, 0);
     scripted_send(KV_SYNCED); /* which it can have from us */
     assert_true(scripted.opening.horizon == 0 && !scripted.opening.was_synced);
@@ -57,7 +57,7 @@ static void a_member_that_became_synced_from_us_does_not_complete_our_store(void
     (void)state;
     cut_catch_up_short();
     stores_run(SELKIE_S(60));
-    scripted_start(2, 0, SECTION_KV, 0);
+    scripted_start(2, 0, 0);
     scripted_open((struct kv_opening){.was_synced = true, .count = 1, .sum = 1});
     scripted_send(KV_CHECKED);
     assert_true(stores_status(0).is_incomplete);
@@ -139,7 +139,7 @@ static void an_older_newcomer_waits_with_a_member_whose_catch_up_was_cut_short(v
 static void the_return_of_the_source_with_its_file_ends_the_wait(void **state) {
     (void)state;
     cut_catch_up_short();
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_open((struct kv_opening){.was_synced = true});
     scripted_send(KV_CHECKED);
     STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(5));

@@ -37,7 +37,7 @@ static void synced_counts_only_after_checked(void **state) {
     (void)state;
     stores_init(2, LIMIT);
     stores_start(0, 0);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_open((struct kv_opening){.is_synced = true, .sum = 1});
     scripted_send(KV_SYNCED);
     assert_false(stores_status(0).is_synced || stores_status(0).has_met_member);
@@ -54,7 +54,7 @@ static void an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file
         stores_set(0, "a", "1");
         stores_run(SELKIE_S(was_synced ? 16 : 1));
         stores_restart(0, 0);
-        scripted_start(1, 0, SECTION_KV, 0);
+        scripted_start(1, 0, 0);
         scripted_open((struct kv_opening){0});
         assert_true(!scripted.opening.is_synced && scripted.opening.was_synced == was_synced);
     }
@@ -101,7 +101,7 @@ static void the_oldest_waits_until_each_neighbour_has_sent_checked(void **state)
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
-    scripted_start(2, 0, SECTION_KV, 0);
+    scripted_start(2, 0, 0);
     scripted_open((struct kv_opening){0});
     stores_run(SELKIE_S(4));
     assert_false(stores_status(0).is_synced || stores_status(1).is_synced);

@@ -9,7 +9,7 @@ static uint64_t horizon_of(unsigned member) {
 static void start_with_scripted_child(void) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_connect(true, 0);
 }
 

@@ -162,7 +162,7 @@ static void the_last_valid_time_blocks_only_its_own_key(void **state) {
     (void)state;
     stores_form(2, LIMIT);
     stores_crash(1);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_connect(false, 0);
     scripted_send_value("a", "1", KV_TIME_END - 1, 1);
     assert_int_equal(stores_try(0, "a", "no time is left", 0, false), SELKIE_NODE_E_TOO_MANY);
@@ -199,7 +199,7 @@ static void the_higher_time_and_then_the_higher_tag_wins_in_any_order(void **sta
     static const uint64_t times[] = {6, 7, 7}, tags[] = {UINT64_MAX, 1, UINT64_C(1) << 63};
     stores_init(2, LIMIT);
     stores_start(0, 0);
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     scripted_connect(false, 0);
     for (size_t i = 0; i < sizeof orders / sizeof *orders; i++) {
         for (const char *next = orders[i]; *next != '\0'; next++) {

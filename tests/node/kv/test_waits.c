@@ -42,7 +42,7 @@ static void a_mark_follows_checked_and_all_updates(void **state) {
     stores_start(0, 0);
     stores_fill(0, 0, 10, 10000);
     stores_until_equal(SELKIE_S(16));
-    scripted_start(1, 0, SECTION_KV, 0);
+    scripted_start(1, 0, 0);
     assert_int_equal(selkie_node_kv_wait(stores_node(0), 0, NULL), 0);
     scripted_connect(false, 0);
     STORES_UNTIL(scripted.records[KV_SCOPED_MARK] > 0, SELKIE_S(1));
@@ -62,7 +62,7 @@ static void a_mark_counts_after_checked_goes_on_while_its_member_is_active_and_i
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
-    scripted_start(2, 0, SECTION_KV, 0);
+    scripted_start(2, 0, 0);
     scripted_open((struct kv_opening){0});
     send_mark(*node_self(stores_node(2)), 1);
     scripted_send(KV_CHECKED);
