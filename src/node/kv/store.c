@@ -26,6 +26,13 @@ static bool is_excluded(const selkie_node *node, const void *identity, bool has_
     return !has_data && selkie_find(node->engine, identity, &member) && signed_data_is_overdue(node, &member);
 }
 
+static struct kv_peer describe_peer(bool has_store, uint8_t flags) {
+    return (struct kv_peer){.kind = has_store ? KV_PEER_WITH_STORE : KV_PEER_WITHOUT_STORE,
+                            .is_stalled = (flags & KV_PEER_STALLED) != 0,
+                            .is_file_aside = (flags & KV_PEER_FILE_ASIDE) != 0,
+                            .is_incomplete = (flags & KV_PEER_INCOMPLETE) != 0};
+}
+
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     size_t size;
     const void *data = selkie_member_data(node->engine, identity, &size);
@@ -34,14 +41,17 @@ struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
         return (struct kv_peer){.kind = is_left_out ? KV_PEER_WITHOUT_STORE : KV_PEER_UNKNOWN};
     }
     struct selkie_reader section = tags_read_section(data, size, SECTION_KV);
-    uint8_t flags;
-    if (selkie_get_u8(&section, &flags)) {
-        return (struct kv_peer){.kind = KV_PEER_WITH_STORE,
-                                .is_stalled = (flags & KV_PEER_STALLED) != 0,
-                                .is_file_aside = (flags & KV_PEER_FILE_ASIDE) != 0,
-                                .is_incomplete = (flags & KV_PEER_INCOMPLETE) != 0};
+    uint8_t flags = 0;
+    const bool has_store = selkie_get_u8(&section, &flags);
+    return describe_peer(has_store, flags);
+}
+
+struct kv_peer kv_peer_of_member(const selkie_node *node, const struct selkie_member *member) {
+    const struct data_summary *summary = summary_of(node, member->slot);
+    if (summary == NULL || !kv_is_announced(node)) {
+        return kv_peer_of(node, member->identity);
     }
-    return (struct kv_peer){.kind = KV_PEER_WITHOUT_STORE};
+    return describe_peer(summary->has_store, summary->store_flags);
 }
 
 static uint8_t peer_flags(const struct kv_peer *peer) {
@@ -72,7 +82,7 @@ bool kv_find_active(const selkie_node *node, const struct selkie_inet *identity,
 
 bool kv_next_active(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_member *member) {
     while (selkie_next(node->engine, cursor, member)) {
-        if (member->state != SELKIE_DOWN && kv_peer_of(node, member->identity).kind != KV_PEER_WITHOUT_STORE) {
+        if (member->state != SELKIE_DOWN && kv_peer_of_member(node, member).kind != KV_PEER_WITHOUT_STORE) {
             return true;
         }
     }
@@ -82,7 +92,7 @@ bool kv_next_active(const selkie_node *node, struct selkie_cursor *cursor, struc
 bool kv_next_alive(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_inet *identity) {
     struct selkie_member member;
     while (selkie_next(node->engine, cursor, &member)) {
-        if (member.state == SELKIE_ALIVE && kv_peer_of(node, member.identity).kind == KV_PEER_WITH_STORE) {
+        if (member.state == SELKIE_ALIVE && kv_peer_of_member(node, &member).kind == KV_PEER_WITH_STORE) {
             *identity = node_identity_of(&member);
             return true;
         }

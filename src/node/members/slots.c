@@ -135,6 +135,7 @@ static struct data_summary summarize_data(const char *data, size_t size) {
     if (labels.name[0] == '\0') {
         return (struct data_summary){0};
     }
+    const struct selkie_reader store = tags_read_section(data, size, SECTION_KV);
     return (struct data_summary){.data_size = (uint16_t)size,
                                  .name = (uint16_t)(labels.name - data),
                                  .tags = (uint16_t)(labels.tags - data),
@@ -142,7 +143,9 @@ static struct data_summary summarize_data(const char *data, size_t size) {
                                  .is_voter = tags_read_candidacy(data, size).can_lead ||
                                              tags_read_section(data, size, SECTION_ELECTIONS).left > 0,
                                  .accepts_messages = tags_accept_messages(data, size),
-                                 .has_availability = tags_read_section(data, size, SECTION_AVAILABILITY).left > 0};
+                                 .has_availability = tags_read_section(data, size, SECTION_AVAILABILITY).left > 0,
+                                 .has_store = store.left > 0,
+                                 .store_flags = store.left > 0 ? store.next[0] : 0};
 }
 
 void summary_notify(const selkie_node *node, const struct selkie_notification *notification) {

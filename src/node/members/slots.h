@@ -53,6 +53,8 @@ struct data_summary {
     bool is_voter;       /* it can lead, or has a section for named elections */
     bool accepts_messages;
     bool has_availability; /* the section SECTION_AVAILABILITY */
+    bool has_store;        /* the section SECTION_KV */
+    uint8_t store_flags;   /* its first byte */
 };
 
 /* Follows the engine's data of the member. */
