@@ -4,6 +4,7 @@
 #include "agent/base/systemd.h"
 #include "agent/maintenance.h"
 #include "agent/own_files.h"
+#include "agent/own_member.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
 #include "agent/services/states.h"
@@ -98,8 +99,19 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
 
 /* ---- Startup ---- */
 
+/* No other machine can reach such an agent. One on another address may be the seed of a cluster that has the store. */
+static bool is_standalone(const struct agent *agent) {
+    const struct selkie_inet address = own_member(agent->member.node).address;
+    const bool has_seeds = agent->options.seeds[0] != '\0' || agent->options.seed_commands.texts[0] != '\0';
+    return !has_seeds && selkie_inet_is_loopback(&address);
+}
+
 static bool start_joining(struct agent *agent, struct error *error) {
     selkie_node *node = agent->member.node;
+    if (is_standalone(agent)) {
+        selkie_node_kv_expect_no_cluster(node);
+    }
+
     /* Without seeds, a node is joining only if its snapshot has members. */
     agent->remembers_members =
         selkie_node_join(node, "") == 0 && selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING;

@@ -313,6 +313,12 @@ void selkie_node_kv_set_aside(selkie_node *node, bool is_aside) {
     }
 }
 
+void selkie_node_kv_expect_no_cluster(selkie_node *node) {
+    if (node->kv != NULL) {
+        kv_synced_expect_no_cluster(read_host_clock(node));
+    }
+}
+
 void selkie_node_kv_drain(selkie_node *node, void (*write)(void *ctx, const struct selkie_kv_write *write), void *ctx) {
     if (node->kv != NULL) {
         kv_file_drain(read_host_clock(node), write, ctx);

@@ -88,6 +88,9 @@ bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, str
 static bool kv_block_is_short(struct selkie_reader in, uint64_t salt, uint32_t number) {
     struct kv_block block;
     uint64_t checksum;
+    while (in.left > 0 && in.next[in.left - 1] == 0) { /* a power cut can leave the new size without the new bytes */
+        in.left--;
+    }
     if (in.left < KV_BLOCK_HEADER_SIZE) {
         return true;
     }

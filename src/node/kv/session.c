@@ -95,11 +95,8 @@ static void receive_update(selkie_node *node, struct kv_link *link, struct kv_up
         refuse_for_lack_of_space(node, link, &update);
     } else if (error == SELKIE_NODE_E_NO_MEMORY) {
         note_lack_of_memory(node, link);
-    } else if (node->stats.kv_writes_received != applied_before) {
-        link->session.has_changed_store = true;
-        if (kv_link_is_temporary(node, link)) {
-            kv_repair_doubt_parent(node);
-        }
+    } else if (node->stats.kv_writes_received != applied_before && kv_link_is_temporary(node, link)) {
+        kv_repair_doubt_parent(node);
     }
 }
 
@@ -140,8 +137,6 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
         receive_mark(node, link, &record->mark);
         return true;
     case KV_SYNCED:
-        link->session.is_peer_incomplete = record->is_incomplete; /* P39.18 */
-        return true;
     case KV_CHECKED:
         return true;
     default:
@@ -226,7 +221,7 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
     const bool is_opening = link->session.state == KV_LINK_OPENING;
     if (head->first_type == KV_CLOSE) {
         if (is_opening) {
-            kv_topology_avoid(node, link);
+            kv_topology_note_failure(node, link);
         }
         kv_link_free(node, link);
         return NULL;
@@ -253,9 +248,16 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
     link->session.received_count++;
     link->session.received_hash = hash_frame(link, bytes, size);
     link->session.heard_at = node->now;
+
+    /* P39.19: a member whose comparisons never finish also sends its new writes, but those rarely fill a frame. */
+    const bool is_catch_up = size >= KV_FRAME_FULL && !kv_link_has_received(link, KV_CHECKED);
+    const uint64_t revision = node->kv->revision;
     if (!receive_link_records(node, link, in)) {
         problem_report(node, PROBLEM_BAD_PACKET, sender, "a record of the key-value store");
         kv_link_break(node, link, KV_INVALID_RETRY_US); /* P39.1 */
+    }
+    if (is_catch_up && node->kv->revision != revision) {
+        node->kv->sync.progress_at = node->now;
     }
     kv_wake(node);
 }
@@ -266,15 +268,14 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
 #define KV_OPENING_TIMEOUT_US SELKIE_S(2)
 #define KV_STUCK_US SELKIE_S(2)
 #define KV_REFUSAL_RETRY_US SELKIE_S(2)
-#define KV_SILENCE_US SELKIE_S(5)
+#define KV_KEEPALIVE_US SELKIE_S(10)
 
-enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4 };
+enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4, KV_RESTARTS_MAX = 4 };
 
-static void write_once(struct kv_link *link, struct selkie_writer *out, struct kv_record record) {
-    if (!kv_link_has_sent(link, record.type)) {
-        kv_record_write(out, &record, 0);
-        link->session.sent_types |= kv_type_bit(record.type);
-    }
+/* Writes a record that has no fields. */
+static void write_signal(struct kv_link *link, struct selkie_writer *out, enum kv_record_type type) {
+    kv_record_write(out, &(struct kv_record){.type = type}, 0);
+    link->session.sent_types |= kv_type_bit(type);
 }
 
 /* P39.11: a stalled member lacks entries, so nobody may become synced from it. */
@@ -286,13 +287,25 @@ static void write_opening(const selkie_node *node, const struct kv_link *link, s
     const struct kv *kv = node->kv;
     struct kv_record record = {.type = link->session.state == KV_LINK_OPENING ? KV_OPEN : KV_ACCEPT,
                                .opening = link->session.own};
-    record.opening.is_child = link == kv->links.parent;
+    record.opening.is_child = kv_link_is_uplink(node, link);
     record.opening.is_synced = may_send_synced(node);
-    record.opening.was_synced = kv->file.has_matched && !kv_is_incomplete(node) && !kv->stall.is_stalled;
-    record.opening.is_partial = kv_is_partial(node) && !kv_is_synced(node) && !kv->file.has_matched;
-    record.opening.horizon = kv_is_incomplete(node) ? 0 : kv_tombstones_proven_horizon(node);
-    record.opening.claimed_horizon = kv_is_incomplete(node) ? 0 : kv->tombstones.claimed_horizon;
+    record.opening.was_synced = kv->file.has_matched && !kv->stall.is_stalled;
+    record.opening.horizon = kv_tombstones_proven_horizon(node);
+    record.opening.claimed_horizon = kv->tombstones.claimed_horizon;
     kv_record_write(out, &record, 0);
+}
+
+static uint64_t last_progress_time(const struct kv_session *session) {
+    return max_u64(session->heard_at, session->handled_at);
+}
+
+/* P39.13: an idle link looks the same as one whose path is broken, or whose other end is gone. The parent waits longer
+ * than the child, so that usually only one of them sends. */
+static uint64_t keepalive_time(const selkie_node *node, const struct kv_link *link) {
+    if (link->session.pending_count > 0 || kv_link_is_temporary(node, link)) {
+        return NEVER;
+    }
+    return last_progress_time(&link->session) + KV_KEEPALIVE_US + (link->is_child ? KV_STUCK_US : 0);
 }
 
 /* Returns false if the frame ends before the link has sent all that it can. */
@@ -313,13 +326,14 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
     }
 
     /* Nothing is due, and all Lists are answered. So from here on, the neighbour has all that we have. */
-    write_once(link, out, (struct kv_record){.type = KV_CHECKED});
+    if (!kv_link_has_sent(link, KV_CHECKED) || node->now >= keepalive_time(node, link)) {
+        write_signal(link, out, KV_CHECKED);
+    }
     if (may_send_synced(node) && !kv_link_has_sent(link, KV_SYNCED)) {
-        const bool needs_horizons = !session->peer.is_synced && !kv_is_incomplete(node);
-        if (needs_horizons && !kv_prefix_horizons_write(node, out)) {
+        if (!session->peer.is_synced && !kv_prefix_horizons_write(node, out)) {
             return false;
         }
-        write_once(link, out, (struct kv_record){.type = KV_SYNCED, .is_incomplete = kv_is_incomplete(node)});
+        write_signal(link, out, KV_SYNCED);
     }
     return kv_marks_write(node, kv_link_bit(link), out);
 }
@@ -387,7 +401,7 @@ static uint64_t sending_time(const selkie_node *node, const struct kv_link *link
     }
     const bool is_synced_due = may_send_synced(node) && !kv_link_has_sent(link, KV_SYNCED);
     const bool is_mark_due = (node->kv->marks.due & kv_link_bit(link)) != 0;
-    return is_synced_due || is_mark_due ? 0 : NEVER;
+    return is_synced_due || is_mark_due ? 0 : keepalive_time(node, link);
 }
 
 /* ---- Progress ---- */
@@ -415,19 +429,34 @@ static void set_checkpoint(const selkie_node *node, struct kv_link *link) {
     }
 }
 
-/* A child that is merely slow keeps its link: it costs us little, and it is up to the child to find another parent. */
+/* P39.13: every link has a deadline. */
 static uint64_t silence_deadline(const struct kv_link *link) {
     const struct kv_session *session = &link->session;
-    const uint64_t progress_at = max_u64(session->heard_at, session->handled_at);
     if (session->state == KV_LINK_OPENING) {
-        return progress_at + KV_OPENING_TIMEOUT_US;
-    }
-    if (!kv_link_has_received(link, KV_CHECKED)) {
-        return progress_at + KV_SILENCE_US;
+        return last_progress_time(session) + KV_OPENING_TIMEOUT_US;
     }
 
     /* Each direction has its own channel, so frames that arrive do not show that ours get through. */
-    return !link->is_child && session->pending_count > 0 ? session->handled_at + KV_SILENCE_US : NEVER;
+    if (session->pending_count > 0) {
+        return session->handled_at + KV_SILENCE_US;
+    }
+    if (!kv_link_has_received(link, KV_CHECKED)) {
+        return last_progress_time(session) + KV_SILENCE_US;
+    }
+    return last_progress_time(session) + KV_KEEPALIVE_US + KV_SILENCE_US;
+}
+
+/* One unanswered opening is no reason for a warning: it can precede the detection of a crash. */
+static void time_out_link(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
+    const bool is_opening = link->session.state == KV_LINK_OPENING;
+    if (member->state == SELKIE_ALIVE && (!is_opening || kv_topology_has_failed(node, &link->peer))) {
+        problem_report(node, PROBLEM_KV_LINK, &link->peer,
+                       is_opening
+                           ? "it is alive, but does not answer; check firewalls and routes in both directions"
+                           : "check that it is not overloaded, and that large datagrams pass in both directions");
+    }
+    kv_topology_note_failure(node, link);
+    kv_link_close(node, link);
 }
 
 /* A channel can be stuck for good, as after a restore from a VM snapshot, and then holds up marks and their echoes. So
@@ -474,6 +503,10 @@ static void run_link(selkie_node *node, struct kv_link *link) {
         kv_link_close(node, link);
         return;
     }
+    if (link->restarts >= KV_RESTARTS_MAX) { /* the neighbour answers, but keeps dropping what we send */
+        link->restarts = 0;
+        kv_topology_note_failure(node, link);
+    }
     if (!reopen_if_due(node, link) || link->session.state == KV_LINK_BROKEN) {
         return;
     }
@@ -495,8 +528,7 @@ static void run_link(selkie_node *node, struct kv_link *link) {
     if (is_link_finished(node, link)) {
         kv_link_close(node, link);
     } else if (kv_has_come(node, silence_deadline(link))) {
-        kv_topology_avoid(node, link);
-        kv_link_close(node, link);
+        time_out_link(node, link, &member);
     } else if (holds_up_marks(node, link) || must_retry_refusal(node, link)) {
         kv_link_break(node, link, 0);
     }

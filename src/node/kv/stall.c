@@ -24,7 +24,6 @@ void kv_stall_refuse(selkie_node *node, struct kv_link *link, const struct kv_up
         *stall = (struct kv_stall){.is_stalled = true, .refused_at = node->now};
         kv_topology_review_soon(node);
     }
-    stall->refused_from = link->peer;
     stall->refused_bytes += update->key_size + update->value_size;
     link->session.is_stalled = true; /* the link stays open, because deletes can make space */
 }
@@ -45,25 +44,9 @@ static void retry_when_due(selkie_node *node) {
     stall->has_seen_delete = false;
 }
 
-/* Returns true if a neighbour would have sent us again what we have refused, if that still existed. */
-static bool has_caught_up(const selkie_node *node) {
-    const struct kv_links *links = &node->kv->links;
-    for (unsigned i = 0; i < links->count; i++) {
-        const struct kv_link *link = links->all[i];
-        if (link->session.peer.was_synced || node_same_identity(&link->peer, &node->kv->stall.refused_from)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void end_stall_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
     if (kv_has_come(node, stall->refused_at + KV_STALL_RETRY_US + KV_STALL_MARGIN_US)) {
-        if (!has_caught_up(node) && !kv_is_partial(node)) { /* P39.18 */
-            kv_synced_note_partial(node, "it has refused entries of a member that is gone", &stall->refused_from,
-                                   false);
-        }
         *stall = (struct kv_stall){0};
         kv_topology_review_soon(node);
         kv_log(node, SELKIE_LOG_INFO, "the key-value store no longer refuses the writes of other members");

@@ -8,7 +8,6 @@
 
 struct kv_stall {
     bool is_stalled;
-    struct selkie_inet refused_from; /* the sender of the last update that we refused */
 
     /* Since the last retry. */
     uint64_t refused_at; /* the first update */

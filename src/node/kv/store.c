@@ -10,7 +10,9 @@
 enum {
     KV_PEER_STALLED = 1,
     KV_PEER_FILE_ASIDE = 2,
-    KV_PEER_INCOMPLETE = 4
+    KV_PEER_SYNCED = 8, /* version 0.4 sets 4, which we ignore */
+    KV_PEER_CATCHING_UP = 16,
+    KV_PEER_ORPHANS = 32
 }; /* the flags in the section's first byte */
 
 bool kv_is_announced(const selkie_node *node) {
@@ -30,7 +32,9 @@ static struct kv_peer describe_peer(bool has_store, uint8_t flags) {
     return (struct kv_peer){.kind = has_store ? KV_PEER_WITH_STORE : KV_PEER_WITHOUT_STORE,
                             .is_stalled = (flags & KV_PEER_STALLED) != 0,
                             .is_file_aside = (flags & KV_PEER_FILE_ASIDE) != 0,
-                            .is_incomplete = (flags & KV_PEER_INCOMPLETE) != 0};
+                            .is_synced = (flags & KV_PEER_SYNCED) != 0,
+                            .is_catching_up = (flags & KV_PEER_CATCHING_UP) != 0,
+                            .has_orphans = (flags & KV_PEER_ORPHANS) != 0};
 }
 
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
@@ -54,16 +58,30 @@ struct kv_peer kv_peer_of_member(const selkie_node *node, const struct selkie_me
     return describe_peer(summary->has_store, summary->store_flags);
 }
 
+/* Version 0.4 does not say. It waits for older members, so we must not wait for a younger one. */
+bool kv_peer_is_source(const selkie_node *node, const struct selkie_member *member) {
+    const struct kv_peer peer = kv_peer_of_member(node, member);
+    if (peer.kind != KV_PEER_WITH_STORE || peer.is_stalled || peer.is_file_aside || peer.is_catching_up) {
+        return false;
+    }
+    return peer.is_synced || kv_compare_ages(member->identity, node_self(node)) < 0;
+}
+
 static uint8_t peer_flags(const struct kv_peer *peer) {
-    unsigned flags = peer->is_stalled ? KV_PEER_STALLED : 0;
+    unsigned flags = peer->is_synced ? KV_PEER_SYNCED : KV_PEER_CATCHING_UP;
+    flags |= peer->is_stalled ? KV_PEER_STALLED : 0;
     flags |= peer->is_file_aside ? KV_PEER_FILE_ASIDE : 0;
-    flags |= peer->is_incomplete ? KV_PEER_INCOMPLETE : 0;
+    flags |= peer->has_orphans ? KV_PEER_ORPHANS : 0;
     return (uint8_t)flags;
 }
 
 int kv_peers_announce(selkie_node *node) {
     struct kv *kv = node->kv;
-    const struct kv_peer own = {KV_PEER_WITH_STORE, kv->stall.is_stalled, kv->file.is_aside, kv_is_incomplete(node)};
+    const struct kv_peer own = {.kind = KV_PEER_WITH_STORE,
+                                .is_stalled = kv->stall.is_stalled,
+                                .is_file_aside = kv->file.is_aside,
+                                .has_orphans = !kv_is_empty(node) && kv_signers_total(node).orphans > 0,
+                                .is_synced = kv_is_synced(node)};
     const uint8_t flags = peer_flags(&own);
     if (kv->announced.kind == own.kind && peer_flags(&kv->announced) == flags) {
         return 0;
@@ -89,11 +107,9 @@ bool kv_next_active(const selkie_node *node, struct selkie_cursor *cursor, struc
     return false;
 }
 
-bool kv_next_alive(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_inet *identity) {
-    struct selkie_member member;
-    while (selkie_next(node->engine, cursor, &member)) {
-        if (member.state == SELKIE_ALIVE && kv_peer_of_member(node, &member).kind == KV_PEER_WITH_STORE) {
-            *identity = node_identity_of(&member);
+bool kv_next_alive(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_member *member) {
+    while (selkie_next(node->engine, cursor, member)) {
+        if (member->state == SELKIE_ALIVE && kv_peer_of_member(node, member).kind == KV_PEER_WITH_STORE) {
             return true;
         }
     }

@@ -13,9 +13,6 @@ extern struct scripted {
     uint64_t sent_count; /* of its frames */
 
     /* What the neighbour has sent, since the start or scripted_forget. */
-    unsigned frames;
-    unsigned char frame[64]; /* the start of the last frame */
-    size_t frame_size;
     unsigned records[KV_RECORD_TYPES];
     unsigned hashes[KV_RECORD_TYPES];
     char order[64];            /* the first types, without repetitions, as letters: see scripted.c */

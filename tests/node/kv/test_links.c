@@ -59,7 +59,7 @@ static void a_member_without_the_store_gets_nothing(void **state) {
 }
 
 /* Rules: P39.13 */
-static void a_member_whose_parent_is_silent_or_full_takes_another(void **state) {
+static void a_member_whose_parent_is_silent_or_full_bypasses_it(void **state) {
     (void)state;
     stores_init(4, LIMIT);
     stores_start(0, 0);
@@ -70,7 +70,7 @@ static void a_member_whose_parent_is_silent_or_full_takes_another(void **state) 
     }
     stores_cut(0, 2);
     stores_run(SELKIE_MS(2300));
-    assert_int_equal(stores_parent(2), 1);
+    assert_non_null(stores_link(2, 1));
     stores_cut(0, 0);
     stores_run(SELKIE_S(3));
     static const unsigned char open_frame[15] = {0, KV_OPEN, 1};
@@ -82,13 +82,13 @@ static void a_member_whose_parent_is_silent_or_full_takes_another(void **state) 
     assert_int_equal(stores_status(0).links, 36);
     stores_start(3, 0);
     stores_run(SELKIE_MS(1000));
-    assert_true(stores_parent(3) > 0 && stores_status(3).is_synced);
-    stores_run(SELKIE_S(2));
-    assert_int_equal(stores_status(0).links, 1);
+    assert_true(stores_status(3).is_synced);
+    stores_run(SELKIE_S(3));
+    assert_int_equal(stores_status(0).links, 3);
 }
 
 /* Rules: P39.13 */
-static void a_member_leaves_a_parent_that_accepts_and_then_is_silent(void **state) {
+static void a_member_bypasses_a_parent_that_accepts_and_then_is_silent(void **state) {
     (void)state;
     stores_init(3, LIMIT);
     stores_start(0, 0);
@@ -98,9 +98,9 @@ static void a_member_leaves_a_parent_that_accepts_and_then_is_silent(void **stat
     assert_true(scripted.opening.is_child);
     scripted_send_record((struct kv_record){.type = KV_ACCEPT}, NULL, 0);
     stores_run(SELKIE_MS(4900));
-    assert_int_equal(stores_parent(1), 2);
+    assert_null(stores_node(1)->kv->links.bypass);
     stores_run(SELKIE_MS(300));
-    assert_int_equal(stores_parent(1), 0);
+    assert_non_null(stores_node(1)->kv->links.bypass);
 }
 
 static bool is_no_segment_of_member_1(struct network *network, struct datagram *datagram) {
@@ -370,19 +370,16 @@ static void a_replaced_value_is_never_missing_while_a_member_catches_up(void **s
 /* ---- Repairs ---- */
 
 /* Rules: P39.17 */
-static void digests_repair_a_path_that_fails_while_both_members_are_alive(void **state) {
+static void digests_repair_what_the_tree_has_not_brought(void **state) {
     (void)state;
     stores_form(4, LIMIT);
     stores_run(SELKIE_S(20));
     assert_int_equal(stores_stats(0).kv_repairs + stores_stats(3).kv_repairs, 0);
-    stores_cut(0, 3);
-    stores_set(1, "a", "1");
-    stores_until_equal(SELKIE_S(30));
+    const struct kv_update update = {"a", "1", 1, 1, .time = 5, .tag = 1};
+    assert_non_null(kv_entries_put(stores_node(3), NULL, &update, 0)); /* it is due on no link */
+    stores_until_equal(SELKIE_S(7));
     stores_run(SELKIE_S(3));
-    assert_true(stores_parent(3) > 0);
     assert_int_equal(stores_status(3).links, 1);
-    stores_set(1, "a", "2");
-    stores_until_equal(SELKIE_MS(50));
 }
 
 /* Rules: P39.17 */
@@ -400,8 +397,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(members_form_a_tree_that_survives_its_root),
         STORES_TEST(a_member_without_the_store_gets_nothing),
-        STORES_TEST(a_member_whose_parent_is_silent_or_full_takes_another),
-        STORES_TEST(a_member_leaves_a_parent_that_accepts_and_then_is_silent),
+        STORES_TEST(a_member_whose_parent_is_silent_or_full_bypasses_it),
+        STORES_TEST(a_member_bypasses_a_parent_that_accepts_and_then_is_silent),
         STORES_TEST(a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing),
         STORES_TEST(a_write_is_sent_at_once_and_later_writes_share_frames),
         STORES_TEST(news_goes_to_the_other_links_and_an_outdated_update_is_answered),
@@ -417,7 +414,7 @@ int main(void) {
         STORES_TEST(a_member_that_returns_gets_only_what_it_has_missed),
         STORES_TEST(lists_of_large_buckets_are_split_without_a_gap),
         STORES_TEST(a_replaced_value_is_never_missing_while_a_member_catches_up),
-        STORES_TEST(digests_repair_a_path_that_fails_while_both_members_are_alive),
+        STORES_TEST(digests_repair_what_the_tree_has_not_brought),
         STORES_TEST(members_that_differ_only_in_tombstones_do_not_repair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@ static void start_newcomer(unsigned member) {
     stores_crash(member);
     stores_put_file(member, NULL, 0);
     certified_start(member, 0);
-    STORES_UNTIL(selkie_node_kv_is_synced(stores_node(member)), SELKIE_S(60));
+    STORES_UNTIL(stores_status(member).is_synced || stores_status(member).waits_for_orphans, SELKIE_S(60));
 }
 
 /* Rules: P43.8, P43.9 */

@@ -123,9 +123,6 @@ static void an_empty_store_waits_for_its_seeds(void **state) {
     assert_int_equal(selkie_node_kv_set(stores_node(1), &reserved), 0);
     stores_run(SELKIE_S(30));
     assert_true(!stores_status(1).is_synced && stores_status(1).are_seeds_silent);
-    start_with_seeds(2, "10.0.0.2");
-    stores_run(SELKIE_S(30));
-    assert_false(stores_status(1).is_synced || stores_status(2).is_synced);
     stores.network.delay_us = SELKIE_MS(50);
     stores_start(0, 0); /* the youngest, so the oldest has to wait for its link */
     for (unsigned step = 0; !stores_status(1).is_synced; step++) {
@@ -180,28 +177,19 @@ static void the_oldest_is_not_synced_if_an_older_member_has_just_appeared(void *
 }
 
 /* Rules: P39.19 */
-static void a_member_waits_while_an_older_member_is_suspect(void **state) {
+static void a_node_that_expects_no_cluster_is_synced_at_once_unless_it_remembers_one(void **state) {
     (void)state;
-    stores_init(3, LIMIT);
-    stores_start(0, 0);
-    stores_start(1, 0);
-    stores_start(2, 0);
-    stores_until_equal(SELKIE_S(5));
-    stores_run(SELKIE_S(16));
-    stores_crash(0);
-    struct kv *kv = stores_node(2)->kv;
-    STORES_UNTIL(kv->topology.older_suspect_count == 1 && stores_parent(2) == 1, SELKIE_S(5));
-    stores_run(SELKIE_MS(200));
-
-    /* As if it had waited for long beside a file that is aside, and its parent were not synced either. */
-    kv->sync.state = KV_CATCHING_UP;
-    kv->links.parent->session.received_types &= ~kv_type_bit(KV_SYNCED);
-    kv->file.is_aside = true;
-    kv_wake(stores_node(2));
-    stores_set(2, "a", "1");
-    stores_run(SELKIE_MS(500));
-    assert_false(stores_status(2).is_synced);
-    STORES_UNTIL(stores_status(2).is_synced, SELKIE_S(30));
+    stores_init(2, LIMIT);
+    for (unsigned remembers = 0; remembers <= 1; remembers++) {
+        stores_start(0, 0);
+        selkie_node_kv_expect_no_cluster(stores_node(0));
+        selkie_node_wake(stores_node(0));
+        assert_int_equal(stores_status(0).is_synced, !remembers);
+        stores_start(1, 0);
+        stores_run(SELKIE_S(11)); /* for the snapshot */
+        stores_crash(0);
+        stores_crash(1);
+    }
 }
 
 /* Rules: P39.19 */
@@ -349,7 +337,7 @@ static void a_machine_that_missed_a_key_rotation_catches_up_even_if_it_is_the_ol
         start_with_mismatch(0, keeps_file);
         stores_run(SELKIE_S(30));
         stores_start(1, 0);
-        stores_run(SELKIE_S(14));
+        stores_run(SELKIE_S(9));
         assert_false(stores_status(0).is_synced);
         assert_int_equal(stores_status(1).file_aside_members, 1);
         stores_until_equal(SELKIE_S(3));
@@ -370,19 +358,20 @@ static void replace_key_offline(bool keeps_file) {
     for (unsigned i = 1; i < 3; i++) {
         start_with_mismatch(i, keeps_file);
     }
-    stores_set(0, "b", "2");
+    const struct selkie_kv_entry job = {.struct_size = sizeof job, .key = "selkie/job", .may_be_reserved = true};
+    assert_int_equal(selkie_node_kv_set(stores_node(0), &job), 0);
     for (unsigned run = 0; run < 2; run++) {
         stores_run(SELKIE_S(40));
-        stores_expect_everywhere("b=2");
+        stores_expect_everywhere("selkie/job=");
         for (unsigned i = 0; i < 3; i++) {
-            assert_false(stores_status(i).is_synced);
+            assert_int_equal(stores_status(i).is_synced, i == 0);
             stores_restart(i, 0);
         }
     }
 }
 
 /* Rules: P39.19, P39.23 */
-static void a_cluster_whose_key_was_replaced_offline_waits_for_a_merge(void **state) {
+static void after_an_offline_change_of_the_key_only_members_with_files_wait_for_a_merge(void **state) {
     (void)state;
     for (unsigned keeps_file = 0; keeps_file <= 1; keeps_file++) {
         enum selkie_kv_file loaded;
@@ -395,7 +384,7 @@ static void a_cluster_whose_key_was_replaced_offline_waits_for_a_merge(void **st
         assert_int_equal(selkie_node_kv_merge(stores_node(2), aside.bytes, aside.size, true, &loaded), 0);
         assert_true(loaded == SELKIE_KV_FILE_INTACT && !stores_status(2).is_file_aside);
         stores_until_equal(SELKIE_S(20));
-        stores_expect_everywhere("a=1 b=2");
+        stores_expect_everywhere("a=1 selkie/job=");
         free(aside.bytes);
     }
 }
@@ -453,7 +442,7 @@ static void the_host_can_end_the_state_of_a_file_that_it_has_discarded(void **st
     replace_key_offline(true);
     selkie_node_kv_set_aside(stores_node(1), false);
     stores_run(SELKIE_S(20));
-    assert_false(stores_status(0).is_synced);
+    assert_true(stores_status(1).is_synced && !stores_status(2).is_synced);
     selkie_node_kv_set_aside(stores_node(2), false);
     stores_until_equal(SELKIE_S(5));
 }
@@ -490,9 +479,9 @@ static void a_file_has_matched_only_if_it_is_whole_and_its_member_was_synced(voi
         stores_run(SELKIE_MS(100));
         stores.hosts[0].file.bytes[stores.hosts[0].file.size - 1] ^= kind == DAMAGED;
         stores_restart(0, 0);
-        stores_start(1, 0);
+        stores_start(1, -DAY_S);
         selkie_node_kv_set_aside(stores_node(1), true);
-        stores_run(SELKIE_S(20));
+        stores_run(SELKIE_S(12));
         assert_int_equal(stores_status(0).is_synced, kind == MATCHED);
     }
 }
@@ -509,14 +498,14 @@ int main(void) {
         STORES_TEST(an_empty_store_waits_for_its_seeds),
         STORES_TEST(silent_seeds_hold_up_only_an_empty_store),
         STORES_TEST(the_oldest_is_not_synced_if_an_older_member_has_just_appeared),
-        STORES_TEST(a_member_waits_while_an_older_member_is_suspect),
+        STORES_TEST(a_node_that_expects_no_cluster_is_synced_at_once_unless_it_remembers_one),
         STORES_TEST(the_members_of_the_snapshot_are_seeds_unless_the_file_matched),
         STORES_TEST(a_file_matches_if_its_member_could_have_talked_to_us),
         STORES_TEST(the_file_follows_a_key_rotation_with_or_without_a_restart),
         STORES_TEST(the_empty_file_of_another_cluster_is_replaced),
         STORES_TEST(a_staging_machine_cannot_overwrite_production),
         STORES_TEST(a_machine_that_missed_a_key_rotation_catches_up_even_if_it_is_the_oldest),
-        STORES_TEST(a_cluster_whose_key_was_replaced_offline_waits_for_a_merge),
+        STORES_TEST(after_an_offline_change_of_the_key_only_members_with_files_wait_for_a_merge),
         STORES_TEST(a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor),
         STORES_TEST(a_file_stays_aside_until_the_only_synced_member_is_no_longer_stalled),
         STORES_TEST(the_host_can_end_the_state_of_a_file_that_it_has_discarded),

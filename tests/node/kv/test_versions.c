@@ -41,9 +41,9 @@ static void records_have_the_documented_format(void **state) {
     (void)state;
     EXPECT_FORMAT("\x03", 0, .type = KV_CLOSE);
     EXPECT_FORMAT("\x12\x01\x04\x80\x08\x05\x06" TAG, 0, KV_OPEN,
-                  .opening = {true, false, false, false, 4, 1024, 5, 6, TAG_NUMBER, 0, 0});
-    EXPECT_FORMAT("\x13\x0e\x04\x01\x02\x03" TAG, 0, KV_ACCEPT,
-                  .opening = {false, true, true, true, 4, 1, 2, 3, TAG_NUMBER, 0, 0});
+                  .opening = {true, false, false, 4, 1024, 5, 6, TAG_NUMBER, 0, 0});
+    EXPECT_FORMAT("\x13\x06\x04\x01\x02\x03" TAG, 0, KV_ACCEPT,
+                  .opening = {false, true, true, 4, 1, 2, 3, TAG_NUMBER, 0, 0});
     EXPECT_FORMAT("\x14\x04\xac\x02" TAG "\x03\x01\x02kon", 0, KV_UPDATE,
                   .update = {"k", "on", 1, 2, 300, TAG_NUMBER, .ttl_us = 2001, .is_estimated = true});
     EXPECT_FORMAT("\x14\x03\x01" TAG "\x01\x01\0k", 0, KV_UPDATE,
@@ -53,7 +53,6 @@ static void records_have_the_documented_format(void **state) {
     EXPECT_FORMAT("\x17", 0, .type = KV_LISTS_END);
     EXPECT_FORMAT("\x18", 0, .type = KV_CHECKED);
     EXPECT_FORMAT("\x19\0", 0, .type = KV_SYNCED);
-    EXPECT_FORMAT("\x19\x01", 0, KV_SYNCED, .is_incomplete = true);
     EXPECT_FORMAT("\x1a" IDENTITY TAG "\x09\0\0\0\0\0\0\0", 0, KV_MARK,
                   .mark = {network_address("10.0.0.1:7946"), TAG_NUMBER, 9, {0}});
     EXPECT_FORMAT("\x1e" IDENTITY TAG "\x09\0\0\0\0\0\0\0\x07\x03\x02k/", 0, KV_SCOPED_MARK,

@@ -1,0 +1,263 @@
+/* One member or one path stays broken, and the others go on. */
+#include "node/kv/certified.h"
+#include "node/kv/scripted.h"
+
+enum { LARGE_DATAGRAM = 1100, LARGE_VALUE = 2000 };
+enum direction { INBOUND, OUTBOUND, DIRECTIONS };
+
+static struct {
+    unsigned member;
+    enum direction direction;
+} sick;
+
+static bool passes_small_mtu(struct network *network, struct datagram *datagram) {
+    const struct selkie_inet *end = sick.direction == INBOUND ? &datagram->to : &datagram->from;
+    return datagram->size < LARGE_DATAGRAM || !selkie_inet_same_address(end, &network->members[sick.member].address);
+}
+
+static void drop_large_datagrams(unsigned member, enum direction direction) {
+    sick.member = member;
+    sick.direction = direction;
+    stores.network.on_datagram = passes_small_mtu;
+}
+
+/* All are off, and the file of member 0 lacks the only entry. */
+static void stop_with_one_old_file(unsigned count) {
+    stores_form(count, LIMIT);
+    stores_crash(0);
+    stores_fill(1, 0, 1, LARGE_VALUE);
+    stores_until_equal(SELKIE_S(20));
+    stores_run(SELKIE_S(1));
+    for (unsigned i = 1; i < count; i++) {
+        stores_crash(i);
+    }
+}
+
+/* Small writes on one member, so that digests differ anyway, and repair little. */
+static void run_busy(unsigned writer, unsigned seconds) {
+    for (unsigned i = 0; i < 2 * seconds; i++) {
+        stores_set(writer, "beat", stores_key(i));
+        stores_run(SELKIE_MS(500));
+    }
+}
+
+/* ---- Becoming synced ---- */
+
+/* Rules: P39.19 */
+static void members_with_files_go_on_after_10_s_and_the_sick_oldest_waits(void **state) {
+    (void)state;
+    for (unsigned has_file = 0; has_file <= 1; has_file++) {
+        stop_with_one_old_file(3);
+        stores.hosts[0].file.size *= has_file;
+        drop_large_datagrams(0, INBOUND);
+        for (unsigned i = 0; i < 3; i++) {
+            stores_start(i, 0);
+        }
+        run_busy(0, 9);
+        assert_false(stores_status(1).is_synced || stores_status(2).is_synced);
+        run_busy(0, 2);
+        assert_true(stores_status(1).is_synced && stores_status(2).is_synced);
+        stores_run(SELKIE_S(200));
+        assert_false(stores_status(0).is_synced);
+    }
+}
+
+/* Rules: P39.19 */
+static void members_with_files_do_not_wait_for_a_sick_source(void **state) {
+    (void)state;
+    stop_with_one_old_file(3);
+    drop_large_datagrams(0, OUTBOUND);
+    stores_start(0, 0);
+    stores_fill(0, 1, 1, LARGE_VALUE);
+    STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(16));
+    stores_start(1, 0);
+    stores_start(2, 0);
+    STORES_UNTIL(stores_status(1).is_synced && stores_status(2).is_synced, SELKIE_S(11));
+}
+
+/* Rules: P39.19 */
+static void a_member_that_comes_and_goes_does_not_restart_the_timeout(void **state) {
+    (void)state;
+    stores_start_all(2, LIMIT);
+    for (unsigned i = 0; i < 5; i++) {
+        stores_run(SELKIE_S(1));
+        assert_int_equal(selkie_node_leave(stores_node(1), SELKIE_MS(100)), 0);
+        stores_run(SELKIE_S(3));
+        stores_restart(1, 0);
+    }
+    assert_true(stores_status(0).is_synced);
+}
+
+/* Rules: P39.19 */
+static void a_long_catch_up_from_a_member_that_is_not_synced_is_progress(void **state) {
+    (void)state;
+    static char value[SELKIE_KV_VALUE_MAX + 1];
+    memset(value, 'v', SELKIE_KV_VALUE_MAX);
+    stores_init(2, LIMIT);
+    stores_start(0, 0);
+    scripted_start(1, 0, 0);
+    scripted_open((struct kv_opening){.count = 10, .sum = 1});
+    for (unsigned i = 0; i < 10; i++) {
+        scripted_send_value(stores_key(i), value, 5, 1);
+        stores_run(SELKIE_S(4));
+    }
+    stores_run(SELKIE_S(10));
+    assert_false(stores_status(0).is_synced);
+    STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(2));
+}
+
+/* Rules: P39.12, P39.19 */
+static void a_member_of_version_0_4_is_waited_for_only_if_it_is_older(void **state) {
+    (void)state;
+    for (unsigned is_older = 0; is_older <= 1; is_older++) {
+        stores_init(2, LIMIT);
+        stores_start(0, 0);
+        scripted_start(1, 0, is_older ? -DAY_S : 0);
+        stores_run(SELKIE_S(30));
+        assert_int_equal(stores_status(0).is_synced, !is_older);
+    }
+}
+
+/* Rules: P39.17, P39.23 */
+static void a_member_whose_parent_waits_links_to_a_source(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    selkie_node_kv_set_aside(stores_node(0), true);
+    stores_start(1, 0);
+    STORES_UNTIL(stores_status(1).is_synced, SELKIE_S(16));
+    stores_start(2, 0);
+    STORES_UNTIL(stores_status(2).is_synced, SELKIE_S(6));
+    assert_false(stores_status(0).is_synced);
+}
+
+/* Rules: P39.12, P39.18 */
+static void a_newcomer_waits_while_the_store_has_only_orphans(void **state) {
+    (void)state;
+    enum { MERGE, ENDORSEMENT, HOLDER_GONE, ENDINGS };
+    for (unsigned ending = 0; ending < ENDINGS; ending++) {
+        enum selkie_kv_file loaded;
+        certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
+        stores_crash(2);
+        stores_put_file(2, NULL, 0);
+        stores_set(1, "a", "1");
+        stores_run(SELKIE_S(1));
+        stores_crash(1);
+        certified_revoke(0, 1);
+        certified_start(2, 0);
+        stores_run(SELKIE_S(100));
+        assert_true(!stores_status(2).is_synced && stores_status(2).waits_for_orphans);
+        assert_true(selkie_node_kv_has_orphans_at(stores_node(2), node_self(stores_node(0))));
+        const struct stores_file *file = &stores.hosts[0].file;
+        if (ending == MERGE) {
+            assert_int_equal(selkie_node_kv_merge(stores_node(2), file->bytes, file->size, false, &loaded), 0);
+        } else if (ending == ENDORSEMENT) {
+            certified_endorse(0);
+        } else {
+            stores_crash(0);
+        }
+        STORES_UNTIL(stores_status(2).is_synced, SELKIE_S(30));
+        assert_string_equal(stores_list(2), ending == HOLDER_GONE ? "" : "a=1");
+        assert_false(stores_status(2).waits_for_orphans);
+    }
+}
+
+/* ---- Links ---- */
+
+/* Rules: P39.13 */
+static void the_children_of_a_sick_root_get_each_others_writes_and_warn(void **state) {
+    (void)state;
+    enum { COUNT = 12 };
+    for (enum direction direction = INBOUND; direction < DIRECTIONS; direction++) {
+        stores_form(COUNT, LIMIT);
+        drop_large_datagrams(0, direction);
+        for (unsigned i = 1; i < COUNT; i++) {
+            stores_fill(i, i, 1, LARGE_VALUE);
+        }
+        run_busy(1, 12);
+        for (unsigned i = 1; i < COUNT; i++) {
+            assert_int_equal(stores_status(i).entries, COUNT);
+        }
+        assert_true(stores_stats(1).kv_link_timeouts > 0 && stores_logged(1, "large datagrams") > 0);
+    }
+}
+
+/* Rules: P39.13 */
+static void a_root_that_is_short_of_memory_is_bypassed(void **state) {
+    (void)state;
+    stores_form(3, LIMIT);
+    for (unsigned i = 0; i < 6; i++) {
+        kv_link_break(stores_node(0), stores_link(0, 2), 0); /* as when it cannot store an update */
+        selkie_node_wake(stores_node(0));
+        stores_run(SELKIE_S(1));
+    }
+    assert_non_null(stores_link(2, 1));
+}
+
+/* Rules: P39.13 */
+static void a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree(void **state) {
+    (void)state;
+    static const unsigned counts[] = {3, 90};
+    for (unsigned i = 0; i < 2; i++) {
+        stores_form(counts[i], LIMIT);
+        stores_run(SELKIE_S(5));
+        stores_cut(0, 1);
+        stores_run(SELKIE_S(16)); /* the link is idle, so only a keepalive notices */
+        const struct kv_links *links = &stores_node(1)->kv->links;
+        assert_non_null(links->bypass);
+        assert_int_equal(stores_parent(links->bypass->peer.ip[15] - 1u), 0);
+        stores_set(0, "a", "1");
+        stores_set(1, "b", "2");
+        stores_until_equal(SELKIE_MS(100));
+        stores_run(SELKIE_S(10));
+        assert_int_not_equal(stores_logged(1, "check firewalls"), 0);
+
+        stores_cut(0, 0);
+        stores_run(SELKIE_S(65));
+        assert_true(links->bypass == NULL && stores_parent(1) == 0);
+    }
+}
+
+/* Rules: P39.13 */
+static void a_link_whose_other_end_is_gone_closes(void **state) {
+    (void)state;
+    for (unsigned is_cut = 0; is_cut <= 1; is_cut++) {
+        stores_form(3, LIMIT);
+        kv_link_open(stores_node(1), node_self(stores_node(2)));
+        selkie_node_wake(stores_node(1));
+        STORES_UNTIL(kv_link_has_received(stores_link(1, 2), KV_CHECKED), SELKIE_S(1));
+        stores_link(1, 2)->is_child = true; /* as after a restore from a VM snapshot */
+        kv_link_free(stores_node(2), stores_link(2, 1));
+        stores_cut(1, is_cut ? 2 : 1);
+        STORES_UNTIL(stores_link(1, 2) == NULL, SELKIE_S(18));
+    }
+}
+
+/* Rules: P39.13 */
+static void idle_links_stay_open(void **state) {
+    (void)state;
+    stores_form(3, LIMIT);
+    const uint64_t opened = stores_stats(2).kv_links_opened, sent = stores_link(0, 2)->session.sent_count;
+    stores_run(SELKIE_S(300));
+    assert_int_equal(stores_stats(2).kv_links_opened, opened);
+    assert_int_equal(stores_link(0, 2)->session.sent_count, sent);
+    assert_int_equal(stores_stats(0).kv_link_timeouts + stores_stats(2).kv_link_timeouts, 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        STORES_TEST(members_with_files_go_on_after_10_s_and_the_sick_oldest_waits),
+        STORES_TEST(members_with_files_do_not_wait_for_a_sick_source),
+        STORES_TEST(a_member_that_comes_and_goes_does_not_restart_the_timeout),
+        STORES_TEST(a_long_catch_up_from_a_member_that_is_not_synced_is_progress),
+        STORES_TEST(a_member_of_version_0_4_is_waited_for_only_if_it_is_older),
+        STORES_TEST(a_member_whose_parent_waits_links_to_a_source),
+        STORES_TEST(a_newcomer_waits_while_the_store_has_only_orphans),
+        STORES_TEST(the_children_of_a_sick_root_get_each_others_writes_and_warn),
+        STORES_TEST(a_root_that_is_short_of_memory_is_bypassed),
+        STORES_TEST(a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree),
+        STORES_TEST(a_link_whose_other_end_is_gone_closes),
+        STORES_TEST(idle_links_stay_open),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
