@@ -220,7 +220,7 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
     }
     const bool is_opening = link->session.state == KV_LINK_OPENING;
     if (head->first_type == KV_CLOSE) {
-        if (is_opening) {
+        if (is_opening || link == node->kv->links.parent) { /* a parent closes when its frames do not get through */
             kv_topology_note_failure(node, link);
         }
         kv_link_free(node, link);

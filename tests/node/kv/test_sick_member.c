@@ -178,7 +178,8 @@ static void the_children_of_a_sick_root_get_each_others_writes_and_warn(void **s
         for (unsigned i = 1; i < COUNT; i++) {
             assert_int_equal(stores_status(i).entries, COUNT);
         }
-        assert_true(stores_stats(1).kv_link_timeouts > 0 && stores_logged(1, "large datagrams") > 0);
+        const unsigned sender = direction == INBOUND ? 1 : 0;
+        assert_true(stores_stats(sender).kv_link_timeouts > 0 && stores_logged(sender, "large datagrams") > 0);
     }
 }
 
