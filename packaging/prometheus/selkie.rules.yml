@@ -17,12 +17,9 @@ groups:
             The member does not respond to probes. Restart it. If its machine is gone for good, run
             `selkie force-leave {{ $labels.address }}`.
 
-      # One agent that sees a passing instance is enough, because the others may be cut off. Agents of version 0.3 have
-      # only selkie_service_state, with their own instances.
+      # One agent that sees a passing instance is enough, because the others may be cut off.
       - alert: SelkieServiceDown
-        expr: >-
-          count by (job, service) (selkie_service_passing_instances or selkie_service_state)
-          unless count by (job, service) (selkie_service_passing_instances > 0 or selkie_service_state{state="passing"})
+        expr: max by (job, service) (selkie_service_passing_instances) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -32,11 +29,8 @@ groups:
             see why, and `selkie undrain` where an instance was left draining. If the service is gone for good, run
             `selkie deregister {{ $labels.service }}`.
 
-      # Agents of version 0.2 have only selkie_service_state.
       - alert: SelkieServiceFails
-        expr: >-
-          selkie_instance_state{state="failing"} == 1
-          or (selkie_service_state{state="failing"} == 1 unless on (job, instance, service) selkie_instance_state)
+        expr: selkie_instance_state{state="failing"} == 1
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -218,12 +212,16 @@ groups:
             after a restart, and the terms of leaders depend on the wall clocks.
 
       - alert: SelkieStoreNearlyFull
-        expr: max by (job) (selkie_kv_size_bytes / selkie_kv_limit_bytes) > 0.9
+        expr: >-
+          max by (job) (selkie_kv_size_bytes / selkie_kv_limit_bytes > 0.9
+          or selkie_kv_reserved_size_bytes / selkie_kv_limit_bytes > 0.9)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'the key-value store of {{ $labels.job }} is {{ $value | humanizePercentage }} full'
-          description: At the limit, writes that enlarge the store are refused. Delete entries, or raise kv-size on all agents.
+          description: >-
+            At the limit, writes that enlarge the store are refused. `selkie info` shows whether your entries or the
+            reserved keys of instances and jobs fill their space. Remove some, or raise kv-size on all agents.
 
       - alert: SelkieStoreNotSynced
         expr: selkie_kv_synced == 0
@@ -233,7 +231,7 @@ groups:
           summary: 'the key-value store of {{ $labels.instance }} is not synced'
           description: >-
             Reads fail, and its kv handlers do not run. The agent may be unable to reach the other members, its kv-size
-            may be smaller than theirs, or a member may have kept its file aside: see `selkie info` and its log.
+            may be smaller than theirs, or the others may have only orphans: see `selkie info` and its log.
 
       - alert: SelkieStoreStalled
         expr: selkie_kv_stalled == 1
@@ -263,15 +261,31 @@ groups:
             cluster's data, run `selkie kv merge` with the file that the agent's log names. Otherwise remove that file,
             and restart the agent.
 
+      # The counter can rise before the first scrape of a process, which increase() does not see. Agents of version 0.4
+      # have only the gauge.
       - alert: SelkieStoreIncomplete
-        expr: selkie_kv_incomplete == 1
+        expr: >-
+          increase(selkie_kv_catch_ups_cut_short_total[1h]) > 0
+          or (selkie_kv_catch_ups_cut_short_total > 0 and time() - selkie_start_time_seconds < 3600)
+          or selkie_kv_incomplete == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'the key-value store of {{ $labels.instance }} may lack entries'
           description: >-
-            Its catch-up was cut short, or came from a partial store. Reads and handlers use what it has. Start a
-            member that has the whole store, or import a backup.
+            Its catch-up was cut short. Reads and handlers use what it has. Start a member that has the whole store, or
+            import a backup. The alert ends after an hour in any case.
+
+      # A restart or a pause of a neighbour causes a few timeouts; a broken path keeps causing them.
+      - alert: SelkieStoreLinkTimeouts
+        expr: increase(selkie_kv_link_timeouts_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot replicate its key-value store with a live member'
+          description: >-
+            One of the two may serve old values. The agent's log names the member. Often the path drops large packets:
+            run `selkie reachability`.
 
       - alert: SelkieStoreDeletesForgotten
         expr: sum by (job) (increase(selkie_kv_deletes_forgotten_total[1h])) > 0
@@ -304,6 +318,7 @@ groups:
             A member with a smaller limit refuses writes earlier, and can fall behind. Set the same kv-size on all
             members. The agents that have selkie_kv_other_limit_links above 0 log the difference.
 
+      # Only agents of version 0.4 report such members.
       - alert: SelkieStoreMixedVersions
         expr: max by (job) (selkie_kv_outdated_members) > 0
         for: 1h
@@ -311,10 +326,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} has had members of version 0.3 beside upgraded members for an hour'
           description: >-
-            Finish the upgrade; `selkie info` on an upgraded agent names the old members. They see no writes and no job
-            records of upgraded members, so --wait fails and --no-overlap is not guaranteed. An old member without a
-            file that restarts among upgraded members becomes synced with an empty store. A delete on an old member can
-            be undone if no upgraded member receives it within 60 seconds.
+            They see no writes of upgraded members. Finish the upgrade to 0.4; `selkie info` on an agent of 0.4 names them.
 
       - alert: SelkieStoreOrphans
         expr: max by (job) (selkie_kv_orphans) > 0

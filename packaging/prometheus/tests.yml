@@ -111,7 +111,7 @@ tests:
   - name: one service loses its last instance and is deregistered later, one has another, and one is only cut off
     interval: 1m
     input_series:
-      - {series: 'selkie_service_state{service="api", state="passing", instance="b"}', values: 1x2 stale}
+      - {series: 'selkie_service_passing_instances{service="api", instance="b"}', values: 1x2 stale}
       - {series: 'selkie_service_passing_instances{service="api", instance="a"}', values: 1x2 0x6 stale}
       - {series: 'selkie_service_lost_instances{service="api", instance="a"}', values: 0x2 1x6 stale}
       - {series: 'selkie_service_passing_instances{service="web", instance="a"}', values: 2x2 1x12}
@@ -194,12 +194,11 @@ tests:
   - name: all instances of one service are draining, and one of two instances on a machine fails
     interval: 1m
     input_series:
-      - {series: 'selkie_service_state{service="web", state="draining", instance="a"}', values: 1x9}
-      - {series: 'selkie_service_state{service="web", state="draining", instance="b"}', values: 1x9}
-      - {series: 'selkie_service_state{service="api", state="passing", instance="a"}', values: 1x9}
+      - {series: 'selkie_service_passing_instances{service="web", instance="a"}', values: 0x9}
+      - {series: 'selkie_service_passing_instances{service="web", instance="b"}', values: 0x9}
+      - {series: 'selkie_service_passing_instances{service="api", instance="a"}', values: 1x9}
       - {series: 'selkie_instance_state{service="api", id="api:1", state="passing", instance="a"}', values: 1x9}
       - {series: 'selkie_instance_state{service="api", id="api:2", state="failing", instance="a"}', values: 1x9}
-      - {series: 'selkie_service_state{service="api", state="failing", instance="b"}', values: 1x9}
       - {series: 'selkie_instance_state{service="api", id="api:3", state="failing", instance="b"}', values: 1x9}
     promql_expr_test:
       - expr: count by (alertname, service, id) (ALERTS{alertstate="firing"})
@@ -246,7 +245,7 @@ tests:
       - {series: 'selkie_leader{instance="d"}', values: 0 0 0 0 0 0 0 0 1 1 1 1 1 1 1 1}
       - {series: 'selkie_leader_term{instance="a"}', values: 1+1x8 9x6}
       - {series: 'selkie_leader_candidates{instance="a"}', values: 8x15}
-      - {series: 'selkie_service_state{service="web", state="failing", instance="c"}', values: _x8 1 1 stale}
+      - {series: 'selkie_instance_state{service="web", state="failing", instance="c"}', values: _x8 1 1 stale}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 15m}
 
@@ -267,9 +266,9 @@ tests:
     input_series:
       - {series: 'up{job="selkie", instance="bad"}', values: 0x30}
       - {series: 'up{job="selkie", instance="good"}', values: 1x30}
-      - {series: 'selkie_service_state{service="web", state="failing", instance="bad"}', values: 1x30}
-      - {series: 'selkie_service_state{service="web", state="passing", instance="good"}', values: 1x30}
-      - {series: 'selkie_service_state{service="db", state="draining", instance="good"}', values: 1x30}
+      - {series: 'selkie_instance_state{service="web", state="failing", instance="bad"}', values: 1x30}
+      - {series: 'selkie_service_passing_instances{service="web", instance="good"}', values: 1x30}
+      - {series: 'selkie_service_passing_instances{service="db", instance="good"}', values: 0x30}
       - {series: 'selkie_failures{instance="bad"}', values: 1x30}
       - {series: 'selkie_failures{instance="good"}', values: 0x30}
       - {series: 'selkie_seed_silent_seconds{seed="host1", instance="bad"}', values: 0+60x30}
@@ -336,6 +335,44 @@ tests:
         exp_samples:
           - {labels: '{alertname="SelkieStoreFileAside", instance="a"}', value: 1}
           - {labels: '{alertname="SelkieStoreIncomplete", instance="c"}', value: 1}
+
+  - name: a catch-up that was cut short fires for an hour, also if no scrape saw the counter rise
+    interval: 1m
+    input_series:
+      - {series: 'selkie_kv_catch_ups_cut_short_total{instance="late"}', values: 0x79 1x70}
+      - {series: 'selkie_start_time_seconds{instance="late"}', values: 0x150}
+      - {series: 'selkie_kv_catch_ups_cut_short_total{instance="new"}', values: _x80 1x70}
+      - {series: 'selkie_start_time_seconds{instance="new"}', values: _x80 4700x70}
+      - {series: 'selkie_kv_catch_ups_cut_short_total{instance="again"}', values: 1x150}
+      - {series: 'selkie_start_time_seconds{instance="again"}', values: 0x79 4700x70}
+      - {series: 'selkie_kv_catch_ups_cut_short_total{instance="good"}', values: _x80 0x70}
+      - {series: 'selkie_start_time_seconds{instance="good"}', values: _x80 4700x70}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="SelkieStoreIncomplete", instance="late"}', value: 1}
+          - {labels: '{alertname="SelkieStoreIncomplete", instance="new"}', value: 1}
+          - {labels: '{alertname="SelkieStoreIncomplete", instance="again"}', value: 1}
+      - {expr: ALERTS, eval_time: 145m, exp_samples: []}
+
+  - name: the reserved keys fill their space, or a link keeps timing out; a few timeouts are fine
+    interval: 1m
+    input_series:
+      - {series: 'selkie_kv_size_bytes{job="reserved"}', values: 10x20}
+      - {series: 'selkie_kv_reserved_size_bytes{job="reserved"}', values: 950x20}
+      - {series: 'selkie_kv_limit_bytes{job="reserved"}', values: 1000x20}
+      - {series: 'selkie_kv_size_bytes{job="good"}', values: 850x20}
+      - {series: 'selkie_kv_reserved_size_bytes{job="good"}', values: 850x20}
+      - {series: 'selkie_kv_limit_bytes{job="good"}', values: 1000x20}
+      - {series: 'selkie_kv_link_timeouts_total{job="good"}', values: 0x16 3x4}
+      - {series: 'selkie_kv_link_timeouts_total{job="tunnel"}', values: 0+1x20}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="SelkieStoreNearlyFull", job="reserved"}', value: 1}
+          - {labels: '{alertname="SelkieStoreLinkTimeouts", job="tunnel"}', value: 1}
 
   - name: deletes that all agents forget fire one alert, for an hour
     interval: 1m
