@@ -1079,11 +1079,16 @@ components:
         stalled: {type: boolean}
         file: {type: [object, 'null'], properties: {size: {type: integer}, failing: {type: boolean}}}
         has_met_member: {type: boolean}
-        incomplete: {type: boolean}
+        reserved_size: {type: integer}
+        seeds_silent: {type: boolean}
+        catch_ups_cut_short: {type: integer}
+        aside_paths: {type: array, items: {type: string}}
+        orphan_holders: {type: array, items: {type: string}}
+        incomplete: {type: boolean, deprecated: true}
         file_aside: {type: boolean}
         file_aside_members: {type: integer}
         orphans: {type: integer}
-        outdated_members: {type: array, items: {type: string}}
+        outdated_members: {type: array, items: {type: string}, deprecated: true}
     Propagation:
       type: object
       required: [every_s, buckets, latest]

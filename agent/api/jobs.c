@@ -3,7 +3,6 @@
 #include "agent/http/slices.h"
 #include "agent/jobs/catalog.h"
 #include "agent/jobs/runs.h"
-#include "agent/kv/diagnosis.h"
 #include "agent/kv/waits.h"
 #include "agent/rights.h"
 #include "cli/memory.h"
@@ -13,7 +12,7 @@
 
 /* ---- The list ---- */
 
-/* The last run can be going on without a claim, if the store is full. */
+/* The last run can be going on without a claim, if the reserved space is full. */
 static json_t *describe_running(const struct agent *agent, const struct job *job) {
     json_t *list = json_array();
     struct job_run run;
@@ -208,9 +207,7 @@ static void forget(struct agent *agent, struct http_request *request) {
     } else if (!catalog_forget(agent, definition.name, &error)) {
         respond_error(request, 503, error.text);
     } else {
-        json_t *result = json_object();
-        kv_warn_if_outdated(agent, result);
-        respond(request, 200, result);
+        respond(request, 200, json_object());
     }
     json_decref(body);
 }

@@ -85,6 +85,8 @@ static void respond_with_entry(struct agent *agent, struct http_request *request
               has_ephemeral ? "has only ephemeral entries: `selkie kv list` shows them" : "does not exist");
     if (kv_status_of(agent).is_stalled) {
         error_prefix(&error, "this agent's store is too full for the writes of other members, and here ");
+    } else if (kv_status_of(agent).are_seeds_silent) {
+        error_prefix(&error, "none of the agent's seeds has answered, and here ");
     }
     respond_error(request, 404, error.text);
 }

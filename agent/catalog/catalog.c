@@ -417,15 +417,11 @@ static bool has_everything_arrived(const struct agent *agent, struct service_cat
 }
 
 static const char *find_store_obstacle(const struct agent *agent, const struct service_catalog *catalog) {
-    const struct selkie_kv_status store = kv_status_of(agent);
     if (!kv_is_on(agent)) {
         return catalog->incomplete_count > 0 ? "other members have instance records, but this agent has no store"
                                              : NULL;
     }
-    if (!store.is_synced || (store.is_incomplete && catalog->incomplete_count > 0)) {
-        return "the key-value store is not synced yet";
-    }
-    return store.is_stalled ? "the key-value store is stalled: see `selkie info`" : NULL;
+    return selkie_node_kv_is_synced(agent->member.node) ? NULL : "the key-value store is not synced yet";
 }
 
 static const char *find_obstacle(struct agent *agent, struct service_catalog *catalog) {

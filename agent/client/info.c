@@ -83,32 +83,30 @@ static void add_lists(struct table *table, const json_t *agent) {
     }
 }
 
-/* "members of version 0.3 do not see this agent's writes: web-1 and 2 more" */
-static void add_outdated_members(struct table *table, const json_t *names) {
-    char text[400], more[40] = "";
-    const char *first = json_string_value(json_array_get(names, 0));
-    if (first == NULL) {
-        return;
+/* The store can become synced without such a file, and the file may still have the only copy of some entries. */
+static void add_files_aside(struct table *table, const json_t *paths) {
+    size_t i;
+    const json_t *path;
+    json_array_foreach(paths, i, path) {
+        char *row = memory_copy(json_string_value(path));
+        memory_append(&row, " ",
+                      "was kept aside: remove it once it is merged (`selkie kv merge`), or if it is not needed");
+        add(table, "", row);
+        free(row);
     }
-    if (json_array_size(names) > 1) {
-        snprintf(more, sizeof more, " and %zu more", json_array_size(names) - 1);
-    }
-    snprintf(text, sizeof text, "members of version 0.3 do not see this agent's writes: %s%s", first, more);
-    add(table, "", text);
 }
 
-/* An agent of version 0.3 has none of these fields. */
 static void add_sync_problems(struct table *table, const json_t *store) {
     const bool is_synced = json_flag_of(store, "synced");
     if (json_is_string(json_object_get(store, "unsynced_reason"))) {
         add(table, "", json_text_of(store, "unsynced_reason"));
     }
-    if (json_flag_of(store, "incomplete")) {
-        add(table, "", "incomplete: its catch-up was cut short or partial, so entries may be missing");
-    } else if (is_synced && json_is_false(json_object_get(store, "has_met_member"))) {
+    if (is_synced && json_is_false(json_object_get(store, "has_met_member"))) {
         add(table, "", "not compared with another member's store since the start");
     }
-    add_outdated_members(table, json_object_get(store, "outdated_members"));
+    if (!json_flag_of(store, "file_aside")) { /* otherwise the reason names them */
+        add_files_aside(table, json_object_get(store, "aside_paths"));
+    }
 }
 
 /* "synced, 12 entries, 1,400 of 33,554,432 bytes" */
@@ -124,6 +122,11 @@ static void add_store(struct table *table, const json_t *store) {
              human_count(entries, (uint64_t)count), count == 1 ? "entry" : "entries",
              human_count(size, json_count_of(store, "size")), human_count(limit, json_count_of(store, "limit")));
     add(table, "store", text);
+    if (json_count_of(store, "reserved_size") > 0) {
+        snprintf(text, sizeof text, "reserved keys: %s of %s bytes",
+                 human_count(size, json_count_of(store, "reserved_size")), limit);
+        add(table, "", text);
+    }
     if (json_flag_of(store, "stalled")) {
         add(table, "", "stalled: it is too full for the writes of other members");
     }

@@ -1,6 +1,7 @@
 /* `selkie kv`: its actions, and which flags each of them takes. */
 #include "agent/client/kv.h"
 
+#include "agent/client/kv_request.h"
 #include "agent/commands.h"
 #include "agent/kv/waits.h"
 #include "cli/suggestion.h"
@@ -149,7 +150,11 @@ static int run_action(void *options, const struct arguments *arguments, struct e
     for (size_t i = 1; i < arguments->word_count; i++) {
         words[i - 1] = arguments->words[i].text;
     }
-    return action->run(options, words, error);
+    const int code = action->run(options, words, error);
+    if (code == EXIT_SUCCESS) { /* afterwards, since a seed may answer while the action waits */
+        kv_warn_of_silent_seeds(options);
+    }
+    return code;
 }
 
 const struct command kv_command = {
@@ -169,7 +174,7 @@ const struct command kv_command = {
         "  watch [PREFIX]              print the entries, then `synced`, then each change\n"
         "  export [PREFIX]             print the shared entries as JSON\n"
         "  import FILE                 write the entries of an export; the file - is standard input\n"
-        "  merge FILE                  merge a store's file that the agent has kept aside\n"
+        "  merge FILE                  merge a store's file, such as one that the agent has kept aside\n"
         "  endorse                     sign the records that are unsigned, revoked or from another authority\n"
         "\n"
         "`selkie kv delete --prefix PREFIX` deletes all shared entries with the prefix, and\n"

@@ -249,9 +249,11 @@ static void warn_if_export_may_lack_entries(const struct kv_options *options) {
     if (json_is_false(json_object_get(status, "has_met_member"))) {
         kv_warn("the agent has not compared its store with another member since it started: if the cluster has other "
                 "members, the export may lack their entries");
-    } else if (reason != NULL) {
+    }
+    if (reason != NULL) {
         kv_warn("%s: the export may lack entries", reason);
     }
+    kv_warn_of_orphan_holders(status);
     json_decref(status);
 }
 
@@ -272,8 +274,8 @@ int kv_action_export(const struct kv_options *options, const char *const *words,
 /* ---- watch ---- */
 
 struct watching {
+    const struct kv_options *options;
     const char *prefix;
-    bool as_json;
     bool has_line;
     bool is_lost; /* the agent said that this command read too slowly */
 };
@@ -306,8 +308,11 @@ static bool on_change(void *context, const json_t *change) {
     if (!watching->has_line && strcmp(json_text_of(change, "kind"), "synced") == 0) {
         (void)kv_warn_of_wildcard(watching->prefix);
     }
+    if (!watching->has_line) {
+        kv_warn_of_silent_seeds(watching->options);
+    }
     watching->has_line = true;
-    if (watching->as_json) {
+    if (watching->options->common.json) {
         print_json_line(change, "", "\n");
     } else if (!watching->is_lost) {
         print_change(change);
@@ -318,7 +323,7 @@ static bool on_change(void *context, const json_t *change) {
 
 int kv_action_watch(const struct kv_options *options, const char *const *words, struct error *error) {
     const char *prefix = words[0] != NULL ? words[0] : "";
-    struct watching watching = {.prefix = prefix, .as_json = options->common.json};
+    struct watching watching = {.options = options, .prefix = prefix};
     int code = EXIT_USAGE;
     if (!kv_prefix_check(prefix, error)) {
         return code;

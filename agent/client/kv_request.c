@@ -45,7 +45,7 @@ const char *kv_noun(uint64_t count) {
 
 void kv_put_wait(json_t *body, const struct kv_options *options) {
     json_put(body, "wait", json_boolean(options->wait));
-    if (options->disks > 0) { /* version 0.3 refuses the field */
+    if (options->disks > 0) {
         json_put(body, "disks", json_count(options->disks));
     }
 }
@@ -81,18 +81,40 @@ json_t *kv_request_status(const struct kv_options *options, int *code, struct er
     return status;
 }
 
-/* An agent of version 0.3 lacks some of the fields. */
 const char *kv_why_behind(const json_t *status) {
     if (json_is_false(json_object_get(status, "synced"))) {
         return "the agent is not synced";
     }
-    if (json_flag_of(status, "incomplete")) {
-        return "the agent's catch-up was cut short, or came from a partial store";
+    if (json_count_of(status, "catch_ups_cut_short") > 0) {
+        return "the agent's catch-up was cut short";
     }
     if (json_flag_of(status, "stalled")) {
         return "the agent's store is too full for the writes of other members";
     }
     return NULL;
+}
+
+void kv_warn_of_orphan_holders(const json_t *status) {
+    const json_t *holders = json_object_get(status, "orphan_holders");
+    const char *first = json_string_value(json_array_get(holders, 0));
+    char others[48] = "";
+    if (json_array_size(holders) > 1) {
+        snprintf(others, sizeof others, " (and %zu more)", json_array_size(holders) - 1);
+    }
+    if (first != NULL) {
+        kv_warn(
+            "%s%s has orphans, which this agent may lack. If `selkie kv endorse` fails there: " KV_ORPHAN_RECOVERY_TEXT,
+            first, others);
+    }
+}
+
+void kv_warn_of_silent_seeds(const struct kv_options *options) {
+    json_t *agent = client_try_agent_info(&options->common);
+    if (json_flag_of(json_object_get(agent, "kv"), "seeds_silent")) {
+        kv_warn(
+            "none of the agent's seeds has answered, so its store may differ from the cluster's: see `selkie info`");
+    }
+    json_decref(agent);
 }
 
 char *kv_make_target(const struct kv_options *options, const char *path, const char *name, const char *text) {

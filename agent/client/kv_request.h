@@ -34,6 +34,12 @@ json_t *kv_request_status(const struct kv_options *options, int *code, struct er
 /* Takes that field, or NULL. Returns why the agent may lack entries of its cluster, as a static string, or NULL. */
 const char *kv_why_behind(const json_t *status);
 
+/* Takes that field, or NULL. Warns if other members have orphans, which the agent may lack. */
+void kv_warn_of_orphan_holders(const json_t *status);
+
+/* Asks the agent, and warns if none of its seeds has answered. */
+void kv_warn_of_silent_seeds(const struct kv_options *options);
+
 /* Returns the path with one parameter, and with `stale` if the options say so. The caller frees the target. */
 char *kv_make_target(const struct kv_options *options, const char *path, const char *name, const char *text);
 

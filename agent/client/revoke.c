@@ -87,6 +87,9 @@ static void print_records(const json_t *report) {
     print_keys("These keys remain orphans. Run `selkie kv endorse` on a member with store:*, or set or "
                "delete them there:\n",
                json_object_get(report, "not_endorsed"));
+    if (json_array_size(json_object_get(report, "not_endorsed")) > 0) {
+        puts(REVOKE_RECOVERY_TEXT);
+    }
 }
 
 /* A clock that is behind, or an old line, can make a revocation miss the certificate that it was meant for. */

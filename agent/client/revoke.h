@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_CLIENT_REVOKE_H
 
 #include "agent/client/credential_view.h"
+#include "agent/kv/entry.h"
 
 struct revoking {
     const struct client_options *options;
@@ -36,5 +37,8 @@ bool revoke_endorse(struct revoking *revoking, struct error *error);
 
 /* Waits until all live members have stored the plan, and adds `confirmed` and `unconfirmed` to the report. */
 bool revoke_confirm(struct revoking *revoking, struct error *error);
+
+#define REVOKE_RECOVERY_TEXT                                                                                           \
+    "New members do not get orphans. To recover them from a member that has them: " KV_ORPHAN_RECOVERY_TEXT
 
 #endif

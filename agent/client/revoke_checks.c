@@ -126,25 +126,34 @@ static bool has_only_readers(const struct revoking *revoking, const json_t *plan
     return readers >= json_object_size(plan);
 }
 
+/* The recovery has a line of its own, because it does not fit into an error beside a long key. */
+static void print_recovery(void) {
+    fputs("selkie revoke: with --force, the records become orphans. " REVOKE_RECOVERY_TEXT "\n", stderr);
+}
+
 /* An agent that may hold the store, but has it off, is taken as a sign that the cluster has none. */
 static bool check_records(struct revoking *revoking, json_t *plan, struct error *error) {
     const char *rights = json_text_of(credential_view_own(revoking->view), "rights"), *key;
     const json_t *revocation;
     if (!has_store(revoking)) {
-        return rights[0] == '\0' || selkie_rights_allow(rights, "store-read") || has_only_readers(revoking, plan) ||
-               error_set(error, "this agent lacks store-read, so it cannot endorse the records of the revoked members: "
+        if (rights[0] == '\0' || selkie_rights_allow(rights, "store-read") || has_only_readers(revoking, plan)) {
+            return true;
+        }
+        print_recovery();
+        return error_set(error, "this agent lacks store-read, so it cannot endorse the records of the revoked members: "
                                 "run this on a member with store:*, or add --force");
     }
     json_object_foreach(selkie_rights_allow(rights, "store:*") ? NULL : plan, key, revocation) {
         json_t *records = request_records(revoking, revocation, true, error), *keys = select_keys(records, false);
-        const bool good =
-            records != NULL &&
-            (json_array_size(keys) == 0 ||
-             error_set(error,
-                       "this agent cannot endorse %zu of the records of %s, because it lacks rights such as "
-                       "store:%s: run this on a member with store:*, or add --force",
-                       json_array_size(keys), json_text_of(revocation, "name"),
-                       json_string_value(json_array_get(keys, 0))));
+        const bool good = records != NULL && json_array_size(keys) == 0;
+        if (json_array_size(keys) > 0) {
+            print_recovery();
+            error_set(error,
+                      "this agent cannot endorse %zu of the records of %s, because it lacks rights such as "
+                      "store:%s: run this on a member with store:*, or add --force",
+                      json_array_size(keys), json_text_of(revocation, "name"),
+                      json_string_value(json_array_get(keys, 0)));
+        }
         json_decref(records);
         json_decref(keys);
         if (!good) {

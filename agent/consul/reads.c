@@ -91,9 +91,6 @@ const char *consul_store_unavailable(struct agent *agent) {
     if (status.is_stalled) {
         return "this agent's store is too full for the writes of other members, and may be outdated";
     }
-    if (status.is_incomplete) {
-        return "this agent's store may lack entries: see `selkie info`";
-    }
     if (!status.is_synced) {
         return "the key-value store is not synced yet";
     }

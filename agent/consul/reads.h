@@ -12,7 +12,7 @@
 enum consul_source {
     CONSUL_FROM_AGENT,   /* always answers, and never blocks */
     CONSUL_FROM_CATALOG, /* 503 while the catalog may be incomplete */
-    CONSUL_FROM_STORE    /* 503 while the store is not synced, incomplete or stalled. Depends on the prefix `name` */
+    CONSUL_FROM_STORE    /* 503 while the store is stalled or not synced. Depends on the prefix `name` */
 };
 
 struct consul_read {

@@ -11,9 +11,6 @@ struct agent;
 /* Says why the store is not synced yet. */
 void kv_explain_unsynced(const struct agent *agent, struct error *reason);
 
-/* Returns true, and names them, if members of version 0.3 miss the writes of this agent. */
-bool kv_explain_outdated(const struct agent *agent, struct error *warning);
-
 /* Says why a wait has failed. `missing` has the names of result->missing. */
 void kv_explain_failed_wait(const struct agent *agent, const struct selkie_kv_wait_result *result,
                             const json_t *missing, struct error *reason);
@@ -23,9 +20,6 @@ bool kv_explain_missed_delete(const selkie_node *node, const char *key, bool is_
 
 /* Adds to the field "warning" of a response. */
 void kv_add_warning(json_t *response, const char *warning);
-
-/* For the response to a write: adds the warning of kv_explain_outdated, if there is one. */
-void kv_warn_if_outdated(const struct agent *agent, json_t *response);
 
 /* Returns the size and the state of the store, without any key or value; null if it is off. */
 json_t *kv_describe_status(const struct agent *agent);

@@ -54,4 +54,9 @@ uint64_t kv_entry_cost(const char *key, uint64_t value_size);
 json_t *kv_describe_skip(const char *key, const char *reason);
 #define KV_SKIP_EPHEMERAL "an ephemeral entry belongs to its member"
 
+/* For messages of the agent and of the commands. */
+#define KV_ORPHAN_RECOVERY_TEXT                                                                                        \
+    "on a member with store:*, run `selkie kv merge FILE` with a copy of that member's --kv-file, and then `selkie "   \
+    "kv endorse`"
+
 #endif

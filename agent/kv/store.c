@@ -5,9 +5,11 @@
 #include "agent/rights.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
-enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20 };
+enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20, FILES_ASIDE_MAX = 100 };
 
 /* A reload can take the right away from a running store. */
 bool kv_is_on(const struct agent *agent) {
@@ -51,17 +53,54 @@ bool kv_has_only_ephemeral(const selkie_node *node, const char *key) {
 }
 
 /* A member whose name is not known goes by its address. */
-json_t *kv_list_outdated_members(const selkie_node *node) {
+json_t *kv_list_orphan_holders(const selkie_node *node) {
     json_t *names = json_array();
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     while (selkie_node_next(node, &cursor, &member)) {
         const bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
-        if (is_live && selkie_node_kv_is_outdated_at(node, &member.address)) {
+        if (is_live && !member.is_self && selkie_node_kv_has_orphans_at(node, &member.address)) {
             char address[SELKIE_INET_TEXT_SIZE];
             const bool has_name = member.name[0] != '\0';
             json_append(names, json_text(has_name ? member.name : selkie_inet_format(&member.address, address)));
         }
     }
     return names;
+}
+
+/* libselkie-uv keeps such files beside the target of a symbolic link, as PATH.aside, PATH.aside2 and so on. Returns the
+ * highest number that it has found. */
+static unsigned search_files_aside(const char *file, unsigned last_number, json_t *paths) {
+    if (file[0] == '\0' || last_number == 0) {
+        return 0;
+    }
+    uv_fs_t resolved;
+    const char *base = uv_fs_realpath(NULL, &resolved, file, NULL) == 0 ? resolved.ptr : file;
+    unsigned highest = 0;
+    for (unsigned number = 1; number <= last_number; number++) {
+        char path[PATH_MAX + sizeof ".aside4294967295"];
+        if (number > 1) {
+            snprintf(path, sizeof path, "%s.aside%u", base, number);
+        } else {
+            snprintf(path, sizeof path, "%s.aside", base);
+        }
+        if (access(path, F_OK) == 0) {
+            json_append(paths, json_text(path));
+            highest = number;
+        }
+    }
+    uv_fs_req_cleanup(&resolved);
+    return highest;
+}
+
+void kv_find_files_aside(struct agent *agent) {
+    json_t *paths = json_array();
+    agent->kv.last_aside_number = search_files_aside(agent->options.kv.file, FILES_ASIDE_MAX, paths);
+    json_decref(paths);
+}
+
+json_t *kv_list_files_aside(const struct agent *agent) {
+    json_t *paths = json_array();
+    (void)search_files_aside(agent->options.kv.file, agent->kv.last_aside_number, paths);
+    return paths;
 }

@@ -16,6 +16,7 @@ struct kv_readers {
     struct list handlers; /* handlers/kv_handlers.h */
     json_t *owner_names;  /* lines.c: what readers were told, by the address of the member */
     unsigned watch_count, listing_count;
+    unsigned last_aside_number; /* of the files that were aside at the start; 0: none */
     struct kv_log_limit {
         bool is_synced; /* host.kv_synced was called */
         uint64_t period_ends_ms, count;
@@ -31,7 +32,13 @@ void kv_log_change(struct agent *agent, const struct selkie_kv_entry *entry);
 /* Returns true if the key has ephemeral entries, but no shared entry. */
 bool kv_has_only_ephemeral(const selkie_node *node, const char *key);
 
-/* Returns the names of the live members that have the store of version 0.3. */
-json_t *kv_list_outdated_members(const selkie_node *node);
+/* Returns the names of the other live members that have orphans. */
+json_t *kv_list_orphan_holders(const selkie_node *node);
+
+/* Only a start sets a file aside. So this searches once, and an agent without such a file never looks again. */
+void kv_find_files_aside(struct agent *agent);
+
+/* Returns the paths of those files that still exist. */
+json_t *kv_list_files_aside(const struct agent *agent);
 
 #endif

@@ -69,18 +69,22 @@ class KvStatus:
     is_file_failing: bool  #: the latest write of kv_file has failed
     digest: int  #: equal on members that have the same entries
     has_met_member: bool = False  #: it has compared its store with that of another member
-    is_incomplete: bool = False  #: it counts as synced, but its catch-up was cut short
+    is_incomplete: bool = False  #: deprecated: always False
     is_file_aside: bool = False  #: its file had another cluster name or key, and it has not got the store yet
-    outdated_members: int = 0  #: live members with the store of version 0.3, which do not get this member's writes
+    outdated_members: int = 0  #: deprecated: always 0
     file_aside_members: int = 0  #: other live members that have a file aside
     other_limit_links: int = 0  #: links to members that have another limit
     orphans: int = 0  #: entries and deletes that are not replicated, because their signer is revoked or not trusted
     unsigned_records: int = 0  #: entries and deletes without a signature, if this member has a credential
     unendorsed_records: int = 0  #: entries and deletes that wait for `selkie kv endorse`, including the two above
+    reserved_size: int = 0  #: like `size`, for the reserved keys. They have their own space, of `limit` bytes
+    waits_for_orphans: bool = False  #: it is not synced, because it is empty and the others have only orphans
 
     @classmethod
     def _from_native(cls, status: Any) -> KvStatus:
-        return cls(*(getattr(status, field.name) for field in dataclasses.fields(cls)))
+        values = {field.name: getattr(status, field.name) for field in dataclasses.fields(cls)}
+        values["waits_for_orphans"] = bool(status.waits_for_orphans)
+        return cls(**values)
 
 
 class Unconfirmed(Error):

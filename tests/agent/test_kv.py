@@ -197,16 +197,17 @@ class Warnings(Case):
         self.assertEqual(run(alone, "export")[::2], (0, ""))
 
     def test_an_export_and_a_delete_of_an_agent_that_is_behind(self):
-        """A real agent needs a minute to become incomplete."""
+        """A real agent needs a minute to give up a catch-up."""
         agent = types.SimpleNamespace(socket=agents.folder / "behind.sock")
         listener = self.enterContext(socket.socket(socket.AF_UNIX))
         listener.bind(str(agent.socket))
         listener.listen()
         listener.settimeout(DEADLINE)
-        for state, reason in (("incomplete", "catch-up was cut short"), ("stalled", "too full")):
+        for state, reason in (({"catch_ups_cut_short": 1}, "was cut short"), ({"stalled": True}, "too full")):
             for arguments, effect in ((("export",), "may lack entries"), (("delete", "--prefix", "a"), "not deleted")):
                 command = self.enterContext(_kv.start(agent, *arguments))
-                for body in ('{"entries":[\n]}\n', json.dumps({"kv": {**_kv.status(one), state: True}})):
+                status = json.dumps({"kv": {**_kv.status(one), **state}})
+                for body in ('{"entries":[\n]}\n', status, status):
                     with listener.accept()[0] as client:
                         client.recv(1000)
                         client.sendall(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())

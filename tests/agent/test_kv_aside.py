@@ -61,7 +61,13 @@ class FileAside(unittest.TestCase):
         until(lambda: status(one)["file_aside_members"] == 0, one)
         self.assertEqual([path.name for path in self.folder.glob("*.aside*")], ["two.kv.aside"])
 
-    def test_a_cluster_whose_key_was_replaced_while_it_was_off_waits_for_a_merge(self):
+        self.stop(two)
+        two = self.start("two", self.new_key, join=one)
+        self.assertIn(f"{self.folder}/two.kv.aside was kept aside", two.run("info")[1])
+        (self.folder / "two.kv.aside").unlink()
+        self.assertNotIn("aside", two.run("info")[1])
+
+    def test_after_an_offline_change_of_the_key_only_agents_with_files_wait_for_a_merge(self):
         one, two = self.start_pair(self.old_key)
         put(one, "ban/1", "ssh", wait=True)
         self.stop(one, two)
@@ -70,23 +76,21 @@ class FileAside(unittest.TestCase):
         one = self.start("one", self.new_key)
         new = self.start("new", self.new_key, "--on", f"kv={handler.program}", join=one)
         two = self.start("two", self.new_key, join=one)
-        code, out, err = run(new, "export")  # waits for 20 s
-        self.assertEqual((code, out, handler.runs()), (1, b"", []))
-        self.assertIn("selkie kv merge", err)
-        self.assertEqual([status(agent)["synced"] for agent in (one, two, new)], 3 * [False])
+        self.assertEqual(handler.changes(0), ("yes", []))
+        self.assertEqual([status(agent)["synced"] for agent in (one, two, new)], [False, False, True])
         self.assertEqual([status(agent)["file_aside"] for agent in (one, two, new)], [True, True, False])
         until(lambda: status(new)["file_aside_members"] == 2, new)
         self.assertIn("another cluster name or key, and is kept aside", one.run("info")[1])
-        self.assertIn("2 other members have kept a file aside", new.run("info")[1])
+        self.assertNotIn("aside", new.run("info")[1])
         self.assertIn("\nselkie_kv_file_aside 1\n", one.run("stats", "--prometheus")[1])
 
         code, _, err = run(two, "merge", self.folder / "two.kv.aside")
         self.assertEqual(code, 0, err)
-        self.assertEqual(handler.changes(0), ("yes", [("ban/1", "ssh")]))
+        self.assertEqual(handler.changes(1), ("no", [("ban/1", "ssh")]))
         _kv.until_synced(one, two, new)
         for agent in (one, two, new):
             self.assertEqual(values(agent), {"ban/1": "ssh"})
-            self.assertNotIn("aside", agent.run("info")[1])
+            self.assertFalse(status(agent)["file_aside"])
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ import json
 import os
 import pty
 import select
+import shutil
 import subprocess
 import unittest
 
@@ -122,6 +123,11 @@ class StoreWithCredentials(CertifiedCase):
         self.assertIn("would endorse the delete of gone by web\n", self.succeed(kv(ops, "endorse", "--dry-run")))
         newcomer = self.start("newcomer", "store-read", join=ops)
         self.assertEqual(list(entries(newcomer)), ["own"])
+        until(lambda: len(request(newcomer, "GET", "agent")[1]["kv"]["orphan_holders"]) == 2, newcomer)
+        for action in "export", "endorse":
+            status, _, errors = kv(newcomer, action)
+            self.assertEqual(status, 0, errors)
+            self.assertRegex(errors, r"warning: (ops|reader) \(and 1 more\) has orphans")
 
         result = kv(reader, "endorse", "--wait")
         self.refuse(result, "lacks the right for 300 of the records")
@@ -133,6 +139,42 @@ class StoreWithCredentials(CertifiedCase):
         self.assertEqual(len(entries(newcomer)), 301)
         self.assertEqual(entries(reader, "--orphans"), {})
         self.assertIn("web,endorser=ops", self.succeed(kv(newcomer, "list", "many/1")))
+
+    def rebuild_the_only_writer(self, *flags):
+        holder = self.start("db", "store-read", *flags)
+        ops = self.start("ops", "all", join=holder)
+        until_joined(holder, ops)
+        self.succeed(kv(ops, "set", "--wait", "config", "1"))
+        self.succeed(ops.run("leave"))
+        ops.exit_code()
+        revocation = self.succeed(_selkie.run("revoke", "ops", "--print", "--authority", self.authority.path))
+        revoke = ("revoke", "--import", "--socket", holder.socket)
+        recovery = "`selkie kv merge FILE` with a copy of that member's --kv-file, and then `selkie kv endorse`"
+        self.refuse(_selkie.run(*revoke, input=revocation), recovery)
+        self.assertIn(recovery, self.succeed(_selkie.run(*revoke, "--force", input=revocation)))
+        rebuilt = self.start("ops-2", "all", join=holder)
+        for action in "export", "endorse":
+            result = kv(rebuilt, action)
+            self.refuse(result, "is not synced: it is empty, and db has orphans")
+            self.refuse(result, recovery)
+        return holder, rebuilt
+
+    def check_recovery(self, holder, rebuilt):
+        until(lambda: not request(rebuilt, "GET", "agent")[1]["kv"]["orphan_holders"], rebuilt)
+        self.assertEqual(kv(rebuilt, "export")[::2], (0, ""))
+        self.assertEqual(list(entries(self.start("new", "store-read", join=holder))), ["config"])
+
+    def test_a_rebuilt_writer_recovers_its_entries_from_the_file_of_a_reader(self):
+        holder, rebuilt = self.rebuild_the_only_writer("--kv-file", self.folder / "kv")
+        shutil.copy(self.folder / "kv", self.folder / "kv.copy")
+        for line in _manual.block("docs/troubleshooting.md", "selkie kv merge").splitlines():
+            self.succeed(kv(rebuilt, *line.replace("/var/lib/selkie", str(self.folder)).split()[2:]))
+        self.check_recovery(holder, rebuilt)
+
+    def test_a_rebuilt_writer_recovers_its_entries_from_the_export_of_a_reader(self):
+        holder, rebuilt = self.rebuild_the_only_writer()
+        self.succeed(kv(rebuilt, "import", "--stale", "-", input=self.succeed(kv(holder, "export"))))
+        self.check_recovery(holder, rebuilt)
 
     def test_an_agent_without_a_certificate_cannot_endorse(self):
         self.refuse(kv(self.agents.start(), "endorse"), "no certificate")

@@ -10,6 +10,7 @@ import unittest
 
 import _agents
 import _kv
+import _loopback
 from _agents import DEADLINE, _selkie, until
 from _kv import post, put, request, run, values
 
@@ -145,7 +146,7 @@ class Waiting(Case):
         put(first, "a", "1")
         job = "selkie/jobs/0123456789abcdef/last"
         post(first, "import", entries=[{"key": job, "value": "newer"}], stale=True)
-        late = self.agents.start()
+        late = self.agents.start("--join", _loopback.free_address())
         put(late, "b", "2")
         waiting = [_kv.start(late, "get", "a"), _kv.start(late, "list")]
         restore = self.enterContext(contextlib.closing(_agents.Connection(late)))
@@ -166,7 +167,8 @@ class Waiting(Case):
         self.assertIn("the key-value store is synced", late.text())
 
     def test_waiting_reads_block_no_other_request_and_are_answered_when_the_agent_stops(self):
-        agent = self.agents.start()
+        address = _loopback.free_address()
+        agent = self.agents.start("--join", address, bind=address)  # without any seed, it would be synced at once
         readers = []
         for _ in range(80):  # more than the server has slots
             readers.append(self.enterContext(contextlib.closing(_agents.Connection(agent))))

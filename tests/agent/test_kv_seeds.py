@@ -1,21 +1,20 @@
 """The store of an agent that cannot reach its cluster. This mostly waits, for the timeout of a read."""
 
 import signal
-import socket
 import unittest
 
 import _agents
 import _kv
+import _loopback
 from _kv import run
 
 
 class SilentSeeds(unittest.TestCase):
     def test_an_agent_whose_seeds_are_silent_does_not_pretend_to_have_the_store(self):
-        seed = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
-        seed.bind(("127.0.0.1", 0))
+        seed = _loopback.free_address()
         agents = self.enterContext(_agents.Agents())
         ran = agents.folder / "ran"
-        agent = agents.start("--join", f"127.0.0.1:{seed.getsockname()[1]}", "--on", f"kv=touch {ran}")
+        agent = agents.start("--join", seed, "--on", f"kv=touch {ran}")
         code, out, err = run(agent, "export")
         self.assertEqual((code, out), (1, b""))
         self.assertRegex(err, "none of the agent's seeds has answered.*--stale")
@@ -30,6 +29,22 @@ class SilentSeeds(unittest.TestCase):
         code, _, err = run(agent, "set", "--wait", "a", "2")
         self.assertEqual(code, 0)
         self.assertIn("warning: no other member has the write", err)
+
+        warning = "none of the agent's seeds has answered"
+        for arguments, expected in ((("get", "a"), 0), (("get", "b"), 1), (("list",), 0), (("set", "a", "3"), 0)):
+            code, _, err = run(agent, *arguments)
+            self.assertEqual((code, warning in err), (expected, True), err)
+        with _kv.start(agent, "watch") as watch:
+            watch.stdout.readline()
+            watch.kill()
+            self.assertIn(warning, watch.stderr.read().decode())
+        agents.start(bind=seed)
+        _agents.until(lambda: not _kv.status(agent)["seeds_silent"], agent)
+        self.assertEqual(run(agent, "get", "a"), (0, b"3", ""))
+
+    def test_a_lone_agent_on_loopback_is_synced_at_once(self):
+        agent = self.enterContext(_agents.Agents()).start()
+        self.assertEqual(agent.run("wait", "--synced", "--timeout", "5s")[0], 0)
 
     def test_an_agent_that_is_cut_off_from_the_members_of_its_snapshot_does_not_empty_its_handler(self):
         agents = self.enterContext(_agents.Agents())

@@ -198,16 +198,8 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("not synced", selector="#store")
         browser.check_widths("store-aside")
 
-        def answer_with(**fields):
-            """For the states that take a minute, or an agent of another version."""
-            browser.value(ANSWER_WITH % json.dumps({"file_aside": False, **fields}))
-
-        answer_with(file_aside_members=1)
-        browser.wait_for_text("not synced: another member has kept its file aside")
-        answer_with(synced=True, incomplete=True, outdated_members=[MARKUP, "db-1", "db-2"])
-        browser.wait_for_text("its catch-up was cut short", f"{MARKUP} and 2 more run version 0.3")
-        browser.wait_for_text("incomplete", selector="#store")
-        browser.check_widths("store-incomplete")
+        browser.value(ANSWER_WITH % json.dumps({"file_aside": False, "synced": True, "reserved_size": 32 << 20}))
+        browser.wait_for_text("The space for reserved keys is nearly full")
         self.assertEqual(browser.errors, [])
 
     def test_the_ui_shows_revoked_members_refused_peers_and_who_trusts_the_key(self):

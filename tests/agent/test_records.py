@@ -177,16 +177,16 @@ class Failures(Case):
         without_store = self.agents.start(*_jobs.PATIENT, "--kv", "off", join=seed)
         until(lambda: "has no store" in str(request(without_store, "GET", "targets")), without_store)
 
-    def test_an_agent_with_a_stalled_store_refuses_until_it_has_caught_up(self):
+    def test_an_agent_whose_store_stalls_keeps_serving_its_catalog(self):
         source, _ = _jobs.start_cluster(self.agents, 2, *_jobs.PATIENT)
+        small = self.agents.start(*_jobs.PATIENT, "--kv-size", "2048", join=source)
+        _kv.until_synced(small)
         for number in range(10):
             _kv.put(source, f"large/{number}", "v" * 1000)
-        register(source, "web:80", id="a")
-        small = self.agents.start(*_jobs.PATIENT, "--kv-size", "2048", join=source)
         until(lambda: _kv.status(small)["stalled"], small)
-        self.assertIsNone(targets(small))
-        self.assertEqual(source.run("kv", "delete", "--prefix", "large/")[0], 0)
+        register(source, "web:80", id="a")
         self.assertEqual(until(lambda: states(small), small), {"a": "passing"})
+        self.assertRegex(small.run("info")[1], r"reserved keys: \d+ of 2,048 bytes\n +stalled")
 
     def test_an_agent_that_is_cut_off_refuses_until_the_members_are_back(self):
         reader = self.agents.start(*FAST)

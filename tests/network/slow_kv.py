@@ -156,7 +156,7 @@ class Store(unittest.TestCase):
         self.start(*self.draw.sample(self.hosts, MEMBERS))
         self.assertEqual(self.check("all were stopped"), export)
 
-    def test_a_catch_up_that_is_cut_short_is_reported_until_the_source_returns(self):
+    def test_a_catch_up_that_is_cut_short_is_reported_and_goes_on_when_the_source_returns(self):
         source, late = self.hosts[:2]
         self.start(source)
         entries = json.dumps([{"key": str(number), "value": 8000 * "v"} for number in range(200)]).encode()
@@ -170,12 +170,12 @@ class Store(unittest.TestCase):
         killed_at = time.monotonic()
         _kv.until_synced(agent)
         self.assertGreater(time.monotonic() - killed_at, 45)
-        self.assertTrue(_kv.status(agent)["incomplete"])
-        self.assertIn("incomplete: its catch-up was cut short", agent.run("info")[1])
-        self.assertIn("\nselkie_kv_incomplete 1\n", agent.run("stats", "--prometheus")[1])
+        self.assertFalse(_kv.status(agent)["incomplete"])
+        self.assertIn("catch-up was cut short", _kv.run(agent, "export")[2])
+        self.assertIn("\nselkie_kv_catch_ups_cut_short_total 1\n", agent.run("stats", "--prometheus")[1])
         self.network.filter()
         self.start(source)
-        _agents.until(lambda: not _kv.status(agent)["incomplete"], agent)
+        _agents.until(lambda: _kv.status(agent)["entries"] == 200, agent)
         self.assertEqual(len(_kv.values(agent)), 200)
 
 

@@ -11,7 +11,7 @@ function formatBytes(bytes) {
 
 function diagnoseStore() {
   const store = agent.kv;
-  return store ? [diagnoseStoreSpace(store), diagnoseStoreSync(store), diagnoseStoreVersions(store)] : [];
+  return store ? [diagnoseStoreSpace(store), diagnoseStoreSync(store)] : [];
 }
 
 function diagnoseStoreSpace(store) {
@@ -25,6 +25,10 @@ function diagnoseStoreSpace(store) {
     return diagnosis('suspect', 'store full', `The store is ${Math.floor(100 * store.size / store.limit)} % full: `,
       'at the limit, new entries are refused.');
   }
+  if (store.reserved_size > STORE_NEARLY_FULL * store.limit) {
+    return diagnosis('suspect', 'store reserved', 'The space for reserved keys is nearly full: ',
+      'at the limit, new records of instances and jobs are refused.');
+  }
   return null;
 }
 
@@ -33,38 +37,16 @@ function diagnoseStoreSync(store) {
     return diagnosis('suspect', 'store aside', 'The store file of this agent had another cluster name or key, ',
       'and is kept aside: see its log.');
   }
-  if (store.incomplete) {
-    return diagnosis('suspect', 'store incomplete', 'The store of this agent may lack entries: ',
-      'its catch-up was cut short or partial.');
-  }
   if (store.synced || agent.uptime_s < STORE_SYNC_GRACE_S) return null;
-  if (store.file_aside_members > 0) {
-    return diagnosis('suspect', 'store others aside', 'The store of this agent is not synced: ',
-      'another member has kept its file aside.');
-  }
   return diagnosis('suspect', 'store sync', 'The store of this agent is not synced, so its entries may be stale.');
-}
-
-function diagnoseStoreVersions(store) {
-  const [first, ...others] = store.outdated_members;
-  if (first === undefined) return null;
-  const subject = others.length > 0 ? `${first} and ${others.length} more run` : `${first} runs`;
-  return diagnosis('suspect', 'store versions', `${subject} version 0.3, `,
-    'which does not see the writes of upgraded members to the store.');
-}
-
-function describeStoreState(store) {
-  if (!store.synced) return 'not synced';
-  return store.incomplete ? 'incomplete' : 'synced';
 }
 
 function drawStore() {
   const store = agent.kv;
   $('store').hidden = !store;
   if (!store) return;
-  const state = describeStoreState(store);
-  setClass($('store-state'), `state end ${state === 'synced' ? 'alive' : 'suspect'}`);
-  setText($('store-state'), state);
+  setClass($('store-state'), `state end ${store.synced ? 'alive' : 'suspect'}`);
+  setText($('store-state'), store.synced ? 'synced' : 'not synced');
   setText($('store-size'), `${store.entries.toLocaleString('en')} ${store.entries === 1 ? 'entry' : 'entries'}, ` +
     `${formatBytes(store.size)} of ${formatBytes(store.limit)}`);
 }

@@ -246,6 +246,8 @@ class Store(Case):
         await until(lambda: other.kv.status.file_aside_members == other.kv.status.other_limit_links == 1)
         await until(lambda: kv.status.has_met_member)
         self.assertEqual((kv.copy(), kv.status.is_file_aside, kv.status.outdated_members), ({}, True, 0))
+        self.assertIs(kv.status.waits_for_orphans, False)
+        self.assertEqual(kv.status.reserved_size, 0)
         kv["replaced"] = "new"
         with self.fails("BAD_KV_FILE") as caught:
             kv.merge(f"{path}.missing")
