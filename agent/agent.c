@@ -1,6 +1,7 @@
 /* The life cycle of the agent, and its signals. */
 #include "agent/agent_state.h"
 #include "agent/banner.h"
+#include "agent/base/line_queue.h"
 #include "agent/base/systemd.h"
 #include "agent/commands.h"
 #include "agent/leave.h"
@@ -9,6 +10,7 @@
 #include "agent/serve.h"
 #include "agent/start.h"
 #include "cli/help.h"
+#include "cli/memory.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -47,6 +49,18 @@ static void watch_signals(struct agent *agent) {
     }
 }
 
+/* ---- Fatal errors. A stalled log must not keep a broken agent from exiting. ---- */
+
+static void print_last_line(const char *line) {
+    log_print("%s", line);
+}
+
+void selkie_panic(const char *what) {
+    log_print("selkie: panic: %s\n", what);
+    line_queue_flush_all();
+    abort();
+}
+
 /* ---- The command ---- */
 
 static int run(struct agent *agent, struct origins *origins, struct error *error) {
@@ -82,6 +96,7 @@ static int agent_main(const struct command *command, int argc, char **argv) {
     struct error error = {""};
     struct origins origins = {.count = 0};
     int code = EXIT_USAGE;
+    memory_set_printer(print_last_line);
     reserve_init();
     the_agent.argc = argc;
     the_agent.argv = argv;
@@ -93,7 +108,7 @@ static int agent_main(const struct command *command, int argc, char **argv) {
     }
     origins_free(&origins);
     if (error.text[0] != '\0') {
-        fprintf(stderr, "%sselkie agent: %s\n", log_priority(SELKIE_LOG_ERROR), error.text);
+        log_print("%sselkie agent: %s\n", log_priority(SELKIE_LOG_ERROR), error.text);
     }
     return code;
 }

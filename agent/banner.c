@@ -1,23 +1,26 @@
 #include "agent/banner.h"
 
+#include "agent/base/line_queue.h"
 #include "agent/own_member.h"
 #include "agent/settings/address_text.h"
+#include "cli/memory.h"
 #include "cli/printable.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Print a flag with its value, quoted for the shell if necessary. */
-static void print_flag(const char *name, const char *value) {
+static void print_flag(FILE *out, const char *name, const char *value) {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789%+,-./:=@_[]";
     char *text = printable_copy(value);
     bool is_plain = *text != '\0' && text[strspn(text, plain)] == '\0';
-    printf(" --%s %s", name, is_plain ? text : "'");
+    fprintf(out, " --%s %s", name, is_plain ? text : "'");
     for (const char *c = text; !is_plain && *c != '\0'; c++) {
-        printf(*c == '\'' ? "'\\''" : "%c", *c);
+        fprintf(out, *c == '\'' ? "'\\''" : "%c", *c);
     }
-    printf("%s", is_plain ? "" : "'");
+    fprintf(out, "%s", is_plain ? "" : "'");
     free(text);
 }
 
@@ -30,27 +33,38 @@ static void shorten(char *address) {
     }
 }
 
-static void print_command(const struct agent_options *options, char *address, bool is_local) {
-    printf("    selkie agent");
+static void print_command(FILE *out, const struct agent_options *options, char *address, bool is_local) {
+    fprintf(out, "    selkie agent");
     if (is_local) {
-        print_flag("bind", "127.0.0.1:0");
-        print_flag("socket", "/tmp/second.sock");
+        print_flag(out, "bind", "127.0.0.1:0");
+        print_flag(out, "socket", "/tmp/second.sock");
     }
     if (options->key[0] != '\0') {
-        print_flag("key", options->key);
+        print_flag(out, "key", options->key);
     }
     if (options->credential[0] != '\0') {
-        printf(" --credential FILE"); /* each member has its own */
+        fprintf(out, " --credential FILE"); /* each member has its own */
     }
     if (strcmp(options->cluster, "selkie") != 0) {
-        print_flag("cluster", options->cluster);
+        print_flag(out, "cluster", options->cluster);
     }
     if (options->trusted_network) {
-        printf(" --trusted-network");
+        fprintf(out, " --trusted-network");
     }
     shorten(address);
-    print_flag("join", !is_local && address_text_find(options->seeds, "lan", strlen("lan")) != NULL ? "lan" : address);
-    printf("\n\n");
+    print_flag(out, "join",
+               !is_local && address_text_find(options->seeds, "lan", strlen("lan")) != NULL ? "lan" : address);
+    fprintf(out, "\n\n");
+}
+
+static void write_to_stdout(const char *line, size_t size) {
+    line_queue_write_to(STDOUT_FILENO, line, size);
+}
+
+static void queue_for_stdout(const char *text) {
+    static char ring[2 * QUEUED_LINE_MAX];
+    static struct line_queue queue = {.ring = ring, .capacity = sizeof ring, .write_line = write_to_stdout};
+    line_queue_add(&queue, text);
 }
 
 void banner_print(const struct agent *agent) {
@@ -66,20 +80,29 @@ void banner_print(const struct agent *agent) {
         return;
     }
     bool is_local = strncmp(address, "127.", 4) == 0 || strncmp(address, "[::1]", 5) == 0;
-    char *name = printable_copy(self.name);
-    printf("%s runs at %s%s. To join it%s:\n\n", name, address, is_local ? ", for this machine only" : "",
-           is_local ? "" : " from another machine");
-    print_command(options, address, is_local);
+    char *name = printable_copy(self.name), *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    if (out == NULL) {
+        memory_exhausted();
+    }
+    fprintf(out, "%s runs at %s%s. To join it%s:\n\n", name, address, is_local ? ", for this machine only" : "",
+            is_local ? "" : " from another machine");
+    print_command(out, options, address, is_local);
     if (is_local && options->key[0] == '\0' && options->credential[0] == '\0') {
-        printf("A cluster of several machines needs a key: see `selkie help keygen`.\n\n");
+        fprintf(out, "A cluster of several machines needs a key: see `selkie help keygen`.\n\n");
     }
     for (size_t i = 0; i < agent->consul_listener_count; i++) {
-        printf("The Consul-compatible API is at http://%s.\n%s",
-               selkie_inet_format(&agent->consul_listeners[i].address, address),
-               i + 1 == agent->consul_listener_count ? "\n" : "");
+        fprintf(out, "The Consul-compatible API is at http://%s.\n%s",
+                selkie_inet_format(&agent->consul_listeners[i].address, address),
+                i + 1 == agent->consul_listener_count ? "\n" : "");
     }
     free(name);
-    fflush(stdout);
+    if (fclose(out) != 0 || text == NULL) {
+        memory_exhausted();
+    }
+    queue_for_stdout(text);
+    free(text);
 }
 
 /* 127.0.0.1 is no advice for a member of a real cluster: other machines could not reach it. */

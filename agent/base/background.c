@@ -39,8 +39,7 @@ static void *run(void *argument) {
     return NULL;
 }
 
-/* Signals are for the thread of the loop. */
-static int start_thread(struct job *job) {
+int background_run_detached(void *(*function)(void *argument), void *argument) {
     sigset_t all, before;
     pthread_attr_t attributes;
     pthread_t thread;
@@ -51,7 +50,7 @@ static int start_thread(struct job *job) {
     (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    failed = pthread_create(&thread, &attributes, run, job);
+    failed = pthread_create(&thread, &attributes, function, argument);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
     return failed;
@@ -112,7 +111,7 @@ int background_start(uv_loop_t *loop, background_work *work, const char *text,
     memcpy(job->text, text, size);
     failed = listen_to(background, loop, ends[0]);
     if (failed == 0) {
-        failed = uv_translate_sys_error(start_thread(job));
+        failed = uv_translate_sys_error(background_run_detached(run, job));
     }
     if (failed != 0) {
         close(job->pipe);

@@ -16,4 +16,7 @@ typedef size_t background_work(const char *text, void *result);
 int background_start(uv_loop_t *loop, background_work *work, const char *text,
                      void (*done)(void *context, const void *result, size_t size), void *context);
 
+/* Starts a thread that receives no signals, and that nobody joins. Returns 0 or an errno. */
+int background_run_detached(void *(*function)(void *argument), void *argument);
+
 #endif

@@ -1,16 +1,20 @@
 #include "agent/base/log.h"
 
+#include "agent/base/line_queue.h"
 #include "agent/base/systemd.h"
 #include "cli/json.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
-enum { LINE_SIZE = 1000 };
+enum { LINE_SIZE = 1000, QUEUE_SIZE = 1 << 20 };
 
 const char *const log_level_names[] = {"error", "warning", "info", NULL};
 const char *const log_format_names[] = {"text", "json", NULL};
@@ -40,6 +44,43 @@ const char *log_priority(enum selkie_log_level level) {
     return systemd_reads_log() ? priorities[level] : "";
 }
 
+/* ---- The queue ---- */
+
+/* For the queue's thread, which must not read the settings or the environment. */
+static atomic_bool is_json;
+static _Atomic(const char *) warning_priority = "";
+
+static void write_to_stderr(const char *line, size_t size) {
+    line_queue_write_to(STDERR_FILENO, line, size);
+}
+
+#define DROP_NOTICE "dropped %" PRIu64 " log lines, because the reader of the log was too slow"
+
+static void write_drop_notice(uint64_t count) {
+    char line[LINE_SIZE], time[LOG_TIME_SIZE];
+    const int size = snprintf(line, sizeof line,
+                              is_json ? "%s{\"time\":\"%s\",\"level\":\"warning\",\"message\":\"" DROP_NOTICE "\"}\n"
+                                      : "%s%s warning " DROP_NOTICE "\n",
+                              atomic_load(&warning_priority), log_time(time), count);
+    write_to_stderr(line, (size_t)size);
+}
+
+void log_print(const char *format, ...) {
+    static char ring[QUEUE_SIZE];
+    static struct line_queue queue = {
+        .ring = ring, .capacity = sizeof ring, .write_line = write_to_stderr, .write_drop_notice = write_drop_notice};
+    char line[QUEUED_LINE_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    if (vsnprintf(line, sizeof line, format, arguments) >= QUEUED_LINE_MAX) {
+        line[QUEUED_LINE_MAX - 2] = '\n';
+    }
+    va_end(arguments);
+    line_queue_add(&queue, line);
+}
+
+/* ---- Lines ---- */
+
 static void write_json(const char *time, enum selkie_log_level level, const char *message) {
     json_t *line = json_object();
     json_put(line, "time", json_string(time));
@@ -49,7 +90,7 @@ static void write_json(const char *time, enum selkie_log_level level, const char
     if (text == NULL) {
         memory_exhausted();
     }
-    fprintf(stderr, "%s%s\n", log_priority(level), text);
+    log_print("%s%s\n", log_priority(level), text);
     free(text);
     json_decref(line);
 }
@@ -68,10 +109,12 @@ static void write_line(const struct log *log, enum selkie_log_level level, log_l
     }
     char *message = printable_copy(line), time[LOG_TIME_SIZE];
     (void)log_time(time);
+    is_json = log->format == LOG_JSON;
+    warning_priority = log_priority(SELKIE_LOG_WARNING);
     if (level <= log->level && log->format == LOG_JSON) {
         write_json(time, level, message);
     } else if (level <= log->level) {
-        fprintf(stderr, "%s%s %-7s %s\n", log_priority(level), time, log_level_names[level], message);
+        log_print("%s%s %-7s %s\n", log_priority(level), time, log_level_names[level], message);
     }
     if (notify != NULL) {
         notify(listener_context, level, time, message);

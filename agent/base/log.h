@@ -1,4 +1,5 @@
-/* The log of the agent: one line for each event, on standard error. */
+/* The log of the agent: one line for each event, on standard error. A stalled reader blocks nothing: see
+ * line_queue.h. */
 #ifndef SELKIE_AGENT_BASE_LOG_H
 #define SELKIE_AGENT_BASE_LOG_H
 
@@ -15,16 +16,19 @@ extern const char *const log_level_names[];  /* in the order of enum selkie_log_
 extern const char *const log_format_names[]; /* in the order of enum log_format; end with NULL */
 
 #if defined(__GNUC__)
-#define LOG_PRINTF __attribute__((format(printf, 3, 4)))
+#define LOG_PRINTF(index) __attribute__((format(printf, index, (index) + 1)))
 #else
-#define LOG_PRINTF
+#define LOG_PRINTF(index)
 #endif
 
 /* Writes a line, with control characters escaped. */
-void log_write(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF;
+void log_write(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF(3);
 
 /* The same for a cluster event. The listener is not called, since monitors receive the event itself. */
-void log_write_event(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF;
+void log_write_event(const struct log *log, enum selkie_log_level level, const char *format, ...) LOG_PRINTF(3);
+
+/* Replaces fprintf(stderr) in a process that has deadlines. The text must end with a newline. */
+void log_print(const char *format, ...) LOG_PRINTF(1);
 
 /* Returns the prefix that gives a line its priority in the systemd journal, or "" if the journal is not reading. */
 const char *log_priority(enum selkie_log_level level);

@@ -1,5 +1,6 @@
 #include "agent/base/systemd.h"
 
+#include "agent/base/line_queue.h"
 #include "cli/memory.h"
 
 #include <errno.h>
@@ -66,38 +67,50 @@ bool systemd_reads_log(void) {
 
 /* ---- Notifications ---- */
 
-int systemd_socket(void) {
-    int file = getenv("NOTIFY_SOCKET") != NULL ? socket(AF_UNIX, SOCK_DGRAM, 0) : -1;
-    if (file >= 0) {
-        (void)fcntl(file, F_SETFD, FD_CLOEXEC);
+enum { STATE_SIZE = 64, QUEUED_STATES_MAX = 16 };
+
+/* The socket stays open: an agent that has run out of descriptors is not hung. */
+static struct {
+    int socket;
+    struct sockaddr_un address;
+    socklen_t address_size;
+} manager = {.socket = -1};
+
+static bool open_socket(void) {
+    const char *path = getenv("NOTIFY_SOCKET");
+    const size_t length = path != NULL ? strlen(path) : 0;
+    if (manager.socket < 0 && length > 0 && length < sizeof manager.address.sun_path) {
+        manager.address.sun_family = AF_UNIX;
+        memcpy(manager.address.sun_path, path, length);
+        if (path[0] == '@') { /* an abstract socket */
+            manager.address.sun_path[0] = '\0';
+        }
+        manager.address_size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
+        manager.socket = socket(AF_UNIX, SOCK_DGRAM, 0);
     }
-    return file;
+    return manager.socket >= 0 && fcntl(manager.socket, F_SETFD, FD_CLOEXEC) == 0;
 }
 
-void systemd_send(int file, const char *state, int flags) {
-    const char *path = getenv("NOTIFY_SOCKET");
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    size_t length = path != NULL ? strlen(path) : 0;
-    if (length == 0 || length >= sizeof address.sun_path) {
-        return;
-    }
-    memcpy(address.sun_path, path, length);
-    if (path[0] == '@') { /* an abstract socket */
-        address.sun_path[0] = '\0';
-    }
-    socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
-    (void)sendto(file, state, strlen(state), flags, (struct sockaddr *)&address, size);
+static void send_state(const char *state, size_t size, int flags) {
+    (void)sendto(manager.socket, state, size, flags, (struct sockaddr *)&manager.address, manager.address_size);
+}
+
+static void send_line(const char *line, size_t size) {
+    send_state(line, size - 1, 0);
 }
 
 void systemd_notify(const char *state) {
-    int file = systemd_socket();
-    if (file >= 0) {
-        systemd_send(file, state, 0);
-        close(file);
+    static char ring[QUEUED_STATES_MAX * STATE_SIZE];
+    static struct line_queue queue = {.ring = ring, .capacity = sizeof ring, .write_line = send_line};
+    char line[STATE_SIZE];
+    if (open_socket()) {
+        snprintf(line, sizeof line, "%s\n", state);
+        line_queue_add(&queue, line);
     }
 }
 
-uint64_t systemd_watchdog_timeout_us(void) {
+/* Returns how long systemd waits for "WATCHDOG=1" from this process, or 0: see sd_watchdog_enabled(3). */
+static uint64_t systemd_watchdog_timeout_us(void) {
     const char *timeout = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
     bool is_watched = timeout != NULL && (pid == NULL || strtol(pid, NULL, 10) == getpid());
     return is_watched ? strtoull(timeout, NULL, 10) : 0;
@@ -109,22 +122,20 @@ enum { PINGS_PER_TIMEOUT = 4 /* so that a late or lost ping restarts nothing */ 
 
 struct watchdog {
     uv_timer_t timer;
-    int socket; /* stays open: an agent that has run out of descriptors is not hung */
 };
 
 static void on_tick(uv_timer_t *timer) {
-    const struct watchdog *watchdog = timer->data;
-    systemd_send(watchdog->socket, "WATCHDOG=1", MSG_DONTWAIT);
+    static const char state[] = "WATCHDOG=1";
+    (void)timer;
+    send_state(state, sizeof state - 1, MSG_DONTWAIT);
 }
 
 struct watchdog *watchdog_start(uv_loop_t *loop) {
     uint64_t period_ms = systemd_watchdog_timeout_us() / 1000 / PINGS_PER_TIMEOUT;
-    int socket = period_ms > 0 ? systemd_socket() : -1;
-    if (socket < 0) {
+    if (period_ms == 0 || !open_socket()) {
         return NULL;
     }
     struct watchdog *watchdog = memory_zeroed(1, sizeof *watchdog);
-    watchdog->socket = socket;
     (void)uv_timer_init(loop, &watchdog->timer);
     watchdog->timer.data = watchdog;
     (void)uv_timer_start(&watchdog->timer, on_tick, 0, period_ms);
@@ -132,9 +143,7 @@ struct watchdog *watchdog_start(uv_loop_t *loop) {
 }
 
 static void on_closed(uv_handle_t *timer) {
-    struct watchdog *watchdog = timer->data;
-    close(watchdog->socket);
-    free(watchdog);
+    free(timer->data);
 }
 
 void watchdog_stop(struct watchdog *watchdog) {

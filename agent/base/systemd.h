@@ -20,16 +20,8 @@ void systemd_remove_stale_link(void);
 /* Returns true if the journal reads standard error. */
 bool systemd_reads_log(void);
 
-/* "READY=1", "STOPPING=1": see sd_notify(3). */
+/* "READY=1", "STOPPING=1": see sd_notify(3). The state is queued while systemd does not read. */
 void systemd_notify(const char *state);
-
-/* The same in two steps, for a caller that keeps the socket open. The socket is -1 without systemd. `flags` go to
- * sendto. */
-int systemd_socket(void);
-void systemd_send(int file, const char *state, int flags);
-
-/* Returns how long systemd waits for "WATCHDOG=1" from this process, or 0: see sd_watchdog_enabled(3). */
-uint64_t systemd_watchdog_timeout_us(void);
 
 /* ---- The watchdog ----
  *

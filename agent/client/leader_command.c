@@ -1,5 +1,6 @@
 #include "agent/client/leader_command.h"
 
+#include "agent/base/log.h"
 #include "agent/settings/elections.h"
 #include "agent/supervisor/wrapper.h"
 #include "base/minmax.h"
@@ -55,7 +56,7 @@ static uint64_t now_us(void) {
 
 static void report_problem(struct leader *leader, const struct error *problem) {
     if (problem->text[0] != '\0' && strcmp(problem->text, leader->problem.text) != 0) {
-        fprintf(stderr, "selkie run: waiting: %s\n", problem->text);
+        log_print("selkie run: waiting: %s\n", problem->text);
     }
     leader->problem = *problem;
 }
@@ -92,13 +93,13 @@ static void start_command(struct leader *leader, uint64_t term, uint64_t lease_e
     }
 }
 
-/* The signal goes first, since printing can block. `why`: NULL if the user asked for it. */
+/* `why`: NULL if the user asked for it. */
 static void stop_command(struct leader *leader, const char *why) {
     if (leader->state == STATE_RUNNING) {
         leader->state = STATE_STOPPING;
         wrapper_terminate(&leader->command);
         if (why != NULL) {
-            fprintf(stderr, "selkie run: stopping the command: %s\n", why);
+            log_print("selkie run: stopping the command: %s\n", why);
         }
     }
 }

@@ -1,5 +1,6 @@
 #include "agent/supervisor/wrapper.h"
 
+#include "agent/base/line_queue.h"
 #include "agent/supervisor/executable.h"
 #include "cli/memory.h"
 #include "cli/platform/processes.h"
@@ -287,6 +288,7 @@ void wrapper_die_like_command(const struct wrapper *wrapper) {
         return;
     }
     if (wrapper->kind == WRAPPER_JOB || sigismember(&wrapper->forwarded, number) == 1) {
+        line_queue_flush_all();
         disable_core_dump();
         signal_raise_default(number);
     }

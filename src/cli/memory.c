@@ -6,8 +6,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+static void print_to_stderr(const char *line) {
+    fputs(line, stderr);
+}
+
+static void (*printer)(const char *line) = print_to_stderr;
+
+void memory_set_printer(void (*print)(const char *line)) {
+    printer = print;
+}
+
 void memory_exhausted(void) {
-    fputs("selkie: out of memory\n", stderr);
+    printer("selkie: out of memory\n");
     exit(1);
 }
 

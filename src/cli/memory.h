@@ -17,6 +17,9 @@
 /* Exits the program with an out-of-memory message. */
 _Noreturn void memory_exhausted(void);
 
+/* Replaces the function that prints that message. It must not allocate. */
+void memory_set_printer(void (*print)(const char *line));
+
 /* Keeps a reserve of at least `size` bytes. Returns false if the reserve cannot be allocated now. */
 bool memory_reserve(size_t size);
 

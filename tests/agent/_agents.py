@@ -48,7 +48,7 @@ class Agent:
     """An agent that runs, or ran: on loopback, or at the usual port in a network namespace."""
 
     def __init__(
-        self, folder, name, *flags, bind=None, namespace=None, environment=None, program=_selkie.SELKIE
+        self, folder, name, *flags, bind=None, namespace=None, environment=None, program=_selkie.SELKIE, **streams
     ):
         self.socket = folder / f"{name}.sock"
         self.log = folder / f"{name}.log"
@@ -61,8 +61,8 @@ class Agent:
             self.process = subprocess.Popen(
                 [str(word) for word in command],
                 stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
+                stdout=streams.get("stdout", log),
+                stderr=streams.get("stderr", log),
                 env={**os.environ, **(environment or {})},
             )
 

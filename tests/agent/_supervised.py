@@ -27,7 +27,7 @@ class Election:
         self.test, self.folder, self.name = test, folder, name
         (folder / f"{name}.runs").touch()
 
-    def supervise(self, agent, setup=POLITE, name=None):
+    def supervise(self, agent, setup=POLITE, name=None, stderr=None):
         """Start a supervisor. `setup`: shell code that the command runs first."""
         name = name or agent.log.stem
         command = ["run", "--socket", agent.socket, "--leader", self.name, "--", "sh", "-c", COMMAND]
@@ -35,7 +35,7 @@ class Election:
             process = subprocess.Popen(
                 [str(word) for word in (_selkie.SELKIE, *command, "sh", self.folder, name, setup)],
                 stdin=subprocess.DEVNULL,
-                stderr=log,
+                stderr=stderr or log,
                 start_new_session=True,
             )
         self.test.addCleanup(process.wait)

@@ -11,6 +11,7 @@ import unittest
 
 import _agents
 from _agents import _selkie, until
+from _stalled import Stream
 from _supervised import POLITE, STUBBORN, Election
 
 
@@ -84,6 +85,21 @@ class OneMember(unittest.TestCase):
         self.assertEqual(self.election.actions()[-2:], ["stop m1", "start second"])
 
 
+class BlockedErrors(unittest.TestCase):
+    def test_the_supervisor_stops_its_command_before_the_kernel_has_to(self):
+        agents, errors = self.enterContext(_agents.Agents()), Stream(self)
+        agent = agents.start("--election", "db quorum=1 supervised", name="m1")
+        election = Election(self, agents.folder, "db")
+        supervisor = election.supervise(agent, f"exec 2>&-; {STUBBORN}", stderr=errors.writer)
+        until(election.runs, agent)
+        agent.signal(signal.SIGKILL)
+        until(lambda: not election.is_running())
+        self.assertEqual(election.actions()[-1], "sigterm m1")
+        supervisor.terminate()
+        errors.read_until("selkie run: stopping the command")
+        self.assertNotEqual(supervisor.wait(_agents.DEADLINE), -signal.SIGKILL)
+
+
 class DelayedAnswers(unittest.TestCase):
     def test_a_lease_counts_from_when_the_supervisor_asked(self):
         """This stand-in for an agent grants 3 s in every answer, but its first two answers take 2 s to arrive."""
@@ -115,7 +131,7 @@ class Portable(unittest.TestCase):
 
 
 if _selkie.PORTABLE:
-    del OneMember, DelayedAnswers
+    del OneMember, BlockedErrors, DelayedAnswers
 else:
     del Portable
 
