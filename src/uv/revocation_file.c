@@ -6,10 +6,27 @@
 #include <string.h>
 
 #include "platform/files.h"
+#include "uv/background.h"
 #include "uv/inner.h"
 
 enum { FILE_MAX = 256 << 20 }; /* several times the revocations of four authorities */
 enum { CHECK_INTERVAL_MS = 5000 };
+
+#define WAIT_NS UINT64_C(50000000)
+
+/* Belongs to its thread until is_done. */
+struct revocation_job {
+    const char *path;
+    char *lines;  /* NULL: it only checks the file */
+    bool has_all; /* these are all revocations, of which the file may have some */
+    struct file_info complete;
+    bool needs_all; /* the file has changed, so nothing was written */
+    int error;
+    pthread_t thread;
+    bool has_thread, is_done;
+    uv_mutex_t mutex;
+    uv_cond_t done;
+};
 
 int revocation_file_load(const char *path, char **text) {
     struct file_content content;
@@ -38,9 +55,11 @@ void revocation_file_report_damage(const struct selkie_uv_inner *inner) {
     }
 }
 
-static bool is_as_complete(const struct revocation_file *state, const struct file_info *found) {
-    return file_is_same(found, &state->complete) && found->size == state->complete.size &&
-           found->modified == state->complete.modified;
+/* ---- Appending, on the thread of a job ---- */
+
+static bool is_as_complete(const struct revocation_job *job, const struct file_info *found) {
+    return file_is_same(found, &job->complete) && found->size == job->complete.size &&
+           found->modified == job->complete.modified;
 }
 
 /* An editor or a power failure may have left the last line without its newline. */
@@ -55,59 +74,56 @@ static int end_last_line(int file, uint64_t size) {
 }
 
 /* Another program may change the file at any time. Unless it has only grown by our lines, the next check compares. */
-static void note_appended(struct revocation_file *state, int file, const struct file_info *before, size_t size) {
+static void note_appended(struct revocation_job *job, int file, const struct file_info *before, size_t size) {
     struct file_info after;
-    if (is_as_complete(state, before) && file_describe(file, &after) == 0 && after.size == before->size + size) {
-        state->complete = after;
+    if (is_as_complete(job, before) && file_describe(file, &after) == 0 && after.size == before->size + size) {
+        job->complete = after;
     } else {
-        state->complete = (struct file_info){0};
+        job->complete = (struct file_info){0};
     }
 }
 
-static int finish_batch(const struct revocation_file *state, int file) {
+static int finish_batch(const struct revocation_job *job, int file) {
     const int error = file_sync(file);
-    return error != 0 ? error : path_sync_directory(state->path);
+    return error != 0 ? error : path_sync_directory(job->path);
 }
 
 /* The node repeats all lines of a batch that has failed. So a failure removes them, and any partial line. */
-static int append_to_open(struct revocation_file *state, int file, const char *lines, bool has_more) {
+static int append_to_open(struct revocation_job *job, int file, const char *lines) {
     struct file_info before;
     int error = file_describe(file, &before);
     if (error != 0) {
         return error;
     }
-    if (!state->is_in_batch) {
-        state->size_before_batch = before.size;
-    }
     error = end_last_line(file, before.size);
     if (error == 0) {
         error = file_write(file, lines, strlen(lines));
     }
-    note_appended(state, file, &before, strlen(lines));
-    if (error == 0 && !has_more) {
-        error = finish_batch(state, file);
+    note_appended(job, file, &before, strlen(lines));
+    if (error == 0) {
+        error = finish_batch(job, file);
     }
-    if (error != 0 && before.size >= state->size_before_batch) {
-        (void)file_truncate(file, state->size_before_batch);
+    if (error != 0) {
+        (void)file_truncate(file, before.size);
     }
     return error;
 }
 
-static int append_lines(struct revocation_file *state, const char *lines, bool has_more) {
-    const int file = file_open(state->path, OPEN_READ | OPEN_WRITE | OPEN_APPEND | OPEN_CREATE | OPEN_PUBLIC);
+static int append_lines(struct revocation_job *job, const char *lines) {
+    const int file = file_open(job->path, OPEN_READ | OPEN_WRITE | OPEN_APPEND | OPEN_CREATE | OPEN_PUBLIC);
     if (file < 0) {
         return file;
     }
-    const int error = append_to_open(state, file, lines, has_more);
+    const int error = append_to_open(job, file, lines);
     (void)file_close(file);
     return error;
 }
 
 /* ---- A file that was deleted or changed ---- */
 
-static bool is_unchanged(const struct revocation_file *state) {
+static bool is_unchanged(const struct revocation_job *job) {
     struct file_info now;
-    return path_describe(state->path, &now) == 0 && is_as_complete(state, &now);
+    return path_describe(job->path, &now) == 0 && is_as_complete(job, &now);
 }
 
 static int compare_lines(const void *a, const void *b) {
@@ -132,49 +148,54 @@ static const char **sort_lines(const char *text, size_t *count) {
     return lines;
 }
 
-/* Returns the node's revocations that `text` lacks, or NULL if memory is short. */
-static char *list_missing(const selkie_node *node, const char *text) {
-    struct selkie_revocation held;
-    const char *line = held.line;
-    size_t count, size = 1;
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(node, &cursor, &held);) {
-        size += strlen(line);
+/* Removes the lines that `text` has from `lines`. Returns false if memory is short. */
+static bool keep_missing(char *lines, const char *text) {
+    size_t count;
+    const char **present = sort_lines(text, &count);
+    if (present == NULL) {
+        return false;
     }
-    const char **lines = sort_lines(text, &count);
-    char *missing = lines != NULL ? calloc(size, 1) : NULL, *end = missing;
-    for (struct selkie_cursor cursor = {0}; missing != NULL && selkie_node_next_revocation(node, &cursor, &held);) {
-        if (bsearch(&line, lines, count, sizeof *lines, compare_lines) == NULL) {
-            memcpy(end, line, strlen(line) + 1);
-            end += strlen(line);
+    char *end = lines;
+    for (const char *line = lines; *line != '\0';) {
+        const size_t size = strcspn(line, "\n") + 1;
+        if (bsearch(&line, present, count, sizeof *present, compare_lines) == NULL) {
+            memmove(end, line, size);
+            end += size;
         }
+        line += size;
     }
-    free(lines);
-    return missing;
+    *end = '\0';
+    free(present);
+    return true;
 }
 
 /* The other lines stay: they may be of an authority that will be trusted again, or from another process. */
-static int append_missing(struct selkie_uv_inner *inner) {
-    struct revocation_file *state = &inner->revocations;
-    struct file_info before = {0};
+static int append_missing(struct revocation_job *job) {
     char *text;
-    (void)path_describe(state->path, &before);
-    int error = revocation_file_load(state->path, &text);
+    (void)path_describe(job->path, &job->complete); /* it will be complete with the missing lines */
+    int error = revocation_file_load(job->path, &text);
     if (error != 0) {
         return error;
     }
-    char *missing = list_missing(inner->handle->node, text != NULL ? text : "");
-    if (missing == NULL) {
-        error = UV_ENOMEM;
-    } else {
-        state->complete = before; /* or it will be, with the missing lines */
-        error = missing[0] != '\0' ? append_lines(state, missing, false) : 0;
-    }
-    free(missing);
+    error = keep_missing(job->lines, text != NULL ? text : "") ? 0 : UV_ENOMEM;
     free(text);
-    return error;
+    return error == 0 && job->lines[0] != '\0' ? append_lines(job, job->lines) : error;
 }
 
-/* ---- Storing ---- */
+static void *run_revocation_job(void *argument) {
+    struct revocation_job *job = argument;
+    job->needs_all = !job->has_all && !is_unchanged(job);
+    if (!job->needs_all && job->lines != NULL) {
+        job->error = job->has_all ? append_missing(job) : append_lines(job, job->lines);
+    }
+    uv_mutex_lock(&job->mutex);
+    job->is_done = true;
+    uv_cond_signal(&job->done);
+    uv_mutex_unlock(&job->mutex);
+    return NULL;
+}
+
+/* ---- Jobs, on the loop thread ---- */
 
 /* Logs only changes, because the disk may stay full for days. */
 static void record_result(struct selkie_uv_inner *inner, int error) {
@@ -189,38 +210,152 @@ static void record_result(struct selkie_uv_inner *inner, int error) {
     }
 }
 
-void revocation_file_restore(struct selkie_uv_inner *inner) {
-    const struct revocation_file *state = &inner->revocations;
-    const selkie_node *node = inner->handle->node;
+static bool add_revocation_line(struct revocation_lines *lines, const char *line) {
+    const size_t size = strlen(line), needed = lines->size + size + 1;
+    if (needed > lines->capacity) {
+        char *text = realloc(lines->text, 2 * needed);
+        if (text == NULL) {
+            return false;
+        }
+        lines->text = text;
+        lines->capacity = 2 * needed;
+    }
+    memcpy(lines->text + lines->size, line, size + 1);
+    lines->size += size;
+    return true;
+}
+
+static bool list_revocations(struct revocation_lines *lines, const selkie_node *node) {
+    struct selkie_revocation held;
+    bool good = true;
+    lines->size = 0;
+    for (struct selkie_cursor cursor = {0}; good && selkie_node_next_revocation(node, &cursor, &held);) {
+        good = add_revocation_line(lines, held.line);
+    }
+    return good;
+}
+
+static struct revocation_job *new_revocation_job(void) {
+    struct revocation_job *job = calloc(1, sizeof *job);
+    if (job != NULL && uv_mutex_init(&job->mutex) == 0) {
+        if (uv_cond_init(&job->done) == 0) {
+            return job;
+        }
+        uv_mutex_destroy(&job->mutex);
+    }
+    free(job);
+    return NULL;
+}
+
+static void start_revocation_job(struct selkie_uv_inner *inner) {
+    struct revocation_file *state = &inner->revocations;
+    const bool has_all = state->must_compare || state->error != 0;
+    const bool has_lines = !has_all || list_revocations(&state->pending, inner->handle->node);
+    struct revocation_job *job = state->job = has_lines ? new_revocation_job() : NULL;
+    char *lines = state->pending.text;
+    state->pending = (struct revocation_lines){0};
+    state->must_compare = false;
+    if (job == NULL) {
+        free(lines);
+        record_result(inner, UV_ENOMEM);
+        return;
+    }
+    job->path = state->path;
+    job->lines = lines;
+    job->has_all = has_all;
+    job->complete = state->complete;
+    job->has_thread = background_thread_start(&job->thread, run_revocation_job, job) == 0;
+    if (!job->has_thread) {
+        (void)run_revocation_job(job);
+    }
+}
+
+static bool wait_for_revocation_job(struct revocation_job *job, uint64_t deadline_ns) {
+    uv_mutex_lock(&job->mutex);
+    for (uint64_t now_ns; !job->is_done && (now_ns = uv_hrtime()) < deadline_ns;) {
+        (void)uv_cond_timedwait(&job->done, &job->mutex, deadline_ns == NEVER ? WAIT_NS : deadline_ns - now_ns);
+    }
+    const bool is_done = job->is_done;
+    uv_mutex_unlock(&job->mutex);
+    return is_done;
+}
+
+/* Returns false if a job is still running at the deadline. */
+static bool finish_revocation_job(struct selkie_uv_inner *inner, uint64_t deadline_ns) {
+    struct revocation_file *state = &inner->revocations;
+    struct revocation_job *job = state->job;
+    if (job == NULL || !wait_for_revocation_job(job, deadline_ns)) {
+        return job == NULL;
+    }
+    if (job->has_thread) {
+        (void)pthread_join(job->thread, NULL);
+    }
+    state->job = NULL;
+    state->complete = job->complete;
+    state->must_compare = state->must_compare || job->needs_all;
+    record_result(inner, job->error);
+    uv_cond_destroy(&job->done);
+    uv_mutex_destroy(&job->mutex);
+    free(job->lines);
+    free(job);
+    return true;
+}
+
+/* ---- Storing ---- */
+
+static bool has_unwritten_lines(const struct revocation_file *state) {
+    return state->pending.text != NULL || state->must_compare || (state->job != NULL && state->job->lines != NULL);
+}
+
+/* `checks`: also looks at the file if nothing is known to be missing. A job that was slow is not waited for again. */
+static void update_revocation_file(struct selkie_uv_inner *inner, bool checks, uint64_t deadline_ns) {
+    bool is_idle = finish_revocation_job(inner, 0);
+    for (; is_idle && (checks || has_unwritten_lines(&inner->revocations)); checks = false) {
+        start_revocation_job(inner);
+        is_idle = finish_revocation_job(inner, deadline_ns);
+    }
+}
+
+static bool needs_revocation_file(const struct selkie_uv_inner *inner) {
     struct selkie_cursor cursor = {0};
     struct selkie_revocation first;
-    if (state->path != NULL && node != NULL && !state->is_in_batch &&
-        selkie_node_next_revocation(node, &cursor, &first) && (state->error != 0 || !is_unchanged(state))) {
-        record_result(inner, append_missing(inner));
+    return inner->revocations.path != NULL && inner->handle->node != NULL &&
+           selkie_node_next_revocation(inner->handle->node, &cursor, &first);
+}
+
+int revocation_file_status(struct selkie_uv_inner *inner) {
+    const struct revocation_file *state = &inner->revocations;
+    if (!state->is_in_batch) {
+        update_revocation_file(inner, needs_revocation_file(inner), uv_hrtime() + WAIT_NS);
     }
+    return state->error == 0 && has_unwritten_lines(state) ? UV_EBUSY : state->error;
+}
+
+void revocation_file_close(struct selkie_uv_inner *inner) {
+    (void)finish_revocation_job(inner, NEVER);
+    update_revocation_file(inner, needs_revocation_file(inner), NEVER);
 }
 
 void revocation_file_poll(struct selkie_uv_inner *inner) {
     const uint64_t now_ms = uv_now(inner->handle->loop);
     if (now_ms >= inner->revocations.check_after_ms) {
         inner->revocations.check_after_ms = now_ms + CHECK_INTERVAL_MS;
-        revocation_file_restore(inner);
+        (void)revocation_file_status(inner);
+    } else {
+        update_revocation_file(inner, false, 0);
     }
 }
 
+/* A repeated line is on disk, or a job has it, or an error makes the next job compare. */
 bool revocation_file_store(struct selkie_uv_inner *inner, const struct selkie_revocation *revocation) {
     struct revocation_file *state = &inner->revocations;
-    if (!state->is_in_batch) {
-        state->is_comparing = revocation->is_repeat || state->error != 0 || !is_unchanged(state);
-        state->batch_error = 0;
-    }
-    if (!state->is_comparing && state->batch_error == 0) {
-        state->batch_error = append_lines(state, revocation->line, revocation->has_more);
+    if (!revocation->is_repeat && !add_revocation_line(&state->pending, revocation->line)) {
+        state->must_compare = true;
     }
     state->is_in_batch = revocation->has_more;
-    if (!revocation->has_more) {
-        state->batch_error = state->is_comparing ? append_missing(inner) : state->batch_error;
-        record_result(inner, state->batch_error);
+    if (revocation->has_more) {
+        return true;
     }
-    return state->batch_error == 0;
+    update_revocation_file(inner, state->error != 0, uv_hrtime() + WAIT_NS);
+    return state->error == 0 && !has_unwritten_lines(state);
 }

@@ -1,5 +1,5 @@
-/* The file of revocations, with one line each. It only grows. Revocations are rare, and the node needs the result at
- * once, so writes block the loop. */
+/* The file of revocations, with one line each. It only grows. A thread does all I/O after the start. The node
+ * wants the result at once, so the loop waits a moment for it. If the disk is slower, the node asks again later. */
 #ifndef SELKIE_UV_REVOCATION_FILE_H
 #define SELKIE_UV_REVOCATION_FILE_H
 
@@ -9,14 +9,21 @@
 
 struct selkie_uv_inner;
 
+struct revocation_job;
+
+struct revocation_lines {
+    char *text; /* NULL: none */
+    size_t size, capacity;
+};
+
 struct revocation_file {
-    char *path; /* NULL: there is no file */
-    int error;  /* the libuv error of the last batch, or 0. A batch is the lines up to one without has_more */
-    bool is_in_batch;
-    int batch_error;
-    uint64_t size_before_batch;
-    bool is_comparing;         /* the file may lack earlier lines, so this batch ends with a comparison */
-    struct file_info complete; /* the file when it last had all revocations */
+    char *path;                      /* NULL: there is no file */
+    int error;                       /* the libuv error of the last job, or 0 */
+    bool is_in_batch;                /* a batch is the lines up to one without has_more */
+    struct revocation_lines pending; /* for the next job */
+    bool must_compare;               /* the file may lack other lines too, so the next job gets all of them */
+    struct revocation_job *job;      /* NULL: none is running */
+    struct file_info complete;       /* the file when it last had all revocations */
     uint64_t check_after_ms;
 };
 
@@ -27,10 +34,13 @@ int revocation_file_load(const char *path, char **text);
 /* Logs the file and the remedy if the node has found damaged lines at its start. */
 void revocation_file_report_damage(const struct selkie_uv_inner *inner);
 
-/* If somebody has deleted or changed the file, appends the revocations that it lacks. */
-void revocation_file_restore(struct selkie_uv_inner *inner);
+/* If somebody has deleted or changed the file, appends the revocations that it lacks. Returns 0 or a libuv error. */
+int revocation_file_status(struct selkie_uv_inner *inner);
 
-/* The same, but at most every few seconds. */
+/* The same, but waits for the disk however long it takes. */
+void revocation_file_close(struct selkie_uv_inner *inner);
+
+/* Continues after a slow write, and checks the file every few seconds. */
 void revocation_file_poll(struct selkie_uv_inner *inner);
 
 /* Implements host.revoked. */

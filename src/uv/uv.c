@@ -58,8 +58,7 @@ int selkie_uv_revocations_status(const selkie_uv *handle) {
     if (handle->inner == NULL) {
         return 0;
     }
-    revocation_file_restore(handle->inner);
-    return handle->inner->revocations.error;
+    return revocation_file_status(handle->inner);
 }
 
 int selkie_uv_kv_lock_fd(const selkie_uv *handle) {
@@ -82,7 +81,7 @@ static void on_closed(uv_handle_t *uv_handle) {
 
 void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     struct selkie_uv_inner *inner = handle->inner;
-    revocation_file_restore(inner);
+    revocation_file_close(inner);
     inner->closing = true;
     inner->closed = closed;
     lookups_close(inner);
