@@ -90,7 +90,11 @@ int selkie_node_force_leave(selkie_node *node, const struct selkie_inet *address
 }
 
 int selkie_node_ping(selkie_node *node, const struct selkie_inet *address) {
-    return call_end(node, who_ping(call_begin(node), address));
+    return call_end(node, who_ping(call_begin(node), address, false));
+}
+
+int selkie_node_ping_full_size(selkie_node *node, const struct selkie_inet *address) {
+    return call_end(node, who_ping(call_begin(node), address, true));
 }
 
 /* ---- Events and queries ---- */

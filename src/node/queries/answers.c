@@ -1,5 +1,7 @@
 #include "node/queries/answers.h"
 
+#include <sodium.h>
+
 #include "base/minmax.h"
 #include "node/core/codec.h"
 #include "node/core/state.h"
@@ -34,6 +36,7 @@ void answers_remove_query(selkie_node *node, struct incoming_query *query) {
     if (query->answer != NULL) {
         message_release(node, query->answer);
     }
+    sodium_memzero(&query->key_request, sizeof query->key_request);
     node_release(node, query, sizeof *query);
 }
 

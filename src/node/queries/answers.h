@@ -12,6 +12,7 @@
 
 #include "base/list.h"
 #include "node/members/certified_sender.h"
+#include "node/queries/builtin/key_request.h"
 #include "selkie/node.h"
 
 enum {
@@ -29,10 +30,13 @@ struct incoming_query {
     uint64_t id, ends_at;
     struct selkie_inet asker;
     struct certified_sender signer;
-    bool is_restricted;               /* the signer has no `event` right */
-    uint32_t target_count;            /* how many members answer; exact only above ANSWERS_AT_ONCE */
-    struct message *answer;           /* NULL: not answered yet */
-    bool waits_for_reach;             /* queries/builtin/reach_query.h will supply the answer */
+    bool is_restricted;     /* the signer has no `event` right */
+    uint32_t target_count;  /* how many members answer; exact only above ANSWERS_AT_ONCE */
+    struct message *answer; /* NULL: not answered yet */
+    bool waits_for_reach;   /* queries/builtin/reach_query.h will supply the answer */
+    bool wants_full_size;   /* that answer includes the results of full-size pings */
+    bool waits_for_keys;    /* the host is storing the result of key_request */
+    struct key_request key_request;
     uint64_t transmit_at, backoff_us; /* once answered: the time of the next transmission, and the backoff after it */
 };
 

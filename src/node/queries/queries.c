@@ -71,6 +71,7 @@ static bool query_text_read(struct query_text *query, const void *text, size_t s
 /* ---- Queries ---- */
 
 #define LIFETIME_DEFAULT SELKIE_S(5)
+#define KEYS_RETRY SELKIE_MS(20)
 
 enum { SILENT_PER_MS = 256 }; /* silent members that are reported before the host's loop may do something else */
 
@@ -369,6 +370,39 @@ int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t 
     return incoming != NULL ? answer_query(node, incoming, bytes, size, may_truncate) : SELKIE_NODE_E_UNKNOWN_QUERY;
 }
 
+static void answer_key_query(selkie_node *node, struct incoming_query *incoming) {
+    const size_t limit = answers_capacity(node, &incoming->asker, true);
+    char *bytes = node_allocate(node, limit);
+    const size_t size =
+        bytes != NULL ? key_query_answer(node, &incoming->key_request, &incoming->asker, bytes, limit) : 0;
+    incoming->waits_for_keys = size == 0;
+    if (incoming->waits_for_keys) {
+        node_lower_deadline(node, DEADLINE_QUERY, node->now + KEYS_RETRY);
+    } else {
+        (void)answer_query(node, incoming, bytes, size, false);
+    }
+    node_release(node, bytes, limit);
+}
+
+static void receive_key_query(selkie_node *node, struct incoming_query *incoming, const struct query_text *text) {
+    if (!key_request_read(&incoming->key_request, text->payload, text->payload_size)) {
+        incoming->key_request.what[0] = '\0'; /* an unknown request */
+    }
+    answer_key_query(node, incoming);
+}
+
+/* Retries only the oldest query, so that the changes keep their order. */
+static void retry_key_query(selkie_node *node) {
+    struct incoming_query *oldest = NULL;
+    LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
+        oldest = query->waits_for_keys ? query : oldest;
+    }
+    if (oldest != NULL) {
+        node_lower_deadline(node, DEADLINE_QUERY, node->now + KEYS_RETRY); /* for the next one */
+        answer_key_query(node, oldest);
+    }
+}
+
 /* Answers a reserved query. A new member, whose data has not arrived, gets an answer that fits into a datagram. */
 static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_query *incoming) {
     size_t limit = answers_capacity(node, &incoming->sender, true), size = 0;
@@ -376,9 +410,7 @@ static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_
     if (bytes == NULL) {
         return;
     }
-    if (strcmp(incoming->name, KEY_QUERY) == 0) {
-        size = key_query_answer(node, incoming, bytes, limit);
-    } else if (strcmp(incoming->name, RTT_QUERY) == 0) {
+    if (strcmp(incoming->name, RTT_QUERY) == 0) {
         size = rtt_query_answer(node, incoming, bytes, limit);
     } else if (strcmp(incoming->name, VIEW_QUERY) == 0) {
         size = view_query_answer(node, incoming, bytes, limit);
@@ -443,6 +475,9 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
                                                          .certified_name = certified_sender_name(&sender)};
     if (strcmp(text.name, REACH_QUERY) == 0 && reach_start(node)) {
         incoming->waits_for_reach = true;
+        incoming->wants_full_size = reach_wants_full_size(text.payload, text.payload_size);
+    } else if (strcmp(text.name, KEY_QUERY) == 0) {
+        receive_key_query(node, incoming, &text);
     } else if (query_is_reserved(text.name)) {
         answer_builtin(node, &described);
     } else if (node->host.query == NULL) {
@@ -469,7 +504,7 @@ void queries_reach(selkie_node *node) {
     while ((incoming = find_waiting(node)) != NULL) {
         size_t limit = answers_capacity(node, &incoming->asker, true);
         char *bytes = node_allocate(node, limit);
-        size_t size = bytes != NULL ? reach_query_answer(node, bytes, limit) : 0;
+        size_t size = bytes != NULL ? reach_query_answer(node, incoming->wants_full_size, bytes, limit) : 0;
         incoming->waits_for_reach = false;
         (void)answer_query(node, incoming, size > 0 ? bytes : NULL, size, false);
         node_release(node, bytes, limit);
@@ -479,6 +514,7 @@ void queries_reach(selkie_node *node) {
 
 void queries_retransmit(selkie_node *node) {
     answers_retransmit(node);
+    retry_key_query(node);
     LIST_EACH (query, &node->queries.outgoing, struct query, link) {
         if (query->ends_at > node->now) {
             node_lower_deadline(node, DEADLINE_QUERY, query->ends_at);

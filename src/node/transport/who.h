@@ -10,6 +10,9 @@
 /* Sends Who. `absent`: also ask whether this member has left; may be NULL. */
 void who_ask(selkie_node *node, const struct selkie_inet *to, uint64_t token, const struct selkie_inet *absent);
 
+/* Sends Who in a payload of the maximum size. `pads_reply`: asks for a Me of that size too. */
+void who_ask_full_size(selkie_node *node, const struct selkie_inet *to, uint64_t token, bool pads_reply);
+
 /* Handles Who. */
 void who_receive_request(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
@@ -23,8 +26,8 @@ struct who_answer {
 /* Parses Me. Returns false if it is malformed. */
 bool who_read(struct who_answer *answer, const void *payload, size_t size);
 
-/* See selkie_node_ping. */
-int who_ping(selkie_node *node, const struct selkie_inet *address);
+/* See selkie_node_ping and selkie_node_ping_full_size. */
+int who_ping(selkie_node *node, const struct selkie_inet *address, bool is_full_size);
 
 /* Handles a reply. Does nothing unless the token is that of a ping. */
 void who_receive_ping_reply(selkie_node *node, uint64_t token, const struct selkie_inet *member);

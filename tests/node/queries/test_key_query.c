@@ -5,6 +5,7 @@
 #include "node/earlier.h"
 #include "node/queries/builtin/key_query.h"
 #include "node/queries/builtin/key_request.h"
+#include "selkie/key_file.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -177,6 +178,27 @@ static void a_node_keeps_its_keys_if_they_are_not_stored(void **state) {
     must_answer(2, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
     assert_int_equal(node_of(0)->keys.count, 1);
     assert_int_equal(node_of(1)->keys.count, 1);
+}
+
+/* Rules: P31.14 */
+static void a_pending_change_waits_for_the_host_until_the_query_ends(void **state) {
+    (void)state;
+    begin(3, 2);
+    refusal = SELKIE_KEYS_PENDING;
+    install(2, 1);
+    assert_string_equal(answers[1], "");
+    assert_int_equal(node_of(1)->keys.count, 1);
+    refusal = NULL;
+    network_run(&network, SELKIE_MS(200));
+    must_answer(1, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
+    assert_int_equal(network_logged(&network, 1, "cannot install"), 0);
+
+    refusal = SELKIE_KEYS_PENDING;
+    change(2, "use", 1);
+    network_run(&network, SELKIE_S(4));
+    refusal = NULL;
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(stored[1].changes, 1);
 }
 
 static const char *end_node(void *ctx, const struct selkie_node_key_change *change) {
@@ -355,6 +377,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(a_change_reaches_all_nodes_and_their_hosts),
         NETWORK_TEST(a_node_keeps_its_keys_if_they_are_not_stored),
+        NETWORK_TEST(a_pending_change_waits_for_the_host_until_the_query_ends),
         NETWORK_TEST(a_host_may_free_its_node_when_it_gets_keys),
         NETWORK_TEST(invalid_requests_get_an_error),
         NETWORK_TEST(requests_are_flat_objects_of_strings),

@@ -35,9 +35,12 @@ static void form(unsigned members, uint64_t seed) {
     network.on_reply = note;
 }
 
-static void ask(void) {
-    const struct selkie_node_query query = {
-        .struct_size = sizeof query, .name = "selkie:reach", .timeout_us = SELKIE_S(15)};
+static void ask_with(const char *payload) {
+    const struct selkie_node_query query = {.struct_size = sizeof query,
+                                            .name = "selkie:reach",
+                                            .payload = payload,
+                                            .payload_size = strlen(payload),
+                                            .timeout_us = SELKIE_S(15)};
     uint64_t number;
     memset(answers, 0, sizeof answers);
     answer_count = 0;
@@ -47,6 +50,10 @@ static void ask(void) {
         network_run(&network, SELKIE_S(1));
     }
     assert_true(is_over);
+}
+
+static void ask(void) {
+    ask_with("");
 }
 
 /* Packets from member 1 to member 2 are lost. */
@@ -71,6 +78,44 @@ static void both_ends_report_which_direction_is_cut(void **state) {
     for (unsigned i = 0; i < MEMBERS; i++) {
         assert_null(network.members[i].node->queries.reach);
         assert_int_equal(network.members[i].answers, 0); /* the query is not delivered to the program */
+    }
+}
+
+static bool cut_large(struct network *where, struct datagram *datagram) {
+    return datagram->size < 1100 || cut(where, datagram);
+}
+
+static void only_an_asker_that_wants_it_learns_of_lost_full_size_packets(void **state) {
+    (void)state;
+    form(MEMBERS, 4);
+    network.on_datagram = cut_large;
+    ask_with("full-size");
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        assert_string_equal(answers[i], i == 1 ? "silent: full-size: 10.0.0.3:7946" : "silent: full-size:");
+    }
+    ask();
+    assert_string_equal(answers[1], "silent:");
+}
+
+static void count_reply(void *ctx, const struct selkie_inet *address) {
+    (void)ctx, (void)address;
+    answer_count++;
+}
+
+/* Rules: P31.7 */
+static void a_full_size_ping_tests_both_directions(void **state) {
+    (void)state;
+    form(3, 5);
+    network.on_datagram = cut_large;
+    for (unsigned from = 0; from < 3; from++) {
+        const struct selkie_inet *to = &network.members[from == 1 ? 2 : 1].address;
+        answer_count = 0;
+        node_of(from)->host.full_size_reply = count_reply;
+        assert_int_equal(selkie_node_ping(node_of(from), to), 0);
+        assert_int_equal(selkie_node_ping_full_size(node_of(from), to), 0);
+        network_run(&network, SELKIE_S(1));
+        assert_int_equal(network.members[from].answers, 1);
+        assert_int_equal(answer_count, from == 0);
     }
 }
 
@@ -102,6 +147,8 @@ static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(both_ends_report_which_direction_is_cut),
+        NETWORK_TEST(only_an_asker_that_wants_it_learns_of_lost_full_size_packets),
+        NETWORK_TEST(a_full_size_ping_tests_both_directions),
         NETWORK_TEST(a_failed_member_is_pinged_and_a_left_member_is_not),
         NETWORK_TEST(a_node_that_is_freed_during_the_test_leaks_nothing),
     };

@@ -228,6 +228,10 @@ static void log_change(const selkie_node *node, const struct action *action, con
     node->host.log(node->host.ctx, error != NULL ? SELKIE_LOG_ERROR : SELKIE_LOG_INFO, line);
 }
 
+static bool is_pending(const char *error) {
+    return error != NULL && strcmp(error, SELKIE_KEYS_PENDING) == 0;
+}
+
 /* P31.14: the host stores the keys first, because a key that it did not store would be gone after a restart. */
 static const char *store_and_apply(selkie_node *node, const struct action *action, struct plan *plan,
                                    const struct selkie_inet *sender) {
@@ -242,7 +246,9 @@ static const char *store_and_apply(selkie_node *node, const struct action *actio
         int failed = action->apply(node, plan->key);
         error = failed != 0 ? selkie_node_strerror(failed) : NULL;
     }
-    log_change(node, action, plan->key, sender, error);
+    if (!is_pending(error)) {
+        log_change(node, action, plan->key, sender, error);
+    }
     return error;
 }
 
@@ -343,19 +349,19 @@ static void put_absentees(const selkie_node *node, struct selkie_writer *writer,
     put(writer, text);
 }
 
-size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
-                        size_t capacity) {
+size_t key_query_answer(selkie_node *node, const struct key_request *request, const struct selkie_inet *sender,
+                        char *answer, size_t capacity) {
     struct selkie_writer writer = {(unsigned char *)answer, capacity, false};
-    struct key_request request;
     struct absentee absentees[ABSENTEES_MAX];
     size_t absentee_count = 0;
     const char *error;
     if (node->keys.count == 0) {
         error = "it runs without a key: start it with --key";
-    } else if (!key_request_read(&request, incoming->payload, incoming->payload_size)) {
-        error = "its version of selkie does not know this request";
     } else {
-        error = key_change_apply(node, &request, &incoming->sender);
+        error = key_change_apply(node, request, sender);
+    }
+    if (is_pending(error)) {
+        return 0;
     }
     if (error == NULL && !key_absentees_list(node, absentees, &absentee_count)) {
         error = "out of memory";

@@ -14,8 +14,9 @@
 #include "node/queries/builtin/key_request.h"
 #include "selkie/node.h"
 
-/* Applies the request and writes the answer. Returns the answer's size. */
-size_t key_query_answer(selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
-                        size_t capacity);
+/* Applies the request and writes the answer. Returns the answer's size.
+ * Returns 0 while the host is storing the keys: call it again later. */
+size_t key_query_answer(selkie_node *node, const struct key_request *request, const struct selkie_inet *sender,
+                        char *answer, size_t capacity);
 
 #endif

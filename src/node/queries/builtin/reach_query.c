@@ -7,21 +7,27 @@
 #define TICK SELKIE_MS(50)
 
 enum {
-    ROUNDS = 5,          /* pings per member */
+    PINGS_MAX = 5,       /* per member and size */
     ROUND_TICKS = 32,    /* maximum length of a round: a large cluster must not send all its pings at once */
     TICK_PINGS_MIN = 10, /* minimum pings per tick */
     WAIT_TICKS = 6       /* how long to wait for the last replies of a round */
 };
 
+/* Which reply a member still owes. */
+enum awaited { AWAITS_NOTHING, AWAITS_SMALL, AWAITS_FULL_SIZE };
+
 struct reach {
-    uint64_t token;
-    uint32_t size, silent; /* entries in `others`, and how many have not replied */
+    uint64_t token;        /* of small pings. Full-size pings have its complement */
+    uint32_t size, silent; /* entries in `others`, and how many owe a reply */
     uint32_t next;         /* the slot to ping next in this round */
-    unsigned round, waited;
+    unsigned waited;
+    bool needs_round; /* a member has pings left */
     struct other {
         struct selkie_inet address;
-        bool is_silent, was_received;
-    } others[]; /* by slot; unused slots are not silent */
+        enum awaited awaited;
+        uint8_t pings; /* of the awaited size */
+        bool was_received;
+    } others[]; /* by slot; unused slots await nothing */
 };
 
 static size_t allocation_size(uint32_t size) {
@@ -40,7 +46,7 @@ static uint32_t list_others(const selkie_node *node, struct reach *reach) {
         }
         size = max_u32(size, member.slot + 1);
         if (reach != NULL) {
-            reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .is_silent = true};
+            reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .awaited = AWAITS_SMALL};
             reach->silent++;
         }
     }
@@ -72,39 +78,64 @@ void reach_free(selkie_node *node) {
     }
 }
 
+static void ping_other(selkie_node *node, struct other *other) {
+    struct reach *reach = node->queries.reach;
+    if (++other->pings < PINGS_MAX) {
+        reach->needs_round = true;
+    }
+    if (other->awaited == AWAITS_SMALL) {
+        who_ask(node, &other->address, reach->token, NULL);
+    } else {
+        who_ask_full_size(node, &other->address, ~reach->token, false);
+    }
+}
+
 bool reach_run(selkie_node *node) {
     struct reach *reach = node->queries.reach;
-    if (reach->silent == 0 || reach->round == ROUNDS) {
+    if (reach->silent == 0 || (reach->waited == WAIT_TICKS && !reach->needs_round)) {
         return true;
+    }
+    if (reach->waited == WAIT_TICKS) {
+        reach->needs_round = false;
+        reach->next = reach->waited = 0;
     }
     for (uint32_t budget = reach->size / ROUND_TICKS + TICK_PINGS_MIN; reach->next < reach->size && budget > 0;
          reach->next++) {
-        if (reach->others[reach->next].is_silent) {
-            who_ask(node, &reach->others[reach->next].address, reach->token, NULL);
+        struct other *other = &reach->others[reach->next];
+        if (other->awaited != AWAITS_NOTHING && other->pings < PINGS_MAX) {
+            ping_other(node, other);
             budget--;
         }
     }
-    if (reach->next == reach->size && ++reach->waited == WAIT_TICKS) {
-        reach->round++;
-        reach->next = reach->waited = 0;
-    }
+    reach->waited += reach->next == reach->size;
     node_set_deadline(node, DEADLINE_REACH, TICK);
     return false;
 }
 
-size_t reach_query_answer(const selkie_node *node, char *answer, size_t capacity) {
-    static const char head[] = "silent:";
-    const struct reach *reach = node->queries.reach;
-    struct selkie_writer writer = {(unsigned char *)answer, capacity, false};
+bool reach_wants_full_size(const void *payload, size_t size) {
+    static const char request[] = "full-size";
+    return size == sizeof request - 1 && memcmp(payload, request, size) == 0;
+}
+
+static void put_awaited(struct selkie_writer *writer, const char *title, const struct reach *reach,
+                        enum awaited awaited) {
     char text[SELKIE_INET_TEXT_SIZE];
-    selkie_put(&writer, head, sizeof head - 1);
+    selkie_put(writer, title, strlen(title));
     for (uint32_t i = 0; i < reach->size; i++) {
         const struct other *other = &reach->others[i];
-        if (other->is_silent) {
-            selkie_put(&writer, " <", other->was_received ? 2 : 1);
+        if (other->awaited == awaited) {
+            selkie_put(writer, " <", awaited == AWAITS_SMALL && other->was_received ? 2 : 1);
             (void)selkie_inet_format(&other->address, text);
-            selkie_put(&writer, text, strlen(text));
+            selkie_put(writer, text, strlen(text));
         }
+    }
+}
+
+size_t reach_query_answer(const selkie_node *node, bool with_full_size, char *answer, size_t capacity) {
+    struct selkie_writer writer = {(unsigned char *)answer, capacity, false};
+    put_awaited(&writer, "silent:", node->queries.reach, AWAITS_SMALL);
+    if (with_full_size) {
+        put_awaited(&writer, " full-size:", node->queries.reach, AWAITS_FULL_SIZE);
     }
     return writer.failed ? 0 : capacity - writer.left;
 }
@@ -128,12 +159,16 @@ void reach_note_datagram(selkie_node *node, const struct selkie_inet *from) {
 
 bool reach_receive_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     struct reach *reach = node->queries.reach;
-    if (reach == NULL || reach->token != token) {
+    if (reach == NULL || (token != reach->token && token != ~reach->token)) {
         return false;
     }
     struct other *other = find_other(node, member);
-    if (other != NULL && other->is_silent) {
-        other->is_silent = false;
+    if (other != NULL && other->awaited == AWAITS_SMALL) {
+        other->awaited = AWAITS_FULL_SIZE;
+        other->pings = 0;
+        ping_other(node, other);
+    } else if (other != NULL && other->awaited == AWAITS_FULL_SIZE && token != reach->token) {
+        other->awaited = AWAITS_NOTHING;
         reach->silent--;
     }
     return true;

@@ -2,7 +2,11 @@
  *
  * Each target pings all other members several times, and answers with the addresses that did not reply: "silent:
  * 10.0.0.5:7946 <10.0.0.6:7946". A `<` says that packets from that address did arrive, so only the outgoing direction
- * is broken. All members run the test at the same time, so both ends of a broken path see what gets through. */
+ * is broken. All members run the test at the same time, so both ends of a broken path see what gets through.
+ *
+ * A member that replies gets full-size pings next. Their replies are small, so each end tests its outgoing direction.
+ * If the query's payload is "full-size", the answer continues with the addresses that replied only to small pings:
+ * " full-size: 10.0.0.7:7946". Version 0.4 ignores that payload, and could not read that answer. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 
@@ -18,8 +22,10 @@ bool reach_start(selkie_node *node);
  * reach_free. */
 bool reach_run(selkie_node *node);
 
+bool reach_wants_full_size(const void *payload, size_t size);
+
 /* Writes the answer and returns its size, or 0 if it does not fit. */
-size_t reach_query_answer(const selkie_node *node, char *answer, size_t capacity);
+size_t reach_query_answer(const selkie_node *node, bool with_full_size, char *answer, size_t capacity);
 
 void reach_free(selkie_node *node);
 
