@@ -17,7 +17,7 @@
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
 #include "agent/services/lost.h"
-#include "agent/settings/member.h"
+#include "agent/settings/key_writer.h"
 
 #include <stdlib.h>
 
@@ -158,7 +158,7 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .event = on_event,
                                        .query = on_asked,
                                        .replied = on_replied,
-                                       .store_keys = member_store_keys,
+                                       .store_keys = key_writer_store,
                                        .explain_service = on_explain_service,
                                        .election = on_election,
                                        .kv_changed = on_kv_changed,

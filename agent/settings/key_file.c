@@ -2,7 +2,6 @@
 
 #include "cli/memory.h"
 #include "cli/text_file.h"
-#include "selkie/file.h"
 #include "selkie/key_file.h"
 
 #include <stdlib.h>
@@ -74,22 +73,23 @@ bool key_file_read(const char *path, struct cluster_keys *keys, struct error *er
     return good;
 }
 
-bool key_file_change(const char *path, const struct selkie_node_key_change *change, bool *is_in_place,
-                     struct error *error) {
+char *key_file_changed_text(const char *path, const struct selkie_node_key_change *change, struct error *error) {
     struct cluster_keys keys;
     char *text = read_text(path, error);
     if (text == NULL) {
-        return false;
+        return NULL;
     }
     size_t old_size = strlen(text), capacity = old_size + SELKIE_KEYS_TEXT_MORE;
     char *changed = memory_resize(NULL, capacity, 1);
     size_t size = selkie_keys_write(changed, capacity, text, old_size, change);
     bool good = key_file_parse(changed, path, &keys, error);
-    int failed = good ? selkie_file_save(path, changed, size, is_in_place) : 0;
     free_text(text, old_size);
-    free_text(changed, size);
     cluster_keys_wipe(&keys);
-    return good && (failed == 0 || error_set(error, "%s: %s", path, strerror(-failed)));
+    if (!good) {
+        free_text(changed, size);
+        return NULL;
+    }
+    return changed;
 }
 
 void key_format(char text[DIGITS + 1], const unsigned char *key) {

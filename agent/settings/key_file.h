@@ -23,9 +23,8 @@ bool key_file_read(const char *path, struct cluster_keys *keys, struct error *er
 /* The same for the text of a file; `path` is only for errors. */
 bool key_file_parse(const char *text, const char *path, struct cluster_keys *keys, struct error *error);
 
-/* Applies a change to the file, and keeps its comments. *is_in_place: see selkie/file.h. */
-bool key_file_change(const char *path, const struct selkie_node_key_change *change, bool *is_in_place,
-                     struct error *error);
+/* Returns the text of the file after a change, with its comments, or NULL. The caller wipes and frees it. */
+char *key_file_changed_text(const char *path, const struct selkie_node_key_change *change, struct error *error);
 
 /* Write a line with a new key. Returns false if the system has no random numbers. */
 bool key_file_print_new(FILE *out);

@@ -222,22 +222,3 @@ bool member_set_keys(struct agent *agent, const struct cluster_keys *keys, struc
     }
     return failed == 0 || error_set(error, "--key: %s", selkie_node_strerror(failed));
 }
-
-const char *member_store_keys(void *ctx, const struct selkie_node_key_change *change) {
-    static struct error error; /* the node reads it after this */
-    static bool is_reported;
-    struct agent *agent = ((selkie_uv *)ctx)->data;
-    const char *path = agent->options.key;
-    bool is_in_place = false;
-    if (!key_file_change(path, change, &is_in_place, &error)) {
-        return error.text;
-    }
-    if (is_in_place && !is_reported) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING,
-                  "%s cannot be replaced atomically, so it is written in place: a power failure can damage it", path);
-        is_reported = true;
-    }
-    memcpy(agent->keys.bytes, change->keys, change->key_count * SELKIE_KEY_SIZE);
-    agent->keys.count = change->key_count;
-    return NULL;
-}

@@ -26,7 +26,4 @@ bool member_read_keys(const struct agent_options *options, struct cluster_keys *
 /* Replaces the node's keys. Only a member with a certificate can give up its last key. */
 bool member_set_keys(struct agent *agent, const struct cluster_keys *keys, struct error *error);
 
-/* Implements host.store_keys: writes the key file, and updates the agent's copy of the keys. */
-const char *member_store_keys(void *ctx, const struct selkie_node_key_change *change);
-
 #endif
