@@ -80,6 +80,10 @@ static void on_answered(void *ctx, const struct selkie_inet *address, uint64_t r
     job_quorum_answered(agent_of(ctx), address, round_trip_us);
 }
 
+static void on_full_size_reply(void *ctx, const struct selkie_inet *address) {
+    reachability_answered_full_size(agent_of(ctx), address);
+}
+
 static const char *on_explain_service(void *ctx, const char *service) {
     return services_explain(agent_of(ctx), service);
 }
@@ -155,6 +159,7 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .log = on_log,
                                        .resolve = on_look_up,
                                        .ping_reply = on_answered,
+                                       .full_size_reply = on_full_size_reply,
                                        .event = on_event,
                                        .query = on_asked,
                                        .replied = on_replied,

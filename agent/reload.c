@@ -51,6 +51,7 @@ static bool read_secrets(const struct agent *agent, const struct agent_options *
                          struct error *error) {
     return member_read_keys(options, &secrets->keys, error) &&
            credential_setting_read(options, &secrets->credential, error) &&
+           (options->credential[0] == '\0' || datagram_size_fits_credential(&agent->options, error)) &&
            check_stays_encrypted(agent, secrets, error) &&
            check_first_key(agent, &secrets->keys, options->plaintext, error);
 }

@@ -76,6 +76,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .config = &config,
                                        .replay_events = options->replay,
                                        .failed_after_us = options->failed_after_us,
+                                       .max_datagram_size = options->max_datagram_size,
                                        .runs_jobs = true,
                                        .kv_size = options->kv.is_on ? options->kv.size : 0,
                                        .propagation_every_us = options->propagation_every_us};

@@ -19,6 +19,7 @@ void api_handle_client(void *context, struct http_request *request);
 
 /* A member answered selkie_node_ping. */
 void reachability_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us);
+void reachability_answered_full_size(struct agent *agent, const struct selkie_inet *address);
 
 /* Publish an event or a log line to monitors, and add it to the history. The second is a log_listener for the agent. */
 void api_publish_event(struct agent *agent, const struct agent_event *event);

@@ -1,4 +1,5 @@
-/* Tests which members this agent reaches. It pings all live members, and retries those that did not answer. */
+/* Tests which members this agent reaches. It pings all live members, and retries those that did not answer. Then
+ * it does the same with full-size packets, for those that did. */
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
 #include "agent/http/target.h"
@@ -13,16 +14,19 @@
 enum {
     TICK_MS = 50,
     ROUND_TICKS = 6,      /* how long a member has to answer */
-    ROUNDS = 5,           /* how often a member is pinged */
+    ROUNDS = 5,           /* how often a member is pinged with each size */
     PINGS_PER_TICK = 200, /* so that the packets do not overflow the socket buffer */
+    FULL_SIZE_PINGS_PER_TICK = 100,
     REQUESTS_MAX = 16
 };
 
 /* One test, and the requests that wait for it. */
 struct reachability {
     uv_timer_t timer;
-    struct member_table *targets; /* the result of each is its round-trip time */
-    size_t answered;
+    /* The result of a row is the round-trip time of a small ping. `answered` refers to the current size. */
+    struct member_table *targets;
+    size_t awaited; /* members that owe an answer */
+    bool is_full_size;
     size_t next; /* the next member to ping in this round */
     unsigned round, ticks;
     struct http_request *requests[REQUESTS_MAX];
@@ -38,8 +42,9 @@ static void free_check(uv_handle_t *timer) {
 static void describe_target(const struct member_table *targets, const struct member_row *target, json_t *object) {
     (void)targets;
     json_put(object, "status", json_string(selkie_member_status_name(target->status)));
-    json_put(object, "reachable", json_boolean(target->answered));
+    json_put(object, "reachable", json_boolean(json_is_number(target->result)));
     json_put(object, "rtt_s", json_incref(target->result));
+    json_put(object, "full_size", json_boolean(target->answered));
 }
 
 static void finish(struct agent *agent) {
@@ -69,37 +74,71 @@ static struct member_row *find_target(const struct reachability *check, const st
     return NULL;
 }
 
-void reachability_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us) {
-    struct reachability *check = agent->reachability;
-    struct member_row *target = check != NULL ? find_target(check, address) : NULL;
-    if (target != NULL && !target->answered) {
-        target->answered = true;
-        target->result = json_seconds(round_trip_us);
-        check->answered++;
+static bool is_awaited(const struct reachability *check, const struct member_row *target) {
+    return !target->answered && (!check->is_full_size || json_is_number(target->result));
+}
+
+/* Returns NULL unless the answer was awaited. */
+static struct member_row *count_answer(struct reachability *check, const struct selkie_inet *address,
+                                       bool is_full_size) {
+    struct member_row *target =
+        check != NULL && check->is_full_size == is_full_size ? find_target(check, address) : NULL;
+    if (target == NULL || !is_awaited(check, target)) {
+        return NULL;
     }
+    target->answered = true;
+    check->awaited--;
+    return target;
+}
+
+void reachability_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us) {
+    struct member_row *target = count_answer(agent->reachability, address, false);
+    if (target != NULL) {
+        target->result = json_seconds(round_trip_us);
+    }
+}
+
+void reachability_answered_full_size(struct agent *agent, const struct selkie_inet *address) {
+    (void)count_answer(agent->reachability, address, true);
 }
 
 /* ---- Pinging ---- */
 
 static void query_batch(struct agent *agent) {
     struct reachability *check = agent->reachability;
-    for (unsigned asked = 0; asked < PINGS_PER_TICK && check->next < check->targets->count; check->next++) {
-        if (!check->targets->rows[check->next].answered) {
-            (void)selkie_node_ping(agent->member.node, &check->targets->rows[check->next].address);
-            asked++;
+    const bool is_small = !check->is_full_size;
+    unsigned budget = is_small ? PINGS_PER_TICK : FULL_SIZE_PINGS_PER_TICK;
+    for (; budget > 0 && check->next < check->targets->count; check->next++) {
+        const struct member_row *target = &check->targets->rows[check->next];
+        if (is_awaited(check, target)) {
+            (void)(is_small ? selkie_node_ping : selkie_node_ping_full_size)(agent->member.node, &target->address);
+            budget--;
         }
     }
+}
+
+static void switch_to_full_size(struct reachability *check) {
+    for (size_t i = 0; i < check->targets->count; i++) {
+        check->targets->rows[i].answered = false;
+    }
+    check->awaited = check->targets->count - check->awaited;
+    check->is_full_size = true;
+    check->round = 0;
 }
 
 static void on_tick(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     struct reachability *check = agent->reachability;
-    bool is_round_over = check->next == check->targets->count && check->ticks >= ROUND_TICKS;
-    if (check->answered == check->targets->count || agent->is_leaving || (is_round_over && check->round == ROUNDS)) {
+    const bool is_round_over = check->next == check->targets->count && check->ticks >= ROUND_TICKS;
+    const bool is_size_done = check->awaited == 0 || (is_round_over && check->round == ROUNDS);
+    if (agent->is_leaving || (is_size_done && check->is_full_size)) {
         finish(agent);
         return;
     }
-    if (is_round_over) {
+    if (is_size_done) {
+        switch_to_full_size(check);
+    }
+    if (is_size_done || is_round_over) {
         check->round++;
         check->next = check->ticks = 0;
     }
@@ -117,6 +156,7 @@ static struct reachability *begin(struct agent *agent) {
             (void)member_table_add(check->targets, &member);
         }
     }
+    check->awaited = check->targets->count;
     check->round = 1;
     (void)uv_timer_init(&agent->loop, &check->timer);
     check->timer.data = agent;
@@ -132,8 +172,9 @@ static struct reachability *begin(struct agent *agent) {
 /* One query, and the requests that wait for its end. */
 struct reachability_matrix {
     uint64_t query;
-    /* The result of a row is an object: for each missed address, whether its packets arrive. The index has the results that
-     * are not empty, by address. */
+    /* The result of a row is an object. Its "silent" says for each missed address whether its packets arrive, and its
+     * "full_size" lists the addresses that only small packets reach. The index has each "silent" that is not empty, by
+     * address. */
     struct member_table *members;
     struct http_request *requests[REQUESTS_MAX];
     size_t request_count;
@@ -148,7 +189,8 @@ static json_t *list_misses(const struct member_table *members, const struct memb
     const char *address;
     json_t *misses = json_array(), *is_heard;
     selkie_inet_format(&row->address, self);
-    json_object_foreach(row->result, address, is_heard) {
+    json_t *silent = json_object_get(row->result, "silent");
+    json_object_foreach(silent, address, is_heard) {
         if (!json_flag_of(json_object_get(members->index, address), self)) {
             json_append(misses, json_text(address));
         }
@@ -159,6 +201,8 @@ static json_t *list_misses(const struct member_table *members, const struct memb
 static void describe_row(const struct member_table *members, const struct member_row *row, json_t *object) {
     json_put(object, "answered", json_boolean(row->answered));
     json_put(object, "misses", json_is_object(row->result) ? list_misses(members, row) : json_null());
+    json_t *full_size = json_object_get(row->result, "full_size");
+    json_put(object, "full_size_misses", full_size != NULL ? json_incref(full_size) : json_null());
 }
 
 static void free_matrix(struct agent *agent) {
@@ -202,20 +246,27 @@ static json_t *read_misses(const struct agent *agent, const struct selkie_node_r
     memcpy(text, reply->answer, reply->answer_size);
     const char *word = strtok_r(text, " ", &rest);
     bool good = word != NULL && strcmp(word, "silent:") == 0;
-    json_t *misses = json_object();
+    json_t *result = json_object(), *silent = json_object(), *full_size = NULL;
+    json_put(result, "silent", silent);
     while (good && (word = strtok_r(NULL, " ", &rest)) != NULL) {
-        bool is_heard = *word == '<';
-        good = selkie_inet_parse(&address, word + is_heard);
-        if (good && is_active(agent, &address)) {
-            json_put(misses, word + is_heard, json_boolean(is_heard));
+        const bool is_heard = *word == '<';
+        if (strcmp(word, "full-size:") == 0) {
+            full_size = json_array();
+            json_put(result, "full_size", full_size);
+        } else if (!selkie_inet_parse(&address, word + is_heard)) {
+            good = false;
+        } else if (is_active(agent, &address) && full_size != NULL) {
+            json_append(full_size, json_text(word + is_heard));
+        } else if (is_active(agent, &address)) {
+            json_put(silent, word + is_heard, json_boolean(is_heard));
         }
     }
     free(text);
     if (!good) {
-        json_decref(misses);
+        json_decref(result);
         return json_null();
     }
-    return misses;
+    return result;
 }
 
 bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_reply *reply) {
@@ -232,8 +283,9 @@ bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_r
     if (reply->kind == SELKIE_REPLY_ANSWER) {
         row->result = read_misses(agent, reply);
     }
-    if (json_object_size(row->result) > 0) {
-        json_put(check->members->index, selkie_inet_format(&reply->member, address), json_incref(row->result));
+    json_t *silent = json_object_get(row->result, "silent");
+    if (json_object_size(silent) > 0) {
+        json_put(check->members->index, selkie_inet_format(&reply->member, address), json_incref(silent));
     }
     return true;
 }
@@ -248,8 +300,11 @@ static uint64_t choose_timeout(const struct agent *agent) {
 static void get_reachability_matrix(struct agent *agent, struct http_request *request) {
     if (agent->reachability_matrix == NULL) {
         struct reachability_matrix *check = memory_zeroed(1, sizeof *check);
-        struct selkie_node_query query = {
-            .struct_size = sizeof query, .name = "selkie:reach", .timeout_us = choose_timeout(agent)};
+        struct selkie_node_query query = {.struct_size = sizeof query,
+                                          .name = "selkie:reach",
+                                          .payload = "full-size",
+                                          .payload_size = strlen("full-size"),
+                                          .timeout_us = choose_timeout(agent)};
         check->members = member_table_new();
         agent->reachability_matrix = check;
         int failed = selkie_node_send_query(agent->member.node, &query, &check->query);

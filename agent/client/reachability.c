@@ -44,6 +44,11 @@ static void print_reachable(const json_t *members, size_t reachable) {
 
 /* ---- From all members ---- */
 
+static void print_member(const json_t *member) {
+    printable_print("", json_text_of(member, "name"));
+    printf("%s%s ", *json_text_of(member, "name") != '\0' ? " " : "", json_text_of(member, "address"));
+}
+
 /* "does not reach web-1, web-2 and 7 others" */
 static void print_misses(const json_t *members, const json_t *misses) {
     size_t count = json_array_size(misses), named = count > NAMES_MAX ? NAMES_MAX - 1 : count;
@@ -67,8 +72,7 @@ static void print_paths(const json_t *members, const json_t *failed) {
             reaching++;
             continue;
         }
-        printable_print("", json_text_of(member, "name"));
-        printf("%s%s ", *json_text_of(member, "name") != '\0' ? " " : "", json_text_of(member, "address"));
+        print_member(member);
         if (json_is_array(misses)) {
             print_misses(members, misses);
         } else if (json_flag_of(member, "answered")) {
@@ -79,8 +83,8 @@ static void print_paths(const json_t *members, const json_t *failed) {
         printf("\n");
     }
     json_array_foreach(failed, i, member) {
-        printable_print("", json_text_of(member, "name"));
-        printf("%s%s has failed\n", *json_text_of(member, "name") != '\0' ? " " : "", json_text_of(member, "address"));
+        print_member(member);
+        printf("has failed\n");
     }
     if (json_array_size(failed) == 0) {
         printf("%zu of %zu members reach all others\n", reaching, json_array_size(members));
@@ -91,6 +95,35 @@ static void print_paths(const json_t *members, const json_t *failed) {
     }
 }
 
+/* ---- Full-size packets ---- */
+
+/* Version 0.4 reports neither field. */
+static bool loses_full_size(const json_t *member) {
+    return (json_flag_of(member, "reachable") && json_is_false(json_object_get(member, "full_size"))) ||
+           json_array_size(json_object_get(member, "full_size_misses")) > 0;
+}
+
+static void print_full_size_losses(const json_t *members) {
+    size_t i;
+    const json_t *member;
+    printf("\nSmall packets arrive, but full-size packets are lost:\n");
+    json_array_foreach(members, i, member) {
+        const json_t *misses = json_object_get(member, "full_size_misses");
+        if (!loses_full_size(member)) {
+            continue;
+        }
+        print_member(member);
+        if (misses != NULL) {
+            print_misses(members, misses);
+        } else {
+            printf("answers only small pings");
+        }
+        printf("\n");
+    }
+    printf("Repair the MTU of these paths, or lower max-datagram-size on all members and restart them. The path's MTU\n"
+           "less 48 bytes fits; if you do not know the MTU, try 1000.\n");
+}
+
 /* ---- The command ---- */
 
 /* Returns false if the member did not answer, or does not reach another. */
@@ -99,11 +132,11 @@ static bool is_fine(const json_t *member) {
     return has_answered && json_array_size(json_object_get(member, "misses")) == 0;
 }
 
-static size_t count_fine(const json_t *members) {
+static size_t count_members(const json_t *members, bool (*matches)(const json_t *member)) {
     size_t i, count = 0;
     const json_t *member;
     json_array_foreach(members, i, member) {
-        count += is_fine(member);
+        count += matches(member);
     }
     return count;
 }
@@ -126,7 +159,6 @@ static bool add_failed(const struct client_options *options, json_t *answer, int
     return true;
 }
 
-/* An agent of version 0.3 does not say. */
 static bool is_isolated(const struct client_options *options) {
     json_t *agent = client_try_agent_info(options);
     const bool result = json_flag_of(agent, "isolated");
@@ -148,22 +180,27 @@ static int check(void *values, const struct arguments *arguments, struct error *
         return code;
     }
     const json_t *members = json_object_get(answer, "members"), *failed = json_object_get(answer, "failed");
-    size_t count = json_array_size(members) + json_array_size(failed), fine = count_fine(members);
+    size_t count = json_array_size(members) + json_array_size(failed), fine = count_members(members, is_fine);
+    const bool has_losses = count_members(members, loses_full_size) > 0;
+    code = fine == count && !has_losses ? EXIT_SUCCESS : EXIT_FAILURE;
     if (count == (options->all ? 1 : 0) && is_isolated(&options->common)) {
         error_set(error, "warning: the agent has not joined its cluster, or all other members have failed, so this "
                          "result is incomplete");
     }
     if (options->common.json) {
         json_print(stdout, answer);
-        return fine == count ? EXIT_SUCCESS : EXIT_FAILURE;
+        return code;
     }
     if (options->all) {
         print_paths(members, failed);
     } else {
         print_reachable(members, fine);
     }
+    if (has_losses) {
+        print_full_size_losses(members);
+    }
     json_decref(answer);
-    return fine == count ? EXIT_SUCCESS : EXIT_FAILURE;
+    return code;
 }
 
 const struct command reachability_command = {
@@ -175,7 +212,9 @@ const struct command reachability_command = {
         "A member can be alive and still not answer: other members reach it, but packets between it and this\n"
         "machine are lost, often at a firewall. With --all, every member pings every other member, which takes a\n"
         "few seconds. The exit status is 1 if a member did not answer or cannot reach another member. With\n"
-        "--all, it is also 1 if a member has failed, because it may be beyond a network partition.\n",
+        "--all, it is also 1 if a member has failed, because it may be beyond a network partition.\n\n"
+        "Members that answer are then pinged with full-size packets, which a tunnel with a small MTU may drop. The\n"
+        "exit status is 1 if those are lost.\n",
     .flags = {.title = "Scope", .settings = reachability_settings},
     .options = &(struct reachability_options){.common = {.takes_long = true}},
     .run = check};

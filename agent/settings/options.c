@@ -260,6 +260,10 @@ static const struct setting cluster_settings[] = {
      "how long a member may be silent before it is considered failed; use the same value on all members, because the "
      "lowest value wins (5s; 10s with the wan profile)",
      DURATION(failed_after_us, PROFILE_MIN_PROBE_PERIOD, SELKIE_NODE_FAILED_AFTER_MAX, ON_RESTART)},
+    {"max-datagram-size", "BYTES",
+     "the largest UDP payload that this member sends, 500 to 1400; lower it on all members if the network drops large "
+     "packets (1232)",
+     NUMBER(max_datagram_size, SETTING_COUNT, 500, 1400, ON_RESTART)},
     {"propagation-every", "TIME",
      "how often the cluster measures the propagation latency of events; 0 on all members turns this off (1m)",
      DURATION(propagation_every_us, 0, SELKIE_PROPAGATION_EVERY_MAX, ON_RESTART)},
@@ -521,10 +525,18 @@ static bool check_propagation(const struct agent_options *options, struct error 
                      format_duration(given, us), format_duration(min, SELKIE_PROPAGATION_EVERY_MIN));
 }
 
+bool datagram_size_fits_credential(const struct agent_options *options, struct error *error) {
+    const unsigned size = options->max_datagram_size, min = 800;
+    return size == 0 || size >= min ||
+           error_set(error, "--max-datagram-size %u is too small for a credential: start the agent with at least %u",
+                     size, min);
+}
+
 static bool check_all(struct agent_options *options, struct origins *origins, struct error *error) {
     options->has_name = origins_have(origins, "name");
     options->has_kv = origins_have(origins, "kv");
     bool good = check_key(options, error) && check_credential(options, error) && profile_check(options, error) &&
+                (options->credential[0] == '\0' || datagram_size_fits_credential(options, error)) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
                 check_quorum(options, error) && election_settings_check(options, error) &&
                 check_propagation(options, error) && kv_settings_complete(options, origins, error) &&

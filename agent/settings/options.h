@@ -50,6 +50,7 @@ struct agent_options {
     struct consul_settings consul;
     enum agent_profile profile;
     uint64_t failed_after_us;      /* 0: the profile's default */
+    uint32_t max_datagram_size;    /* 0: the default */
     uint64_t propagation_every_us; /* 0: never */
     enum selkie_plaintext plaintext;
     bool replay;
@@ -90,6 +91,9 @@ void agent_options_keep(struct agent_options *options, const struct agent_option
 void profile_fill(enum agent_profile profile, struct selkie_config *config);
 
 #define PROFILE_MIN_PROBE_PERIOD SELKIE_MS(250) /* of all profiles */
+
+/* Checks that --max-datagram-size has room for a handshake with a certificate. */
+bool datagram_size_fits_credential(const struct agent_options *options, struct error *error);
 
 /* Checks --failed-after, whose lower limit follows from the profile. */
 bool profile_check(const struct agent_options *options, struct error *error);

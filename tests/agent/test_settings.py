@@ -11,6 +11,7 @@ import unittest
 
 import _agents
 from _agents import _selkie, until
+from _credentials import Authority
 
 
 class Settings(unittest.TestCase):
@@ -42,6 +43,21 @@ class Settings(unittest.TestCase):
         self.assertIn('agent.conf:2: unknown setting "bnid": did you mean bind?', err)
         code, _, err = _selkie.run("agent", env={"SELKIE_LOG_LEVEL": "loud"})
         self.assertEqual((code, err.split(":")[1]), (2, " SELKIE_LOG_LEVEL"))
+
+    def test_the_datagram_size_is_checked_and_needs_a_restart(self):
+        self.config.write_text("max-datagram-size 500\n")
+        agent = self.agents.start("--config", self.config)
+        self.config.write_text("max-datagram-size 1400\n")
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["max-datagram-size"]})
+        credential = f"credential {Authority(self.agents.folder).issue('one')}"
+        for settings, error in (
+            ("499", "out of range"),
+            ("1401", "out of range"),
+            (f"799\n{credential}", "799 is too small for a credential"),
+            (f"800\n{credential}", "500 is too small for a credential"),
+        ):
+            self.config.write_text(f"max-datagram-size {settings}\n")
+            self.assertIn(error, agent.run("reload")[2])
 
     def test_the_time_until_other_members_fail(self):
         self.config.write_text("failed-after 7s\n")

@@ -1,6 +1,8 @@
-"""Members tell whom they do not reach, if packets are lost in one direction of one path."""
+"""Members tell whom they do not reach, if packets are lost in one direction of one path, or if they are large."""
 
+import itertools
 import json
+import re
 import time
 import unittest
 
@@ -32,6 +34,41 @@ class Paths(unittest.TestCase):
             self.until({name: [names[2]] if name == names[1] else [] for name in names}, network.members[0])
             line = r"member-2 10\.0\.0\.2:7946 does not reach member-3\n"
             network.members[0].until_prints(line, "reachability", "--all")
+
+    def test_large_packets_are_lost_in_one_direction(self):
+        with _network.Network() as network:
+            network.start(2)
+            network.agree("all joined")
+            one, two = network.members
+            network.filter(f'oifname "{two.namespace}" ip length > 1230 drop')
+            one.until_prints(r"are lost:\nmember-2 \S+ answers only small pings\nRepair", "reachability")
+            two.until_prints(r"are lost:\nmember-1 \S+ answers only small pings\nRepair", "reachability")
+            two.until_prints(r"are lost:\nmember-1 \S+ does not reach member-2\nRepair", "reachability", "--all")
+            self.assertEqual((one.run("reachability")[0], one.run("reachability", "--all", "--json")[0]), (1, 1))
+
+    def test_a_small_mtu_is_reported_and_the_setting_repairs_the_store(self):
+        until, mtu, value = _network._agents.until, 1230, "x" * 5000
+        with _network.Network() as network:
+            network.start(3)
+            one, _, far = members = list(network.members)
+            for member in members:
+                until(lambda: member.run("wait", "--members", "3", "--synced")[0] == 0)
+            _network.run("ip", "link", "set", far.namespace, "mtu", str(mtu - 4))  # a bridge allows 4 bytes more
+            self.assertEqual(one.run("kv", "set", "page", value)[0], 0)
+            report = r"(?s)member-3 \S+ does not reach member-\d and member-\d\n.*lower max-datagram-size"
+            one.until_prints(report, "reachability", "--all")
+            stats = (_network._agents.request(member, "GET", "stats")[1] for member in itertools.cycle(members))
+            until(lambda: next(stats)["node"]["kv_link_timeouts"])
+            until(lambda: any(re.search('"warning".*MTU', member.text()) for member in members))
+            self.assertNotIn(value, far.run("kv", "get", "page")[1])
+
+            for member in members:
+                member.process.terminate()
+                member.exit_code()
+                flags = "--max-datagram-size", mtu - 48, "--join", "10.0.0.1,10.0.0.2"
+                restarted = network.start_member(member.namespace, *flags, name=member.log.stem)
+                restarted.until_prints(value, "kv", "get", "page")
+            until(lambda: restarted.run("reachability")[0] == restarted.run("reachability", "--all")[0] == 0)
 
 
 if __name__ == "__main__":
