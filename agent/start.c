@@ -95,6 +95,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
     profile_fill(options->profile, &config);
     config.observe |= SELKIE_OBSERVE_MEMBER_ACCUSED;
     int failed = selkie_uv_start(&agent->member, &member);
+    kv_find_files_aside(agent);
     return failed == 0 || explain(agent, failed, error);
 }
 
