@@ -305,6 +305,33 @@ bool rights_on_entry(struct process *process, const struct selkie_kv_entry *entr
     return false;
 }
 
+/* Returns true if this is the certified name of one of these machines, and it lacks `store:*`. */
+static bool is_restricted_name(const struct world *world, uint64_t machines, const char *name) {
+    const struct credentials_plan *plan = &world->plan->credentials;
+    for (unsigned i = 0; plan->lists_key_prefix && i < world->plan->machine_count; i++) {
+        if ((machines & plan->listed & bit(i)) != 0 &&
+            is_same_text(name, operator_certified_name(world, &world->machines[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* P43.9: a restricted endorser cannot vouch for another name, so it becomes the author, also of later copies. */
+static void check_author(struct process *process, const struct kv_write *write, const struct selkie_kv_entry *entry) {
+    const struct world *world = process->world;
+    const struct machine *writer = write->process->machine;
+    char name[NAME_SIZE];
+    operator_member_name(writer, name);
+    if (is_restricted_name(world, write->endorsers, entry->endorser)) {
+        bool covers_writer = is_same_text(entry->endorser, operator_certified_name(world, writer));
+        check_name(process, "a copy", entry->author, covers_writer ? name : entry->endorser, entry->endorser);
+    } else if (entry->author != NULL &&
+               (entry->endorser == NULL || !is_restricted_name(world, write->endorsers, entry->author))) {
+        check_name(process, "an entry", entry->author, name, name);
+    }
+}
+
 /* P43.6, P43.18: a member whose clock is behind refuses a relayed expiry, and keeps the value that it has replaced. */
 static bool is_kept_by_refusal(struct world *world, unsigned key, unsigned number) {
     FOR_EACH_PROCESS(world, process) {
@@ -322,9 +349,8 @@ void rights_on_value(struct process *process, unsigned key, const struct selkie_
     struct world *world = process->world;
     const unsigned number = *(const unsigned char *)entry->value;
     const struct kv_write *write = kv_write_of(world, key, number);
-    char name[NAME_SIZE];
-    if (entry->author != NULL && !world->plan->credentials.renames_group) {
-        check_name(process, "an entry", entry->author, operator_member_name(write->process->machine, name), name);
+    if (!world->plan->credentials.renames_group) {
+        check_author(process, write, entry);
     }
     if (has_ended_before && world->phase == PHASE_CALM && is_guarded(process) &&
         !is_kept_by_refusal(world, key, number)) {

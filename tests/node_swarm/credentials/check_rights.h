@@ -4,6 +4,7 @@
  *                     sends is delivered. It gets no datagram of a session, and without the gate key no answer at all.
  *   rights-names      Members, events, queries, messages and entries have the certified name of their true origin, and
  *                     a member has a name that its certificate covers. An answer is from the member that it names.
+ *                     An endorser without store:* becomes the author of its copies.
  *   rights-data       No member is listed with tags or services beyond its rights, or owns a key or a job without one.
  *   rights-events     No event or query is delivered whose sender lacks the right, or whose signature is wrong. Nobody
  *                     changes keys with a query.

@@ -100,7 +100,7 @@ static bool waits_with_file_aside(const struct process *process) {
 static bool waits_for_orphans(const struct process *process) {
     FOR_EACH_PROCESS(process->world, other) {
         if (other != process && kv_has_orphans(other)) {
-            return process->kv.loaded_size == 0;
+            return process->kv.loaded_size == 0 && !process->kv.has_synced_file;
         }
     }
     return false;

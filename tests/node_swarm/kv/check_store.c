@@ -68,10 +68,14 @@ static uint64_t largest_size(const struct process *process) {
     return larger(2 * process->machine->plan->kv_size, process->kv.loaded_size);
 }
 
+static uint64_t largest_reserved_size(const struct process *process) {
+    return larger(2 * process->machine->plan->kv_size, process->kv.loaded_reserved_size);
+}
+
 /* Entries take half as much again as they count. */
 uint64_t kv_memory_limit(const struct process *process) {
     const struct world *world = process->world;
-    uint64_t reserved = world->heartbeats.sizes[SPACE_RESERVED];
+    uint64_t reserved = smaller(world->heartbeats.sizes[SPACE_RESERVED], largest_reserved_size(process));
     uint64_t entries = (smaller(2 * world->kv.bytes, largest_size(process)) + reserved) * 3 / 2;
     uint64_t tombstones = (uint64_t)world->plan->kv.key_count * TOMBSTONE_BYTES;
     uint64_t buffers = world->plan->machine_count * (STORE_BYTES + smaller(world->kv.bytes, LINK_BYTES));
@@ -95,9 +99,10 @@ int kv_after_start(struct process *process) {
         kv_set_tombstone_lifetimes(process->node, plan->lasting_tombstone_us, plan->brief_tombstone_us);
     }
     kv_history_on_clock(process);
-    process->kv.loaded_size = NEVER; /* until it is known */
+    process->kv.loaded_size = process->kv.loaded_reserved_size = NEVER; /* until it is known */
     int error = process->machine->plan->has_store_file ? kv_disk_load(process) : 0;
     process->kv.loaded_size = kv_status(process).size;
+    process->kv.loaded_reserved_size = kv_status(process).reserved_size;
     return error;
 }
 
@@ -190,7 +195,9 @@ static void note_endorsements(const struct process *process) {
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
         FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
             struct kv_write *write = kv_write_of(world, key, number);
-            write->is_endorsed |= write->may_be_orphan || write->signer.authority != process->trust.signer.authority;
+            bool may_be_copied = write->endorsers != 0 || write->may_be_orphan ||
+                                 write->signer.authority != process->trust.signer.authority;
+            write->endorsers |= may_be_copied ? bit(process->machine->index) : 0;
         }
     }
 }
@@ -339,8 +346,15 @@ static void check_status(struct process *process, const struct selkie_kv_status 
     if (status->size > largest_size(process)) {
         violate(world, KV_LIMIT, NO_SUBJECTS, "%s holds %" PRIu64 " bytes", process->name, status->size);
     }
+    if (status->reserved_size > largest_reserved_size(process)) {
+        violate(world, KV_RESERVED, NO_SUBJECTS, "%s holds %" PRIu64 " reserved bytes", process->name,
+                status->reserved_size);
+    }
     if (process->kv.synced_us != NEVER && !status->is_synced) {
         violate(world, KV_SYNCED, NO_SUBJECTS, "%s is no longer synced", process->name);
+    }
+    if (status->is_incomplete) {
+        violate(world, KV_SYNCED, NO_SUBJECTS, "%s says that it is incomplete", process->name);
     }
     if (status->is_stalled) {
         count_situation(world, KV_STALLED);

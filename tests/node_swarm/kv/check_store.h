@@ -46,6 +46,7 @@ struct kv_view {
     uint64_t may_drop_from_us;                /* entries of its old file; NEVER: its file is not old */
     uint64_t highest_wall_clock;              /* before its wall clock was last set */
     uint64_t loaded_size;                     /* of its store, which may exceed every limit */
+    uint64_t loaded_reserved_size;            /* likewise */
     uint64_t unreported_since_us;             /* 0: host.kv_changed is up to date */
     uint64_t scanned_hash;                    /* of its state when all keys were last read */
     uint64_t activity, datagrams_sent;        /* its counters, when kv-quiet was last checked */

@@ -50,7 +50,7 @@ static void check_outcome(struct process *process, enum key_space space, const s
     struct world *world = process->world;
     const struct heartbeats *heartbeats = &world->heartbeats;
     bool is_reserved = space == SPACE_RESERVED;
-    uint64_t size = is_reserved ? heartbeats->sizes[space] : before->size + KEY_COST + heartbeats->value_sizes[space];
+    uint64_t size = (is_reserved ? before->reserved_size : before->size) + KEY_COST + heartbeats->value_sizes[space];
     bool is_expected = error == 0 || (error == SELKIE_NODE_E_KV_FULL && size > process->machine->plan->kv_size);
     count_check(world, is_reserved ? KV_RESERVED : KV_LIMIT);
     if (!is_expected) {

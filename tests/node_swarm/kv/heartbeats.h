@@ -2,7 +2,8 @@
  * Nobody else writes these keys, so no clock and no rival can excuse a write that does not arrive.
  *
  *   kv-reserved  A write to a reserved key does not change the size of the store, and succeeds while the reserved keys
- *                fit into the limit, even if the store is full or stalled. kv-available checks that it arrives. */
+ *                fit into the limit, even if the store is full or stalled. They never take more than twice the limit.
+ *                kv-available checks that the write arrives. */
 #ifndef NODE_SWARM_KV_HEARTBEATS_H
 #define NODE_SWARM_KV_HEARTBEATS_H
 

@@ -134,7 +134,7 @@ void kv_history_on_retirement(struct world *world, uint64_t before) {
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
         FOR_EACH_WRITE(world->kv.keys[key].accepted, number) {
             struct kv_write *write = kv_write_of(world, key, number);
-            if (!write->is_endorsed && !operator_retires(world, &write->signer)) {
+            if (write->endorsers == 0 && !operator_retires(world, &write->signer)) {
                 continue;
             }
             write->may_be_orphan = true;

@@ -42,7 +42,7 @@ struct kv_write {
 
     struct signer signer;
     uint64_t revoked_before; /* of a revocation that is earlier than the write, or 0 */
-    bool is_endorsed;        /* a copy may have another signer */
+    uint64_t endorsers;      /* the set of machines that may have signed a copy */
     bool may_be_orphan;      /* which is not replicated until it is endorsed */
     bool may_return;         /* after a later write that became an orphan */
 

@@ -253,6 +253,17 @@ static void make_space(struct world *world) {
     }
 }
 
+/* The operator waits for this, because a file that is aside must stop only its own member. */
+static bool are_others_synced(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        const struct selkie_kv_status status = kv_status(process);
+        if (process->kv.keys != NULL && !status.is_synced && !status.is_file_aside && !status.is_stalled) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void resolve_file_aside(struct process *process) {
     const struct kv_file_copy *aside = &process->machine->kv_disk.aside;
     bool is_merged = aside->written.size > 0 && !aside->is_foreign && kv_disk_merge(process, aside, true) == 0;
@@ -348,7 +359,8 @@ static void settle_disputes(struct world *world) {
 void kv_workload_operate(struct world *world) {
     settle_disputes(world);
     FOR_EACH_PROCESS(world, process) {
-        if (process_can_call(process) && kv_status(process).is_file_aside && !kv_is_any_synced_with_entries(world)) {
+        if (process_can_call(process) && kv_status(process).is_file_aside && !kv_is_any_synced_with_entries(world) &&
+            are_others_synced(world)) {
             resolve_file_aside(process);
         }
     }
