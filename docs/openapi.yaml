@@ -1004,6 +1004,8 @@ components:
         reachable: {type: boolean}
         rtt_s: {type: [number, 'null']}
         answered: {type: boolean}
+        full_size: {type: boolean}
+        full_size_misses: {type: [array, 'null'], items: {type: string}}
         misses: {type: [array, 'null'], items: {type: string}}
     View:
       allOf: [{$ref: '#/components/schemas/MemberId'}]

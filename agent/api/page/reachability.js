@@ -7,7 +7,7 @@ async function testReachability() {
   $('test-reachability').disabled = true;
   setText($('reached'), 'Probing all live members');
   try {
-    const {members: asked} = await get('v1/reachability');
+    const {members: asked} = await get('v1/reachability', MATRIX_TIMEOUT_MS);
     setContent($('reached'), describeResponses(asked));
     setText($('paths'), 'Testing reachability between all members');
     drawMatrix((await get('v1/reachability?from=all', MATRIX_TIMEOUT_MS)).members);
@@ -48,9 +48,11 @@ function drawMatrix(answers) {
   $('matrix-frame').hidden = asked.length < 2;
   const known = asked.filter(({misses}) => misses), reaching = known.filter(({misses}) => misses.size === 0);
   const failed = withStatus(presentMembers(), 'failed').length;
+  const limited = asked.filter((member) => member.full_size_misses?.length).length;
   const scope = failed === 0 ? 'others' : `live members; ${failed} failed, and may be beyond a network partition`;
   setText($('paths'), `${reaching.length} of ${asked.length + failed} members can reach all ${scope}.` +
-    (known.length < asked.length ? ` ${asked.length - known.length} did not report results.` : ''));
+    (known.length < asked.length ? ` ${asked.length - known.length} did not report results.` : '') +
+    (limited > 0 ? ` Full-size packets from ${limited} of them are lost: run selkie reachability --all.` : ''));
 }
 
 /* Reachability is unknown for a member that did not respond or that runs an older version. */
