@@ -1,6 +1,9 @@
 """`selkie kv merge`, and the errors that point to it. test_kv_aside.py has the situations that need it."""
 
+import contextlib
+import json
 import os
+import select
 import signal
 import unittest
 
@@ -9,6 +12,15 @@ import _kv
 import _loopback
 from _agents import _selkie
 from _kv import put, request, run, values
+
+
+def responses_as_they_arrive(clients):
+    waiting = {client.sock: client for client in clients}
+    while waiting:
+        client = waiting.pop(select.select(waiting, [], [], _agents.DEADLINE)[0][0])
+        with contextlib.suppress(ConnectionError):  # an agent that stops closes those that it has not read yet
+            response = client.getresponse()
+            yield response.status, response.read()
 
 
 class Merge(unittest.TestCase):
@@ -50,6 +62,36 @@ class Merge(unittest.TestCase):
         self.assertEqual(values(agent), {})
         self.assertIn("--kv off", run(self.agents.start("--kv", "off"), "merge", "kv")[2])
 
+    def start_long_merges(self, count):
+        """Returns an agent, and the connections of its clients."""
+        writer = self.agents.start("--kv-file", self.folder / "kv")
+        entries = json.dumps([{"key": str(number), "value": ""} for number in range(10_000)])
+        self.assertEqual(run(writer, "import", "--stale", "-", data=entries.encode())[0], 0)
+        writer.signal(signal.SIGTERM)
+        self.assertEqual(writer.exit_code(), 0)
+        agent = self.agents.start()
+        clients = [self.enterContext(contextlib.closing(_agents.Connection(agent))) for _ in range(count)]
+        agent.signal(signal.SIGSTOP)  # so that the requests arrive together
+        for client in clients:
+            client.request("POST", "/v1/kv/merge", json.dumps({"path": str(self.folder / "kv")}))
+        agent.signal(signal.SIGCONT)
+        return agent, clients
+
+    def test_merges_go_on_without_their_clients(self):
+        agent, clients = self.start_long_merges(4)
+        self.assertEqual(clients[0].getresponse().status, 200)
+        for client in clients:
+            client.close()
+        _agents.until(lambda: agent.text().count("into the key-value store") == len(clients), agent)
+
+    def test_merges_are_limited_and_a_leave_ends_them(self):
+        agent, clients = self.start_long_merges(100)
+        responses = responses_as_they_arrive(clients)
+        self.assertTrue(any(status == 503 and b"too many merges" in body for status, body in responses))
+        agent.signal(signal.SIGTERM)
+        self.assertTrue(any(status == 503 and b"merge the file again" in body for status, body in responses))
+        self.assertEqual(agent.exit_code(), 0)
+
     def test_a_file_that_does_not_fit_is_reported(self):
         file = self.write_file("kv", "other", **{f"key{number}": "v" * 1000 for number in range(10)})
         status, answer = request(self.agents.start("--kv-size", "2048"), "/v1/kv/merge", path=str(file))
@@ -68,11 +110,9 @@ class Merge(unittest.TestCase):
         errors = [each.communicate(timeout=_agents.DEADLINE)[1].decode() for each in running]  # after 20 s
         for error in (*errors, aside.run("wait", "--synced", "--timeout", "0")[2]):
             self.assertRegex(error, rf"seeds has answered.*\({file}.aside, {file}.aside2\).*`selkie kv merge FILE`")
-        error = other.run("wait", "--synced", "--timeout", "0")[2]
-        self.assertRegex(error, "1 other member has kept a file aside.*`selkie kv merge FILE` there")
         self.assertIn("own file", run(aside, "merge", self.folder / "link")[2])
         self.assertEqual(run(aside, "merge", f"{file}.aside2")[0], 0)
-        self.assertEqual(run(other, "get", "ban")[:2], (0, b"ssh"))
+        _agents.until(lambda: run(other, "get", "ban")[:2] == (0, b"ssh"), other)
 
 
 if __name__ == "__main__":

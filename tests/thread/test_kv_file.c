@@ -501,6 +501,11 @@ static void a_stuck_disk_blocks_only_waits(void **state) {
     assert_stored("key", "new");
 }
 
+static int merge_with_the_lock_held(selkie_node *node, void *thread) {
+    (void)node;
+    return selkie_thread_kv_merge(thread, path, NULL);
+}
+
 static void a_merge_reaches_watches_and_its_errors_say_what_is_wrong(void **state) {
     (void)state;
     static char large[3 * SELKIE_KV_SIZE_MIN];
@@ -522,6 +527,7 @@ static void a_merge_reaches_watches_and_its_errors_say_what_is_wrong(void **stat
     assert_int_equal(selkie_thread_kv_merge(thread, path, message), 0);
     selkie_thread_notification_free(await(thread, SELKIE_THREAD_NOTIFY_KV_CHANGED));
     assert_value(thread, "key", large);
+    assert_int_equal(selkie_thread_call(thread, merge_with_the_lock_held, thread), 0);
     assert_int_equal(selkie_thread_leave(thread, ENOUGH), 0);
     assert_int_equal(selkie_thread_kv_merge(thread, path, message), SELKIE_NODE_E_LEAVING);
     assert_string_equal(message, selkie_node_strerror(SELKIE_NODE_E_LEAVING));

@@ -390,7 +390,52 @@ static void a_merge_keeps_newer_writes_and_deletes_and_is_stored(void **state) {
     assert_string_equal(value_of(first, "other"), "new");
 }
 
+enum { PENDING = 1 };
+
+static void on_merged(selkie_uv *handle, int error, void *ctx) {
+    int *result = ctx;
+    assert_true(((struct member *)handle->data)->is_open);
+    assert_int_equal(*result, PENDING);
+    *result = error;
+}
+
+static void start_merge(struct member *member, const char *path, int *result) {
+    const int error = selkie_uv_kv_start_merge(&member->handle, path, on_merged, result);
+    *result = error != 0 ? error : PENDING;
+}
+
+static void merges_in_the_background_run_in_order(void **state) {
+    (void)state;
+    int results[3];
+    start_with_file_aside(first, "kv", NULL);
+    start_merge(first, "kv.aside", &results[0]);
+    start_merge(first, "kv", &results[1]);
+    start_merge(first, "kv.aside", &results[2]);
+    UNTIL(results[1] != PENDING);
+    assert_true(results[0] == 0 && results[1] == UV_EINVAL && results[2] == PENDING);
+    assert_string_equal(value_of(first, "flag"), "old");
+    UNTIL(results[2] == 0);
+}
+
+static void leaving_and_closing_cancel_merges(void **state) {
+    (void)state;
+    int results[2];
+    start_with_file_aside(first, "kv", NULL);
+    start_merge(first, "kv.aside", &results[0]);
+    assert_int_equal(selkie_node_leave(first->handle.node, SELKIE_S(1)), 0);
+    UNTIL(results[0] == UV_ECANCELED);
+    start_merge(first, "kv.aside", &results[0]);
+    start_merge(first, "kv.aside", &results[1]);
+    stop(first);
+    assert_true(results[0] == UV_ECANCELED && results[1] == UV_ECANCELED);
+}
+
 static void assert_not_merged(struct member *member, const char *path, int error, const char *why) {
+    int result;
+    start_merge(member, path, &result);
+    UNTIL(result != PENDING);
+    assert_int_equal(result, error);
+    assert_contains(selkie_uv_errmsg(&member->handle), why);
     assert_int_equal(selkie_uv_kv_merge(&member->handle, path), error);
     assert_contains(selkie_uv_errmsg(&member->handle), why);
 }
@@ -464,6 +509,8 @@ int main(void) {
         TEST(a_file_that_is_aside_is_merged_when_its_key_is_back),
         TEST(a_merge_keeps_newer_writes_and_deletes_and_is_stored),
         TEST(a_merge_of_a_bad_path_or_file_changes_nothing),
+        TEST(merges_in_the_background_run_in_order),
+        TEST(leaving_and_closing_cancel_merges),
         TEST(a_merge_needs_a_running_store),
         TEST(a_merge_says_when_it_has_taken_only_a_part),
     };

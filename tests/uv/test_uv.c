@@ -264,6 +264,36 @@ static unsigned count_passes(uv_loop_t *loop) {
     return passes;
 }
 
+/* Before libuv 1.44, uv_backend_timeout ignores the watchers that the next iteration has to register. So this function
+ * hides their queue, whose first pointer points to itself if it is empty. */
+static bool would_sleep_without_a_watcher(uv_loop_t *loop) {
+    void *queue = &loop->watcher_queue, *first;
+    memcpy(&first, queue, sizeof first);
+    memcpy(queue, &queue, sizeof queue);
+    const int timeout_ms = uv_backend_timeout(loop);
+    memcpy(queue, &first, sizeof first);
+    return first != queue && timeout_ms != 0;
+}
+
+/* selkie/thread.h runs its loop like this. libuv stops the socket's watcher at each ICMP error. */
+static void an_embedded_loop_watches_the_socket_after_an_icmp_error(void **state) {
+    struct member member, gone;
+    uv_loop_t loop;
+    (void)state;
+    uv_loop_init(&loop);
+    start(&member, &loop);
+    start(&gone, &loop);
+    const struct selkie_inet closed = selkie_uv_bound(&gone.handle);
+    end(&gone, &loop);
+    for (unsigned round = 0; round < 10; round++) {
+        assert_true(selkie_inet_send(member.handle.inner->socket, &closed, "", 1));
+        uv_run(&loop, UV_RUN_NOWAIT);
+        assert_false(would_sleep_without_a_watcher(&loop));
+    }
+    end(&member, &loop);
+    end_loop(&loop);
+}
+
 /* Probes alone would take more than a minute. */
 static void a_member_is_suspect_when_its_machine_refuses_packets(void **state) {
     struct selkie_config config;
@@ -489,6 +519,7 @@ int main(void) {
         cmocka_unit_test(waiting_answers_count_before_overdue_timers),
         cmocka_unit_test(empty_datagrams_are_counted),
         cmocka_unit_test(a_member_is_suspect_when_its_machine_refuses_packets),
+        cmocka_unit_test(an_embedded_loop_watches_the_socket_after_an_icmp_error),
         cmocka_unit_test(bad_options_are_refused_with_a_complaint),
         cmocka_unit_test(a_restart_reads_the_snapshot_that_was_written),
         cmocka_unit_test(only_the_thread_of_the_loop_uses_the_allocator),
