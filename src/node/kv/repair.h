@@ -8,12 +8,16 @@
 struct kv_repair {
     uint64_t send_at;
     uint64_t repaired_at;    /* when we last opened a link because of a digest */
+    uint64_t paused_until;   /* we neither send nor follow digests before that */
     uint64_t ask_stalled_at; /* when we may next open a link to a stalled member */
     uint64_t pause_us;       /* before that time */
     uint64_t refusals;       /* kv_replays_refused, when we last opened one */
 };
 
 void kv_repair_init(selkie_node *node);
+
+/* We have refused so many bytes without stalling, and each repair would bring them again. */
+void kv_repair_pause(selkie_node *node, uint64_t refused_bytes);
 
 /* Timer. */
 void kv_repair_run(selkie_node *node);

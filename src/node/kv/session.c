@@ -79,6 +79,7 @@ static void refuse_for_lack_of_space(selkie_node *node, struct kv_link *link, co
                              : "members without store:* have written more than their share";
     } else if (is_reserved && !lacks_certificate) {
         reason = "its reserved space is at twice the limit. Remove instances or jobs, or raise the size of the store";
+        kv_repair_pause(node, update->key_size + update->value_size);
     } else {
         kv_stall_refuse(node, link, update);
         return;

@@ -164,6 +164,29 @@ static void a_refused_reserved_key_arrives_once_there_is_space(void **state) {
     }
 }
 
+/* Rules: P39.11, P39.13 */
+static void reserved_keys_bypass_a_parent_that_is_too_small_for_them(void **state) {
+    (void)state;
+    enum { COUNT = 6 };
+    overfill_reserved_space(COUNT);
+    for (unsigned number = 100; number < 130; number++) {
+        stores_run(SELKIE_S(5));
+        set_records(1 + number % (COUNT - 1), number, 1);
+        for (unsigned member = 1; member < COUNT; member++) {
+            assert_true(has_record(member, number));
+        }
+    }
+}
+
+/* Rules: P39.17 */
+static void a_member_that_has_refused_many_reserved_keys_rarely_gets_them_again(void **state) {
+    (void)state;
+    form_with_small_members(2, 1);
+    set_records(1, 0, 3000);
+    stores_run(SELKIE_S(70));
+    assert_in_range(stores.network.members[1].sent_bytes / (UINT64_C(3000) * COST), 1, 4);
+}
+
 /* ---- Tombstones ---- */
 
 static void expect_flood_to_spare(const char *flooded_prefix, const char *spared_key) {
@@ -199,6 +222,8 @@ int main(void) {
         STORES_TEST(stalled_members_write_accept_and_relay_reserved_keys),
         STORES_TEST(a_refused_reserved_key_stalls_nobody_and_fails_only_the_waits_for_it),
         STORES_TEST(a_refused_reserved_key_arrives_once_there_is_space),
+        STORES_TEST(reserved_keys_bypass_a_parent_that_is_too_small_for_them),
+        STORES_TEST(a_member_that_has_refused_many_reserved_keys_rarely_gets_them_again),
         STORES_TEST(a_flood_of_deletes_evicts_no_tombstone_of_the_other_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
