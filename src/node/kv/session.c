@@ -249,6 +249,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
     link->session.received_count++;
     link->session.received_hash = hash_frame(link, bytes, size);
     link->session.heard_at = node->now;
+    link->session.answer_due_at = NEVER;
 
     /* P39.19: a member whose comparisons never finish also sends its new writes, but those rarely fill a frame. */
     const bool is_catch_up = size >= KV_FRAME_FULL && !kv_link_has_received(link, KV_CHECKED);
@@ -269,9 +270,10 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
 #define KV_OPENING_TIMEOUT_US SELKIE_S(2)
 #define KV_STUCK_US SELKIE_S(2)
 #define KV_REFUSAL_RETRY_US SELKIE_S(2)
+#define KV_FLAPPING_US SELKIE_S(3)
 #define KV_KEEPALIVE_US SELKIE_S(10)
 
-enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4, KV_RESTARTS_MAX = 4 };
+enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4 };
 
 /* Writes a record that has no fields. */
 static void write_signal(struct kv_link *link, struct selkie_writer *out, enum kv_record_type type) {
@@ -415,6 +417,9 @@ static void note_handled_frames(selkie_node *node, struct kv_link *link, const s
         session->pending_count = pending;
         session->handled_at = node->now;
     }
+    if (pending == 0 && !session->is_urgent && !kv_link_has_received(link, KV_CHECKED)) {
+        session->answer_due_at = min_u64(session->answer_due_at, node->now + KV_SILENCE_US);
+    }
     if (session->checkpoint != 0 && session->sent_count - session->pending_count >= session->checkpoint) {
         session->checkpoint = 0;
         session->is_served = true;
@@ -437,14 +442,10 @@ static uint64_t silence_deadline(const struct kv_link *link) {
         return last_progress_time(session) + KV_OPENING_TIMEOUT_US;
     }
 
-    /* Each direction has its own channel, so frames that arrive do not show that ours get through. */
-    if (session->pending_count > 0) {
-        return session->handled_at + KV_SILENCE_US;
-    }
-    if (!kv_link_has_received(link, KV_CHECKED)) {
-        return last_progress_time(session) + KV_SILENCE_US;
-    }
-    return last_progress_time(session) + KV_KEEPALIVE_US + KV_SILENCE_US;
+    /* Each direction has its own channel, so neither shows that the other works. */
+    const uint64_t idle_until = last_progress_time(session) + KV_KEEPALIVE_US;
+    const uint64_t ack_due_at = (session->pending_count > 0 ? session->handled_at : idle_until) + KV_SILENCE_US;
+    return min_u64(ack_due_at, session->answer_due_at);
 }
 
 /* One unanswered opening is no reason for a warning: it can precede the detection of a crash. */
@@ -479,6 +480,14 @@ static bool is_link_finished(const selkie_node *node, const struct kv_link *link
     return kv_link_is_temporary(node, link) && is_reconciled && is_idle;
 }
 
+/* P39.13: sessions that keep breaking reach no deadline, as with a neighbour that is short of memory. */
+static void note_if_flapping(selkie_node *node, struct kv_link *link) {
+    if (link->flapping_since != NEVER && link->session.started_at >= link->flapping_since + KV_FLAPPING_US) {
+        link->flapping_since = node->now;
+        kv_topology_note_failure(node, link);
+    }
+}
+
 /* Returns false if the link is gone. */
 static bool reopen_if_due(selkie_node *node, struct kv_link *link) {
     if (!kv_has_come(node, link->session.reopen_at)) {
@@ -504,10 +513,7 @@ static void run_link(selkie_node *node, struct kv_link *link) {
         kv_link_close(node, link);
         return;
     }
-    if (link->restarts >= KV_RESTARTS_MAX) { /* the neighbour answers, but keeps dropping what we send */
-        link->restarts = 0;
-        kv_topology_note_failure(node, link);
-    }
+    note_if_flapping(node, link);
     if (!reopen_if_due(node, link) || link->session.state == KV_LINK_BROKEN) {
         return;
     }

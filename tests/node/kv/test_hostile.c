@@ -308,7 +308,7 @@ static void waits_fail_for_as_long_as_a_record_is_refused_and_no_longer(void **s
     for (unsigned round = 0; round < 2; round++) {
         assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
         for (unsigned second = 0; second < 100; second++) {
-            stores_link(2, 0)->restarts = 0; /* or a bypass would bring the record */
+            stores_link(2, 0)->flapping_since = NEVER; /* or a bypass would bring the record */
             stores_run(SELKIE_S(1));
         }
     }
