@@ -248,11 +248,15 @@ static bool could_reach_all(const struct process *process) {
     return true;
 }
 
-/* A stalled member ranks below all others, however old it is. */
+/* A stalled member ranks below all others, however old it is. It is no source, so another stalled member,
+ * which has no space for its entries, does not wait for it. */
 static bool must_have_asked(const struct process *process, const struct process *other) {
     uint64_t since_us = process->kv.created_us;
     bool has_stalled = other->kv.stalled_us > since_us || kv_status(other).is_stalled;
     bool ranks_higher = kv_generation(other) < kv_generation(process) && !has_stalled;
+    if (has_stalled && kv_status(process).is_stalled) {
+        return false;
+    }
     return other->kv.synced_us <= since_us && kv_lists_store(process, other) &&
            (ranks_higher || (other->started_us <= since_us && could_reach_all(process)));
 }

@@ -148,6 +148,9 @@ void heartbeats_start(struct world *world, unsigned store_count) {
     heartbeats->value_sizes[SPACE_RESERVED] = value_size_for(capacity, store_count);
     heartbeats->are_ephemeral[SPACE_ORDINARY] = draw_chance(draw, 25);
     heartbeats->are_ephemeral[SPACE_RESERVED] = draw_chance(draw, 50);
+    for (enum key_space space = 0; space < SPACE_COUNT; space++) { /* the victim then has a shared entry too */
+        heartbeats->sizes[space] = heartbeats->are_ephemeral[space] ? KEY_COST + heartbeats->value_sizes[space] : 0;
+    }
     heartbeats->is_continuous = draw_chance(draw, 70);
     world_schedule(world, world->now_us, (struct action){.run = continue_heartbeats});
 }
