@@ -3,7 +3,7 @@
  *
  * Each agent sees a member fail, and keeps those records in its own memory: a network partition must not leave false
  * records on the other side. Only an instance's own agent sees its command fail or its TTL expire. It announces that in
- * the key-value store, or keeps it in memory if the store is off or full. All entries expire after a day:
+ * the key-value store, or keeps it in memory if it cannot be stored. All entries expire after a day:
  *
  *     selkie/lost/SERVICE/ADDRESS/ID   the JSON of docs/api.md. SERVICE is in lower case, ADDRESS is the member's,
  *                                      and ID is the instance's endpoint, even if it was given an ID
