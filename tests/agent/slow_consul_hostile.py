@@ -29,8 +29,8 @@ def listed(agent):
     return answer.status == 200 and [(one["Node"], one["ServiceID"], one["ServiceTags"]) for one in answer.json] or None
 
 
-def store(agent):
-    return agent.json("info")["kv"]
+def reserved_size(agent):
+    return agent.json("info")["kv"]["reserved_size"]
 
 
 class HostileMember(_certified.CertifiedCase):
@@ -57,13 +57,13 @@ class HostileMember(_certified.CertifiedCase):
     def test_a_flood_of_records_leaves_room_for_other_members(self):
         reader, web = self.start_pair("--kv-size", "100000")
         self.start_unchecked(reader, "flood")
-        until(lambda: "more than their share" in reader.text() and store(web)["size"] > 45000, reader, web)
+        until(lambda: "more than their share" in reader.text() and reserved_size(web) > 45000, reader, web)
         for number in range(20):
             answer = register(web, f"web-{number}", Tags=[500 * "x"])
             self.assertEqual(answer.status, 200, answer.text)
-        until(lambda: len(listed(reader) or []) == 20 and store(reader)["size"] == store(web)["size"], reader, web)
+        until(lambda: len(listed(reader) or []) == 20 and reserved_size(reader) == reserved_size(web), reader, web)
 
-    def test_an_agent_gets_a_quarter_of_the_store(self):
+    def test_an_agent_gets_a_quarter_of_the_reserved_space(self):
         reader, web = self.start_pair("--kv-size", "100000")
         statuses = [register(web, f"web-{number}", Tags=[5000 * "x"]).status for number in range(20)]
         self.assertEqual(statuses, 4 * [200] + 16 * [507])

@@ -471,10 +471,9 @@ class WithCredentials(CertifiedCase, Case):
         self.assertRefused(call(web, "DELETE", "kv/app/?recurse"), 403, "nothing was deleted")
         self.assertEqual(get(web, "kv/app/?keys"), ["app/a", "app/b"])
 
-    def test_a_full_store_names_who_holds_the_space(self):
-        agent = with_listener(self.start, "hoarder", "all", "--kv-size", "1MiB")
-        for number in range(65):
-            call(agent, "PUT", f"kv/{number}", "x" * 16384)
+    def test_a_full_reserved_space_names_who_holds_it(self):
+        agent = with_listener(self.start, "hoarder", "all", "--kv-size", "20000")
+        call(agent, "PUT", "agent/service/register", {"Name": "web", "Meta": {"a": "x" * 10000}})
         answer = call(agent, "PUT", "agent/service/register", {"Name": "db", "Meta": {"a": "x" * 16300}})
         self.assertRefused(answer, 507, "hoarder has written the most")
 

@@ -1,4 +1,4 @@
-"""Jobs with a store that is off or full, and the limit on their number."""
+"""Jobs with a store that is off, a full reserved space, and the limit on their number."""
 
 import json
 import socket
@@ -8,6 +8,7 @@ import unittest
 import _agents
 from _jobs import PATIENT, Run, jobs, until_state
 from _registration import request
+from _space import fill_reserved_space
 
 
 class Limits(unittest.TestCase):
@@ -56,12 +57,10 @@ class Limits(unittest.TestCase):
         agent.run("run", "--one", "backup", "--tag", "store=on", "true")
         self.assertEqual(jobs(agent)["backup"]["state"], "succeeded")
 
-    def test_jobs_run_with_a_full_store_and_known_jobs_are_still_recorded(self):
+    def test_jobs_run_with_a_full_reserved_space_and_known_jobs_are_still_recorded(self):
         agent = self.agents.start("--kv-size", "4000")
         agent.run("run", "--one", "known", "true")
-        for size in (1000, 100, 10, 0):
-            for number in range(10):
-                request(agent, "POST", "kv/set", {"key": f"{size}/{number}", "value": "x" * size})
+        fill_reserved_space(agent)
         self.check_overlap_is_local(agent, "known", "full")
         self.assertEqual(until_state(agent, "known", "failed")["last"]["exit_status"], 7)
         code, out, err = agent.run("run", "--one", "new", "echo", "x")
