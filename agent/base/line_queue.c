@@ -16,7 +16,7 @@
 #define FLUSH_ALL_NS (2 * SECOND_NS)
 #define FLUSH_LAST_NS (5 * SECOND_NS)
 
-static struct line_queue *started;
+static struct list started;
 
 /* ---- With the mutex held ---- */
 
@@ -110,13 +110,13 @@ static void *write_lines(void *queue) {
 
 void line_queue_flush_all(void) {
     const uint64_t start_ns = uv_hrtime();
-    for (struct line_queue *queue = started; queue != NULL; queue = queue->next) {
+    LIST_EACH (queue, &started, struct line_queue, link) {
         uv_mutex_lock(&queue->mutex);
         wait_until_drained(queue, start_ns + FLUSH_ALL_NS);
         drop_oldest(queue, QUEUED_LINE_MAX);
         uv_mutex_unlock(&queue->mutex);
     }
-    for (struct line_queue *queue = started; queue != NULL; queue = queue->next) {
+    LIST_EACH (queue, &started, struct line_queue, link) {
         uv_mutex_lock(&queue->mutex);
         wait_until_drained(queue, start_ns + FLUSH_LAST_NS);
         uv_mutex_unlock(&queue->mutex);
@@ -136,11 +136,10 @@ static bool start_thread(struct line_queue *queue) {
         uv_mutex_destroy(&queue->mutex);
         return false;
     }
-    if (started == NULL) {
+    if (list_is_empty(&started)) {
         (void)atexit(line_queue_flush_all);
     }
-    queue->next = started;
-    started = queue;
+    list_prepend(&started, &queue->link);
     queue->has_thread = true;
     return true;
 }

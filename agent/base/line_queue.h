@@ -6,6 +6,8 @@
 #ifndef SELKIE_AGENT_BASE_LINE_QUEUE_H
 #define SELKIE_AGENT_BASE_LINE_QUEUE_H
 
+#include "base/list.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -20,7 +22,7 @@ struct line_queue {
     void (*write_line)(const char *line, size_t size); /* with its newline */
     void (*write_drop_notice)(uint64_t count);         /* called in place of the dropped lines; may be NULL */
 
-    struct line_queue *next; /* of those with a thread */
+    struct list_link link; /* among the queues with a thread */
     bool has_thread, is_writing;
     uv_mutex_t mutex;
     uv_cond_t changed;
