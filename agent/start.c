@@ -60,6 +60,16 @@ static void drop_snapshot(void *member, const void *snapshot, size_t size) {
     agent->snapshots_dropped++;
 }
 
+/* Errors name the usual limit. */
+static void log_lower_data_limit(const struct agent *agent) {
+    const size_t limit = selkie_data_limit(selkie_node_engine(agent->member.node));
+    if (limit < SELKIE_DATA_MAX) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "--max-datagram-size limits the name, tags and services of this member to %zu bytes instead of 1,000",
+                  limit);
+    }
+}
+
 static bool start_node(struct agent *agent, const char *bind, struct error *error) {
     const struct agent_options *options = &agent->options;
     struct selkie_host host = *agent->host;
@@ -96,7 +106,11 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
     config.observe |= SELKIE_OBSERVE_MEMBER_ACCUSED;
     int failed = selkie_uv_start(&agent->member, &member);
     kv_find_files_aside(agent);
-    return failed == 0 || explain(agent, failed, error);
+    if (failed != 0) {
+        return explain(agent, failed, error);
+    }
+    log_lower_data_limit(agent);
+    return true;
 }
 
 /* ---- Startup ---- */

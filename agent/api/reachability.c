@@ -131,7 +131,8 @@ static void on_tick(uv_timer_t *timer) {
     struct reachability *check = agent->reachability;
     const bool is_round_over = check->next == check->targets->count && check->ticks >= ROUND_TICKS;
     const bool is_size_done = check->awaited == 0 || (is_round_over && check->round == ROUNDS);
-    if (agent->is_leaving || (is_size_done && check->is_full_size)) {
+    const bool is_last_size = check->is_full_size || check->awaited == check->targets->count; /* or nobody answered */
+    if (agent->is_leaving || (is_size_done && is_last_size)) {
         finish(agent);
         return;
     }

@@ -47,12 +47,13 @@ class Settings(unittest.TestCase):
     def test_the_datagram_size_is_checked_and_needs_a_restart(self):
         self.config.write_text("max-datagram-size 500\n")
         agent = self.agents.start("--config", self.config)
+        self.assertRegex(agent.text(), r"limits the name, tags and services of this member to 3\d\d bytes")
         self.config.write_text("max-datagram-size 1400\n")
         self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["max-datagram-size"]})
         credential = f"credential {Authority(self.agents.folder).issue('one')}"
         for settings, error in (
-            ("499", "out of range"),
-            ("1401", "out of range"),
+            ("499", "from 500 to 1400"),
+            ("1401", "from 500 to 1400"),
             (f"799\n{credential}", "799 is too small for a credential"),
             (f"800\n{credential}", "500 is too small for a credential"),
         ):

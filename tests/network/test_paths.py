@@ -59,7 +59,7 @@ class Paths(unittest.TestCase):
             one.until_prints(report, "reachability", "--all")
             stats = (_network._agents.request(member, "GET", "stats")[1] for member in itertools.cycle(members))
             until(lambda: next(stats)["node"]["kv_link_timeouts"])
-            until(lambda: any(re.search('"warning".*MTU', member.text()) for member in members))
+            until(lambda: any(re.search('"warning".*large datagrams', member.text()) for member in members))
             self.assertNotIn(value, far.run("kv", "get", "page")[1])
 
             for member in members:
