@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
-PREVIOUS = "b6a0e4a6"  # the last release, version 0.3
+PREVIOUS = "43e69f99"  # the last release, version 0.4
 PROGRAMS = ROOT / "tests/upgrade/program"
 SKIPPED = 77
 
@@ -42,15 +42,20 @@ def build(folder, tree, target, *flags):
 
 
 def previous():
-    """The prefix where the previous release is installed. The tests of one build directory share it."""
+    """The prefix where the previous release is installed."""
     if "SELKIE_EARLIER" in os.environ:
         return pathlib.Path(os.environ["SELKIE_EARLIER"])
-    prefix = pathlib.Path(os.environ["SELKIE_BUILD_DIR"], f"release-{PREVIOUS}")
+    return release(PREVIOUS)
+
+
+def release(commit):
+    """The prefix where the release of this commit is installed. The tests of one build directory share it."""
+    prefix = pathlib.Path(os.environ["SELKIE_BUILD_DIR"], f"release-{commit}")
     with open(prefix.with_suffix(".lock"), "w") as lock, tempfile.TemporaryDirectory(dir=prefix.parent) as name:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not prefix.exists():
             folder = pathlib.Path(name)
-            build(folder / "build", source(folder, PREVIOUS), "all", "-DSELKIE_BUILD_LAB=OFF")
+            build(folder / "build", source(folder, commit), "all", "-DSELKIE_BUILD_LAB=OFF")
             install(folder / "build", folder / "prefix").rename(prefix)  # complete, or not there
     return prefix
 

@@ -38,7 +38,10 @@ class Machine:
 
     @property
     def program(self):
-        return _earlier.previous() / "bin/selkie" if self.version == OLD else _selkie.SELKIE
+        """`version` is NEW, OLD, or the commit of a release."""
+        if self.version == NEW:
+            return _selkie.SELKIE
+        return (_earlier.previous() if self.version == OLD else _earlier.release(self.version)) / "bin/selkie"
 
     def start(self, *flags):
         flags = (*self.flags, *flags, *(("--kv-file", self.file) if self.file else ()))
@@ -63,15 +66,20 @@ class Machine:
         """Run commands that have to succeed, as on a machine with systemd. Returns what the last one printed."""
         output = ""
         for line in lines:
-            if line == "systemctl stop selkie":
+            if line == "systemctl restart selkie":
                 self.stop()
-            elif line == "systemctl start selkie":
                 self.start()
             elif (done := self.shell(line)).returncode == 0:
                 output = done.stdout
             else:
                 raise AssertionError(f"{self.name}: {line}: exit status {done.returncode}: {done.stderr}")
         return output
+
+    def change_to(self, version):
+        """An upgrade or a rollback, as upgrading.md says."""
+        (commands,) = documented_commands("From 0.4 to 0.5")
+        self.version = version
+        self.run(*commands)
 
     def write(self, key, value, **options):
         """Set an entry, or delete it if the value is None."""
@@ -102,8 +110,17 @@ class Case(unittest.TestCase):
         self.machines.append(machine)
         return machine
 
-    def running(self, *versions):
-        return [one for one in self.machines if one.agent is not None and one.version in (versions or (OLD, NEW))]
+    def issue_credentials(self):
+        """With the previous release, before the agents start."""
+        authority = self.network.agents.folder / "cluster.authority"
+        self.machines[0].run(f"selkie authority new {authority}")
+        for machine in self.machines:
+            issue = f"selkie credential new {machine.name} --authority {authority} --allow all"
+            machine.run(f"umask 077; {issue} >credential")
+            machine.flags += ("--credential", machine.state / "credential")
+
+    def running(self):
+        return [machine for machine in self.machines if machine.agent is not None]
 
     def until_synced(self):
         self.network.agree("all are members")
@@ -117,11 +134,3 @@ class Case(unittest.TestCase):
             keys = sorted(key for key in {*found, *expected} if found.get(key) != expected.get(key))
             wrong = [f"{key} is {found.get(key)!s:.20} instead of {expected.get(key)!s:.20}" for key in keys]
             self.fail(f"{machine.name} with {machine.version} has {len(wrong)} wrong entries: {wrong[:10]}")
-
-    def upgrade(self, machine):
-        """As upgrading.md says."""
-        (commands,) = documented_commands("The order of the upgrade")
-        machine.stop()
-        machine.version = NEW
-        machine.start()
-        machine.run(*commands)

@@ -43,7 +43,7 @@ class MixedCluster(unittest.TestCase):
     def test_requests_get_their_responses_and_rejections(self):
         self.run_seeds("mixed_requests", range(1, 11))
 
-    def test_the_store_survives_an_upgrade_with_faults(self):
+    def test_the_store_survives_an_upgrade_and_a_rollback_with_faults(self):
         self.run_seeds("mixed_store", range(1, 101))
 
     def test_there_is_a_leader_apart_from_handovers(self):

@@ -7,7 +7,7 @@ import unittest
 
 import _earlier
 import _machines
-from _machines import NEW, OLD, _agents, _network, documented_commands, request
+from _machines import NEW, OLD, _agents, _network, request
 
 
 def view(agent):
@@ -48,14 +48,11 @@ class Rollback(_machines.Case):
         self.until_synced()
         machine.run("selkie register api:7000", "selkie drain mail", "selkie drain --all --reason 'new disk'")
 
-        export, _, downgrade_first, downgrade_other = documented_commands("Rolling back to 0.3")
-        observer.run("selkie kv set key value", *export)
-        observer.version = machine.version = OLD
-        observer.run(*downgrade_first)
-        machine.run(*downgrade_other)
+        for one in self.machines:
+            one.change_to(OLD)
         self.assert_in_maintenance(machine, observer)
 
-        self.upgrade(machine)
+        machine.change_to(NEW)
         self.assert_in_maintenance(machine, observer)
         machine.run("selkie undrain --all")
         self.assertEqual(view(observer.agent)[0], {"web": "passing", "mail": "draining", "api": "passing"})

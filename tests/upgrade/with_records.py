@@ -1,28 +1,45 @@
-"""An agent of the previous release still resolves the instances in member data when they also have records."""
+"""Instance records and stored registrations work in both versions."""
 
-import unittest
-
-import _earlier
-from _machines import _agents, _network, request
-
-import _dns  # isort: skip (_machines extends the path)
+from _machines import NEW, OLD, Case, _agents, _network
+from _registration import instances
 
 
-def states(agent):
-    return {service["id"]: service["state"] for service in request(agent, "GET", "services")[1]["services"]}
+class Registrations(Case):
+    def setUp(self):
+        super().setUp()
+        self.machine = self.add_machine()
+        self.copy = self.machine.state / "snapshot.registrations-0.4"
+        self.add_machine().version = OLD
+        self.add_machine().version = NEW
+        for machine in self.machines:
+            machine.start()
+        self.until_synced()
 
+    def expect(self, **states):
+        for machine in self.machines:
+            _agents.until(lambda: instances(machine.agent) == states, machine.agent)
 
-class Records(unittest.TestCase):
-    def test_the_previous_release_ignores_the_marks(self):
-        _network.run("ip", "link", "set", "lo", "up")
-        agents = self.enterContext(_agents.Agents())
-        old = agents.start("--dns", "127.0.0.1:8600", program=_earlier.previous() / "bin/selkie")
-        flags = "--service", "web:80 id=a tag=canary tag=a=b", "--service", "web:81", "--service", "worker:none"
-        new = agents.start(*flags, "--service", "zone:53 meta=a=b", join=old)
-        _agents.until(lambda: states(old) == {"web:80": "passing", "web:81": "passing", "zone:53": "passing"}, old)
-        _agents.until(lambda: _dns.ask("127.0.0.1:8600", "canary.web.service.selkie") == ("NOERROR", 1), old)
-        self.assertEqual(new.run("drain", "--all", "--reason", "reboot")[0], 0)
-        _agents.until(lambda: list(states(old).values()) == ["draining"] * 3, old)
+    def test_changes_under_each_version_outlast_upgrades_and_rollbacks(self):
+        self.machine.run("selkie register --id id0 worker:none")
+        for number, version in enumerate((NEW, OLD, NEW), 1):
+            before, name = f"id{number - 1}", f"id{number}"
+            self.machine.run(f"selkie drain {before}")
+            self.machine.change_to(version)
+            self.expect(**{before: "draining"})
+            self.machine.run(f"selkie deregister {before}", f"selkie register --id {name} web:{number}")
+            self.expect(**{name: "passing"})
+            self.assertEqual(self.copy.exists(), version == OLD)
+
+    def test_a_copy_that_a_crash_has_left_revives_nothing_in_either_version(self):
+        self.machine.run("selkie register --id gone web:80")
+        stale = self.copy.read_bytes()
+        self.machine.change_to(NEW)
+        self.machine.run("selkie deregister gone")
+        self.machine.stop()
+        self.copy.write_bytes(stale)
+        for version in (OLD, NEW):
+            self.machine.change_to(version)
+            self.expect()
 
 
 if __name__ == "__main__":

@@ -1,22 +1,22 @@
-/* The key-value store through a rolling upgrade from version 0.3 (versions.h), while members of both versions write,
- * restart, pause, stall and are partitioned.
+/* The key-value store through a rolling upgrade and its rollback (versions.h), while members of both versions write,
+ * restart, lose their files, pause, stall and are partitioned.
  *
- * - The file of a member of version 0.3 loads whole: the upgraded member has the entries that it had before.
- * - After each fault, members of version 0.3 have exactly the writes of their version. So an upgraded member neither
- *   removes nor changes anything there. Nor does it for a moment: see on_changed.
- * - After each fault, upgraded members have exactly the latest write of each key, by either version. */
+ * - Each version loads the file of the other whole.
+ * - After each fault, all members are synced, and have exactly the latest write of each key.
+ * - No member removes an entry that nobody deleted, not even for a moment.
+ * - After a restart of all, each member is synced soon, but not before it has all entries. */
 #include "versions.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { MEMBERS = 5, KEYS = 120, STABLE_KEYS = 40, FAULTS = 3, BULK_KEYS = 30, BULK_VALUE = 8000, TEXT = 24 };
+enum { MEMBERS = 5, KEYS = 120, STABLE_KEYS = 40, FAULTS = 2, BULK_KEYS = 30, BULK_VALUE = 8000, TEXT = 24 };
 
 #define SMALL_LIMIT 40000u /* all keys fit, and the bulk is far more than twice as much */
 #define TTL_US SELKIE_S(86400)
-#define FAULT_MAX_MS 25000u /* version 0.3 forgets a delete after 60 s */
-#define LONG_PAUSE_US SELKIE_S(120)
+#define FAULT_MAX_MS 120000u
+#define SYNC_US SELKIE_S(30)
 #define RECOVERY_US SELKIE_S(60)
 
 /* The state of a key. Each write has a number of its own, which is its value. */
@@ -25,8 +25,8 @@ struct state {
     bool has_ttl;
 };
 
-/* What the members of each version must have. Version 0.3 writes the stable keys only once, at the start. */
-static struct state expected[2][KEYS];
+/* What all members must have. The stable keys are written only once, at the start. */
+static struct state expected[KEYS];
 static unsigned writes;
 
 static struct disk {
@@ -68,8 +68,8 @@ static void on_write(void *ctx, const struct selkie_kv_write *write) {
 
 static void on_changed(void *ctx, const struct selkie_kv_entry *entry) {
     const bool is_stable = strncmp(entry->key, "stable/", strlen("stable/")) == 0;
-    must(versions_of(number_of(ctx)) == CURRENT || !is_stable || entry->value != NULL,
-         "version 0.3 has removed an entry that none of its members deleted");
+    (void)ctx;
+    must(!is_stable || entry->value != NULL, "a member has removed an entry that nobody deleted");
 }
 
 static void add_callbacks(struct member *member, struct selkie_host *host) {
@@ -123,7 +123,7 @@ static void must_recover(const char *when) {
     network_run(&network, RECOVERY_US);
     for (unsigned member = 0; member < MEMBERS; member++) {
         must(status_of(member).is_synced && !status_of(member).is_stalled, "a member is not synced, or still stalled");
-        must_have(member, expected[versions_of(member)], when);
+        must_have(member, expected, when);
     }
 }
 
@@ -140,15 +140,14 @@ static void write_key(unsigned member, unsigned key, bool is_delete) {
     selkie_node *node = node_of(member);
     must((is_delete ? selkie_node_kv_delete(node, name, false) : selkie_node_kv_set(node, &entry)) == 0,
          "a write was refused");
-    expected[versions_of(member)][key] = expected[CURRENT][key] = state;
+    expected[key] = state;
 }
 
 /* Lets time pass while the members other than `spared` write. */
 static void run_with_writes(uint64_t duration_us, unsigned spared) {
     for (uint64_t end = network.now + duration_us; network.now < end; network_run(&network, SELKIE_MS(500))) {
         const unsigned member = (spared + 1 + versions_draw(MEMBERS - 1)) % MEMBERS;
-        const unsigned first = versions_of(member) == PREVIOUS ? STABLE_KEYS : 0;
-        write_key(member, first + versions_draw(KEYS - first), versions_draw(3) == 0);
+        write_key(member, STABLE_KEYS + versions_draw(KEYS - STABLE_KEYS), versions_draw(3) == 0);
     }
 }
 
@@ -188,22 +187,36 @@ static void restart_with_limit(unsigned member, uint64_t limit) {
     network_run(&network, SELKIE_S(5));
 }
 
-/* Returns a member whose writes reach this member, preferably of version 0.3, or MEMBERS if there is none. */
-static unsigned writer_for(unsigned member) {
-    for (unsigned other = 0; other < MEMBERS; other++) {
-        if (other != member && versions_of(other) == PREVIOUS) {
-            return other;
+/* At least one member keeps its file. */
+static void restart_all(unsigned oldest) {
+    const unsigned keeper = versions_draw(MEMBERS), loss_percent = 50 * versions_draw(3);
+    for (unsigned member = 0; member < MEMBERS; member++) {
+        network_crash(&network, member);
+        if (member != keeper && versions_draw(100) < loss_percent) {
+            disks[member].file.size = 0;
         }
     }
-    return versions_of(member) == CURRENT ? (member + 1) % MEMBERS : MEMBERS;
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        const unsigned member = (oldest + i) % MEMBERS;
+        network_run(&network, SELKIE_MS(1 + versions_draw(100)));
+        start(member, versions_of(member), SELKIE_KV_SIZE_DEFAULT);
+    }
+    const uint64_t deadline = network.now + SYNC_US;
+    for (unsigned synced = 0; synced < MEMBERS; network_run(&network, SELKIE_MS(50))) {
+        must(network.now < deadline, "a member is not synced after a restart of all");
+        synced = 0;
+        for (unsigned member = 0; member < MEMBERS; member++) {
+            if (status_of(member).is_synced) {
+                must_have(member, expected, "when it is synced after a restart of all");
+                synced++;
+            }
+        }
+    }
 }
 
-/* The other members restart, so that the member with the small limit is the oldest: the root of its version. */
+/* The other members restart, so that the member with the small limit is the oldest, and so the root. */
 static void stall(unsigned member, uint64_t duration_us) {
-    const unsigned writer = writer_for(member);
-    if (writer == MEMBERS) {
-        return;
-    }
+    const unsigned writer = (member + 1 + versions_draw(MEMBERS - 1)) % MEMBERS;
     for (unsigned i = 0; i < MEMBERS; i++) {
         restart_with_limit((member + i) % MEMBERS, i == 0 ? SMALL_LIMIT : SELKIE_KV_SIZE_DEFAULT);
     }
@@ -217,12 +230,15 @@ static void stall(unsigned member, uint64_t duration_us) {
 }
 
 static void inject_fault(void) {
-    enum { RESTART, PAUSE, PARTITION, STALL, KINDS };
-    static const char *const texts[] = {"after a restart", "after a pause", "after a partition", "after a new limit"};
+    enum { RESTART, RESTART_ALL, PAUSE, PARTITION, STALL, KINDS };
+    static const char *const texts[] = {"after a restart", "after a restart of all", "after a pause",
+                                        "after a partition", "after a new limit"};
     const unsigned member = versions_draw(MEMBERS), kind = versions_draw(KINDS);
     const uint64_t duration_us = SELKIE_MS(versions_draw(FAULT_MAX_MS));
     if (kind == RESTART) {
         restart(member, duration_us);
+    } else if (kind == RESTART_ALL) {
+        restart_all(member);
     } else if (kind == PAUSE) {
         pause_member(member, duration_us);
     } else if (kind == PARTITION) {
@@ -238,23 +254,20 @@ static void inject_fault(void) {
 
 /* ---- The upgrade ---- */
 
-/* After a long pause, version 0.3 learns deletes from the lists of anti-entropy, and appends these to its file. */
-static void upgrade(unsigned member) {
-    pause_member(member, LONG_PAUSE_US);
-    must_recover("after a long pause");
+static void change_version(unsigned member, enum version version) {
     versions_stop(member);
     struct state before[KEYS];
-    memcpy(before, expected[PREVIOUS], sizeof before);
+    memcpy(before, expected, sizeof before);
     run_with_writes(SELKIE_MS(versions_draw(5000)), member);
-    start(member, CURRENT, SELKIE_KV_SIZE_DEFAULT);
-    must_have(member, before, "after loading the file of version 0.3");
+    start(member, version, SELKIE_KV_SIZE_DEFAULT);
+    must_have(member, before, "after loading the file of the other version");
     run_with_writes(SELKIE_S(2), member);
-    must_recover("after an upgrade");
+    must_recover("after a change of version");
 }
 
-static unsigned draw_outdated_member(void) {
+static unsigned draw_member_without(enum version version) {
     unsigned member = versions_draw(MEMBERS);
-    while (versions_of(member) == CURRENT) {
+    while (versions_of(member) == version) {
         member = (member + 1) % MEMBERS;
     }
     return member;
@@ -271,8 +284,9 @@ int main(int argc, char **argv) {
         write_key(key % MEMBERS, key, false);
     }
     must_recover("at the start");
-    for (unsigned upgraded = 0; upgraded < MEMBERS; upgraded++) {
-        upgrade(draw_outdated_member());
+    for (unsigned step = 0; step < 2 * MEMBERS; step++) {
+        const enum version version = step < MEMBERS ? CURRENT : PREVIOUS;
+        change_version(draw_member_without(version), version);
         for (unsigned i = 0; i < FAULTS; i++) {
             inject_fault();
         }
