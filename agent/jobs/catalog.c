@@ -109,7 +109,7 @@ bool catalog_next_claim(const struct agent *agent, const char *name, struct selk
 }
 
 /* An agent records the end of each of its runs. So a run goes on while the process that recorded it is a member, even
- * if a full store refused its claim. */
+ * if a full reserved space refused its claim. */
 static bool is_recorder_active(const struct agent *agent, const struct job_run *run) {
     struct selkie_node_member member;
     return selkie_node_find(agent->member.node, &run->address, &member) &&

@@ -125,8 +125,8 @@ char *job_definition_format(const struct job_definition *definition) {
     return json_line(object);
 }
 
-/* A full store refuses only the writes that enlarge it. So spaces give all runs the same size, and a result can always
- * replace its start. */
+/* A full reserved space refuses only the writes that enlarge it. So padding gives all runs the same size, and a result
+ * can always replace its start. */
 static char *pad(char *text) {
     size_t length = strlen(text), size = (length + RUN_VALUE_SIZE - 1) / RUN_VALUE_SIZE * RUN_VALUE_SIZE;
     text = memory_resize(text, size + 1, 1);

@@ -371,12 +371,13 @@ static enum service_result offer(struct agent *agent, const struct definition *d
     return SERVICE_OK;
 }
 
-/* Reads the whole store, so clients of a client socket must not be able to cause it. Only signed entries have authors. */
+/* Reads all reserved keys, so clients of a client socket must not cause it. Only signed entries have authors. */
 static void name_largest_author(const selkie_node *node, struct error *error) {
     json_t *sizes = json_object();
     const char *largest = NULL;
     struct selkie_kv_entry entry;
-    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, "", at, &entry); at = &entry) {
+    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, SELKIE_KV_RESERVED_PREFIX, at, &entry);
+         at = &entry) {
         if (entry.author != NULL) {
             const uint64_t cost = SELKIE_KV_ENTRY_COST + strlen(entry.key) + entry.value_size;
             const uint64_t size = json_count_of(sizes, entry.author) + cost;
@@ -387,8 +388,7 @@ static void name_largest_author(const selkie_node *node, struct error *error) {
     if (largest != NULL) {
         const struct error cause = *error;
         error_set(error,
-                  "%s. %s has written the most, %zu bytes: deregister instances, delete entries, or raise --kv-size on "
-                  "all agents",
+                  "%s. %s has written the most, %zu bytes: deregister instances, or raise --kv-size on all agents",
                   cause.text, largest, (size_t)json_count_of(sizes, largest));
     }
     json_decref(sizes);
