@@ -1,4 +1,5 @@
 /* `selkie register` and `selkie deregister`: add and remove instances of this machine at run time. */
+#include "agent/base/log.h"
 #include "agent/client/client.h"
 #include "agent/client/rotation.h"
 #include "agent/commands.h"
@@ -71,7 +72,7 @@ static int try_to_register(struct service_wrapper *wrapper, struct error *error)
 
 static void report_problem(struct service_wrapper *wrapper, const struct error *problem) {
     if (strcmp(problem->text, wrapper->reported.text) != 0) {
-        fprintf(stderr, "selkie register: %s is not registered, retrying: %s\n", wrapper->id, problem->text);
+        log_print("selkie register: %s is not registered, retrying: %s\n", wrapper->id, problem->text);
         wrapper->reported = *problem;
     }
 }
@@ -81,7 +82,7 @@ static void retry(struct service_wrapper *wrapper) {
     if (try_to_register(wrapper, &problem) != EXIT_SUCCESS) {
         report_problem(wrapper, &problem);
     } else if (wrapper->reported.text[0] != '\0') {
-        fprintf(stderr, "selkie register: %s is registered now\n", wrapper->id);
+        log_print("selkie register: %s is registered now\n", wrapper->id);
         wrapper->reported.text[0] = '\0';
     }
 }
@@ -97,7 +98,7 @@ static void read_stream(struct service_wrapper *wrapper) {
         wrapper->state = STATE_RETRYING;
         wrapper->due_us = selkie_clock_us() + RETRY_US;
     } else if (wrapper->state == STATE_REGISTERED && wrapper->was_deregistered) {
-        fprintf(stderr, "selkie register: %s was deregistered; the command keeps running\n", wrapper->id);
+        log_print("selkie register: %s was deregistered; the command keeps running\n", wrapper->id);
         wrapper->state = STATE_PASSIVE;
     }
     json_decref(line);
@@ -116,7 +117,7 @@ static void drain(const struct service_wrapper *wrapper) {
     if (answer == NULL || rotation_wait_until_known(&wrapper->options, deadline_us, &error) != EXIT_SUCCESS ||
         (json_flag_of(answer, "records") &&
          rotation_wait_for_records(&wrapper->options, wrapper->id, deadline_us, &error) != EXIT_SUCCESS)) {
-        fprintf(stderr, "selkie register: warning: draining %s: %s\n", wrapper->id, error.text);
+        log_print("selkie register: warning: draining %s: %s\n", wrapper->id, error.text);
     }
     json_decref(answer);
 }
