@@ -148,7 +148,7 @@ static void on_left(void *ctx, bool heard) {
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         uv_close((uv_handle_t *)&agent->signals[i], NULL);
     }
-    revocations_restore(agent);
+    revocations_stop(agent);
     selkie_uv_close(&agent->member, NULL);
 }
 

@@ -2,10 +2,10 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/path.h"
+#include "agent/registry/writer.h"
 #include "agent/rights.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"
-#include "selkie/file.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -73,11 +73,12 @@ void revocations_log_self(struct agent *agent) {
 }
 
 bool revocations_are_stored(const struct agent *agent) {
-    return agent->revocations.write_error == 0 && selkie_uv_revocations_status(&agent->member) == 0;
+    const struct writer *writer = agent->revocations.writer;
+    return (writer == NULL || writer_is_current(writer)) && selkie_uv_revocations_status(&agent->member) == 0;
 }
 
-/* Returns 0 or a libuv error. */
-static int write_all(const struct agent *agent) {
+static void write_all(struct agent *agent) {
+    struct revocations *revocations = &agent->revocations;
     struct selkie_revocation held;
     char *text = NULL;
     size_t size = 0, count = 0, capacity = 0;
@@ -85,27 +86,26 @@ static int write_all(const struct agent *agent) {
         text = memory_for_one_more(text, count++, &capacity, sizeof held.line);
         size = (size_t)(stpcpy(text + size, held.line) - text);
     }
-    const int failed = selkie_file_save(agent->revocations.path, text != NULL ? text : "", size, NULL);
-    free(text);
-    return failed;
-}
-
-static bool save(struct agent *agent) {
-    struct revocations *revocations = &agent->revocations;
-    const int failed = write_all(agent);
-    if (failed != 0 && failed != revocations->write_error) {
-        log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot write the revocations to %s: %s", revocations->path,
-                  uv_strerror(failed));
+    if (revocations->writer == NULL) {
+        revocations->writer = writer_new(&agent->loop, revocations->path, &agent->options.log);
     }
-    revocations->write_error = failed;
-    return failed == 0;
+    writer_set(revocations->writer, text != NULL ? text : memory_copy(""));
+    revocations->has_new_lines = false;
 }
 
-/* The node calls again after a failure. */
+/* The node repeats the lines until they are on disk. */
 bool revocations_store(void *ctx, const struct selkie_revocation *revocation) {
     struct agent *agent = ((selkie_uv *)ctx)->data;
+    struct revocations *revocations = &agent->revocations;
     revocations_log_self(agent);
-    return !agent->revocations.is_written_by_agent || revocation->has_more || save(agent);
+    revocations->has_new_lines |= !revocation->is_repeat;
+    if (!revocations->is_written_by_agent || revocation->has_more) {
+        return true;
+    }
+    if (revocations->has_new_lines || revocations->writer == NULL) {
+        write_all(agent);
+    }
+    return writer_is_current(revocations->writer);
 }
 
 void revocations_restore(struct agent *agent) {
@@ -113,6 +113,14 @@ void revocations_restore(struct agent *agent) {
     struct selkie_revocation first;
     (void)selkie_uv_revocations_status(&agent->member); /* restores the file of the libuv host */
     if (agent->revocations.is_written_by_agent && selkie_node_next_revocation(agent->member.node, &cursor, &first)) {
-        (void)save(agent);
+        write_all(agent);
+    }
+}
+
+void revocations_stop(struct agent *agent) {
+    revocations_restore(agent);
+    if (agent->revocations.writer != NULL) {
+        writer_close(agent->revocations.writer);
+        agent->revocations.writer = NULL;
     }
 }

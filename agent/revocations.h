@@ -12,8 +12,9 @@
 struct revocations {
     char path[PATH_SIZE + sizeof REVOCATIONS_SUFFIX]; /* "": none yet. Once chosen, it stays until the agent exits */
     bool is_written_by_agent;
-    int write_error;      /* of the agent's last write: 0 or a libuv error */
-    bool has_logged_self; /* that this member is revoked */
+    struct writer *writer; /* NULL until the agent's first write */
+    bool has_new_lines;    /* which the writer lacks */
+    bool has_logged_self;  /* that this member is revoked */
 };
 
 struct agent;
@@ -32,6 +33,9 @@ bool revocations_are_stored(const struct agent *agent);
 
 /* Writes the revocations again, in case somebody has deleted or replaced the file. */
 void revocations_restore(struct agent *agent);
+
+/* The same for the last time. */
+void revocations_stop(struct agent *agent);
 
 /* Implements host.revoked. */
 bool revocations_store(void *ctx, const struct selkie_revocation *revocation);
