@@ -156,7 +156,7 @@ class Replace(Case):
 
     def test_a_full_store_takes_any_result_that_fits(self):
         def cost(entries):
-            return sum(ENTRY_COST + len(key) + len(value) for key, value in {**entries, JOB: "kept"}.items())
+            return sum(ENTRY_COST + len(key) + len(value) for key, value in entries.items())
 
         def filling(entries):
             return {**entries, "app/rest": "v" * (LIMIT - cost({**entries, "app/rest": ""}))}
