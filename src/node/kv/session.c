@@ -221,8 +221,10 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
     }
     const bool is_opening = link->session.state == KV_LINK_OPENING;
     if (head->first_type == KV_CLOSE) {
-        if (is_opening || link == node->kv->links.parent) { /* a parent closes when its frames do not get through */
-            kv_topology_note_failure(node, link);
+        if (is_opening) {
+            kv_topology_note_refusal(node, link);
+        } else {
+            kv_topology_note_failure(node, link); /* only the sender notices that large datagrams are lost */
         }
         kv_link_free(node, link);
         return NULL;
@@ -509,7 +511,8 @@ static void run_link(selkie_node *node, struct kv_link *link) {
         return;
     }
     link->was_active = true;
-    if (!may_link(node, &link->peer) && kv_peer_of(node, &link->peer).kind != KV_PEER_UNKNOWN) {
+    const bool is_forbidden = !may_link(node, &link->peer) && kv_peer_of(node, &link->peer).kind != KV_PEER_UNKNOWN;
+    if (is_forbidden || kv_topology_is_dead_end(node, link)) {
         kv_link_close(node, link);
         return;
     }

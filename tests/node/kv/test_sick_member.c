@@ -183,6 +183,36 @@ static void the_children_of_a_sick_root_get_each_others_writes_and_warn(void **s
     }
 }
 
+static void form_in_order_without_digests(unsigned count) {
+    stores_init(count, LIMIT);
+    for (unsigned i = 0; i < count; i++) {
+        stores_start(i, 0);
+        stores_node(i)->kv->repair.send_at = NEVER;
+        stores_run(SELKIE_S(2));
+    }
+}
+
+/* Rules: P39.13 */
+static void a_member_whose_link_to_a_sick_parent_works_still_gets_the_writes(void **state) {
+    (void)state;
+    form_in_order_without_digests(10);
+    assert_int_equal(stores_parent(9), 1);
+    drop_large_datagrams(1, INBOUND);
+    stores_fill(0, 0, 1, LARGE_VALUE);
+    STORES_UNTIL(stores_status(9).entries == 1, SELKIE_S(12));
+}
+
+/* Rules: P39.13 */
+static void the_second_oldest_finds_the_only_member_whose_link_to_a_sick_root_works(void **state) {
+    (void)state;
+    form_in_order_without_digests(9);
+    drop_large_datagrams(0, INBOUND);
+    for (unsigned i = 1; i < 8; i++) {
+        stores_fill(i, i, 1, LARGE_VALUE);
+    }
+    STORES_UNTIL(stores_status(8).entries == 7, SELKIE_S(15));
+}
+
 /* Rules: P39.13 */
 static void a_root_that_is_short_of_memory_is_bypassed(void **state) {
     (void)state;
@@ -255,6 +285,8 @@ int main(void) {
         STORES_TEST(a_member_whose_parent_waits_links_to_a_source),
         STORES_TEST(a_newcomer_waits_while_the_store_has_only_orphans),
         STORES_TEST(the_children_of_a_sick_root_get_each_others_writes_and_warn),
+        STORES_TEST(a_member_whose_link_to_a_sick_parent_works_still_gets_the_writes),
+        STORES_TEST(the_second_oldest_finds_the_only_member_whose_link_to_a_sick_root_works),
         STORES_TEST(a_root_that_is_short_of_memory_is_bypassed),
         STORES_TEST(a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree),
         STORES_TEST(a_link_whose_other_end_is_gone_closes),
