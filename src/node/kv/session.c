@@ -184,6 +184,19 @@ static bool may_link(const selkie_node *node, const struct selkie_inet *neighbou
     return kind == KV_PEER_UNKNOWN ? trust_accepts_unsigned(node) : kind != KV_PEER_WITHOUT_STORE;
 }
 
+#define KV_STUCK_US SELKIE_S(2)
+
+/* If the session is stuck, the neighbour has merely reached its deadline before us. */
+static void receive_close(selkie_node *node, struct kv_link *link) {
+    const bool is_unfinished = !kv_link_has_received(link, KV_CHECKED) || link->session.pending_count > 0;
+    if (is_unfinished && node->now >= link->session.started_at + KV_STUCK_US) {
+        kv_topology_note_failure(node, link);
+    } else {
+        kv_topology_note_refusal(node, link);
+    }
+    kv_link_free(node, link);
+}
+
 struct kv_frame_head {
     const struct selkie_inet *sender;
     uint32_t session;
@@ -221,12 +234,7 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
     }
     const bool is_opening = link->session.state == KV_LINK_OPENING;
     if (head->first_type == KV_CLOSE) {
-        if (is_opening) {
-            kv_topology_note_refusal(node, link);
-        } else {
-            kv_topology_note_failure(node, link); /* only the sender notices that large datagrams are lost */
-        }
-        kv_link_free(node, link);
+        receive_close(node, link);
         return NULL;
     }
     const bool is_accept = head->first_type == KV_ACCEPT;
@@ -270,7 +278,6 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
 
 #define KV_BATCH_US SELKIE_MS(20)
 #define KV_OPENING_TIMEOUT_US SELKIE_S(2)
-#define KV_STUCK_US SELKIE_S(2)
 #define KV_REFUSAL_RETRY_US SELKIE_S(2)
 #define KV_FLAPPING_US SELKIE_S(3)
 #define KV_KEEPALIVE_US SELKIE_S(10)

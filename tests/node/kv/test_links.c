@@ -98,9 +98,10 @@ static void a_member_bypasses_a_parent_that_accepts_and_then_is_silent(void **st
     assert_true(scripted.opening.is_child);
     scripted_send_record((struct kv_record){.type = KV_ACCEPT}, NULL, 0);
     stores_run(SELKIE_MS(4900));
-    assert_null(stores_node(1)->kv->links.bypass);
+    assert_false(kv_topology_has_failed(stores_node(1), node_self(stores_node(2))));
     stores_run(SELKIE_MS(300));
-    assert_non_null(stores_node(1)->kv->links.bypass);
+    assert_true(kv_topology_has_failed(stores_node(1), node_self(stores_node(2))));
+    assert_non_null(stores_link(1, 0));
 }
 
 static bool is_no_segment_of_member_1(struct network *network, struct datagram *datagram) {
