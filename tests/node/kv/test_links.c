@@ -168,6 +168,20 @@ static void news_goes_to_the_other_links_and_an_outdated_update_is_answered(void
 }
 
 /* Rules: P39.14 */
+static void a_tombstone_that_is_about_to_end_is_not_relayed(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    scripted_start(2, 0, 0);
+    scripted_connect(true, 0);
+    scripted_send_update((struct kv_update){"a", "", 1, 0, 5, 1, .ttl_us = SELKIE_MS(900), .is_tombstone = true});
+    scripted_send_update((struct kv_update){"b", "", 1, 0, 5, 1, .ttl_us = SELKIE_MS(1100), .is_tombstone = true});
+    stores_run(SELKIE_MS(50));
+    assert_true(stores_status(0).tombstones == 2 && stores_status(1).tombstones == 1);
+}
+
+/* Rules: P39.14 */
 static void a_slow_neighbour_costs_no_memory(void **state) {
     (void)state;
     stores_form(2, LIMIT);
@@ -403,6 +417,7 @@ int main(void) {
         STORES_TEST(a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing),
         STORES_TEST(a_write_is_sent_at_once_and_later_writes_share_frames),
         STORES_TEST(news_goes_to_the_other_links_and_an_outdated_update_is_answered),
+        STORES_TEST(a_tombstone_that_is_about_to_end_is_not_relayed),
         STORES_TEST(a_slow_neighbour_costs_no_memory),
         STORES_TEST(links_do_not_wait_for_a_program_that_handles_no_messages),
         STORES_TEST(a_link_opens_anew_after_a_lost_frame),
