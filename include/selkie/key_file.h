@@ -33,12 +33,12 @@ SELKIE_API int selkie_keys_read(struct selkie_keys *keys, const char *text, size
  * so are keys that the node does not know. Like snprintf, it truncates the result to `out_size` bytes and returns the
  * full length without the final zero. The result is at most SELKIE_KEYS_TEXT_MORE bytes longer than `text`. */
 #define SELKIE_KEYS_TEXT_MORE (SELKIE_KEYS_MAX * (2 * SELKIE_KEY_SIZE + 1) + 2)
+SELKIE_API size_t selkie_keys_write(char *out, size_t out_size, const char *text, size_t size,
+                                    const struct selkie_node_key_change *change);
 
 /* What host.store_keys returns while it writes in the background. The node keeps its keys, and repeats the call every
  * 20 ms until it gets another result, or the request times out. Calls for other requests can come in between. */
 #define SELKIE_KEYS_PENDING "the keys are still being written"
-SELKIE_API size_t selkie_keys_write(char *out, size_t out_size, const char *text, size_t size,
-                                    const struct selkie_node_key_change *change);
 
 #ifdef __cplusplus
 }

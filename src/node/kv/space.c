@@ -6,12 +6,6 @@
 #include "base/panic.h"
 #include "node/kv/store.h"
 
-enum kv_space_id kv_space_of(const struct kv_update *update) {
-    const size_t size = sizeof SELKIE_KV_RESERVED_PREFIX - 1;
-    const bool is_reserved = update->key_size >= size && memcmp(update->key, SELKIE_KV_RESERVED_PREFIX, size) == 0;
-    return is_reserved ? KV_RESERVED_SPACE : KV_MAIN_SPACE;
-}
-
 static struct kv_space *space_of_update(const selkie_node *node, const struct kv_update *update) {
     return &node->kv->entries.spaces[kv_space_of(update)];
 }
@@ -107,24 +101,18 @@ static bool is_in_account(const struct kv_entry *entry, const char *name) {
     return owner != NULL && strcmp(owner, name) == 0;
 }
 
-void kv_space_drop_hidden(selkie_node *node, const struct kv_update *update, const struct kv_entry *kept) {
-    const char *name = update->signature.signer->certificate.name;
-    const struct kv_space *space = space_of_update(node, update);
-    struct kv_account *account = find_account(space, name);
+bool kv_space_shares_account(const struct kv_entry *entry, const struct kv_update *update) {
+    return entry->space == kv_space_of(update) && is_in_account(entry, update->signature.signer->certificate.name);
+}
+
+bool kv_space_start_search(selkie_node *node, const struct kv_update *update) {
+    struct kv_account *account =
+        find_account(space_of_update(node, update), update->signature.signer->certificate.name);
     if (account == NULL || node->now < account->next_search_at) {
-        return;
+        return false;
     }
     account->next_search_at = node->now + SELKIE_S(1); /* a signer could cause a search with each record */
-    struct kv_entry *next = kv_entries_first_value_to_end(node);
-    while (next != NULL && kv_entry_end(next) <= node->now + KV_HIDDEN_US) {
-        struct kv_entry *entry = next;
-        next = kv_entries_next_value_to_end(node, entry);
-        if (entry != kept && kv_entry_is_hidden(entry) && space_of_entry(node, entry) == space &&
-            is_in_account(entry, name)) {
-            kv_replays_note_abandoned(node, entry);
-            kv_entries_remove(node, entry);
-        }
-    }
+    return true;
 }
 
 /* ---- Limits ---- */
@@ -177,13 +165,13 @@ static const char *space_name_of(const struct kv_update *update) {
 }
 
 /* P43.7: the hidden values of restricted signers do not count, nor what else they have beyond their share. */
-static bool fits_own_limit(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size) {
+static bool fits_own_limit(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
+                           char *text, size_t text_size) {
     const struct kv_space *space = space_of_update(node, update);
     const uint64_t share = restricted_share(node->kv->limit);
     const uint64_t excess = space->restricted_size - min_u64(space->restricted_size, share);
     const uint64_t limit = node->kv->limit + max_u64(excess, min_u64(space->restricted_hidden, share));
-    if (fits_size(space->size, NULL, update, limit) ||
-        fits_size(space->size, kv_entries_find_for(node, update), update, limit)) {
+    if (fits_size(space->size, old, update, limit)) {
         return true;
     }
     snprintf(text, text_size,
@@ -193,11 +181,11 @@ static bool fits_own_limit(const selkie_node *node, const struct kv_update *upda
 }
 
 /* P43.7: a restart leaves hidden values behind for a minute. They only count against what the others would accept. */
-static bool fits_own_shares(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size) {
+static bool fits_own_shares(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
+                            char *text, size_t text_size) {
     const char *name = trust_own(node)->name;
     const struct kv_space *space = space_of_update(node, update);
     const struct kv_account *account = find_account(space, name);
-    const struct kv_entry *old = kv_entries_find_for(node, update);
     const uint64_t of_name = account != NULL ? account->size - account->hidden_size : 0;
     const uint64_t of_all = space->restricted_size - space->restricted_hidden;
     const uint64_t cost = kv_cost(update->key_size, update->value_size);
@@ -224,7 +212,8 @@ static bool fits_own_shares(const selkie_node *node, const struct kv_update *upd
     return true;
 }
 
-bool kv_space_allows_write(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size) {
-    return fits_own_limit(node, update, text, text_size) &&
-           (trust_allows(node, RIGHT_STORE, "") || fits_own_shares(node, update, text, text_size));
+bool kv_space_allows_write(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
+                           char *text, size_t text_size) {
+    return fits_own_limit(node, old, update, text, text_size) &&
+           (trust_allows(node, RIGHT_STORE, "") || fits_own_shares(node, old, update, text, text_size));
 }

@@ -30,17 +30,18 @@ static inline uint64_t kv_cost(size_t key_size, size_t value_size) {
     return SELKIE_KV_ENTRY_COST + key_size + value_size;
 }
 
-enum kv_space_id kv_space_of(const struct kv_update *update);
-
 /* Returns false if our program must not make this write. `text` then gets the error message. */
-bool kv_space_allows_write(const selkie_node *node, const struct kv_update *update, char *text, size_t text_size);
+bool kv_space_allows_write(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
+                           char *text, size_t text_size);
 
 /* Returns true if an update from elsewhere fits into twice the limit, in place of `old`, which may be NULL. */
 bool kv_space_accepts(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update);
 
-/* P43.7: removes the hidden values that the name of a restricted signer has in the space of its update, except `kept`.
- * It does so at most once per second. */
-void kv_space_drop_hidden(selkie_node *node, const struct kv_update *update, const struct kv_entry *kept);
+/* These two take a signed update. Returns true if the entry counts for the same restricted name and space. */
+bool kv_space_shares_account(const struct kv_entry *entry, const struct kv_update *update);
+
+/* Returns true, at most once per second, if there are such entries, so that the caller may search for them. */
+bool kv_space_start_search(selkie_node *node, const struct kv_update *update);
 
 /* ---- For entries.c ---- */
 
