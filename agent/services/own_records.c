@@ -123,7 +123,8 @@ static int write_record(struct agent *agent, const struct instance_record *recor
                                           .value = bytes,
                                           .value_size = record_encode(record, bytes),
                                           .is_ephemeral = true,
-                                          .may_be_reserved = true};
+                                          .may_be_reserved = true,
+                                          .may_exceed_limit = !agent->services.is_running};
     const struct own_records *own = &agent->own_records;
     int failed = validate_record(own, record, &entry, find_own_record(own, key), error);
     failed = failed != 0 ? failed : write_entry(agent, &entry, error);

@@ -226,6 +226,13 @@ class Completeness(_consul_api.Case):
                 self.start(f"n{number}", "--service", "web:80", "--service", "web:81 id=w", join=reader)
                 self.until(reader, "catalog/service/web", lambda got: len(got) == 2 * number)
 
+    def test_a_member_that_starts_with_a_full_store_publishes_its_records(self):
+        reader, _ = self.cluster([], [])
+        self.start("small", "--kv-size", "2048", "--service", "web:80 id=w meta=a=" + "x" * 500,
+                   *(f"--service=db:{port} meta=a={'x' * 500}" for port in range(1, 5)), join=reader)
+        self.until(reader, "catalog/service/db", lambda got: len(got) == 4)
+        self.assertEqual(until(lambda: self.services(reader), reader), [("small", "w")])
+
     def test_an_agent_without_a_store_refuses_also_after_the_member_with_records_has_failed(self):
         owner, _ = self.cluster(["--service", "web:80 id=w"], [])
         reader = self.agents.start("--profile", "local", "--kv", "off", join=owner)
