@@ -74,7 +74,7 @@ void revocations_log_self(struct agent *agent) {
 
 bool revocations_are_stored(const struct agent *agent) {
     const struct writer *writer = agent->revocations.writer;
-    return (writer == NULL || writer_is_current(writer)) && selkie_uv_revocations_status(&agent->member) == 0;
+    return (writer == NULL || writer_is_current(writer)) && selkie_uv_revocations_poll(&agent->member) == 0;
 }
 
 static void write_all(struct agent *agent) {
@@ -111,7 +111,7 @@ bool revocations_store(void *ctx, const struct selkie_revocation *revocation) {
 void revocations_restore(struct agent *agent) {
     struct selkie_cursor cursor = {0};
     struct selkie_revocation first;
-    (void)selkie_uv_revocations_status(&agent->member); /* restores the file of the libuv host */
+    (void)selkie_uv_revocations_poll(&agent->member); /* restores the file of the libuv host */
     if (agent->revocations.is_written_by_agent && selkie_node_next_revocation(agent->member.node, &cursor, &first)) {
         write_all(agent);
     }

@@ -142,6 +142,9 @@ SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
  * deleted or replaced, this first appends what it lacks, as the handle does every 5 seconds and when it closes. */
 SELKIE_API int selkie_uv_revocations_status(const selkie_uv *handle);
 
+/* The same, but waits at most 50 ms for the disk. UV_EBUSY: the file is still being written. */
+SELKIE_API int selkie_uv_revocations_poll(const selkie_uv *handle);
+
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
  * file stays locked until the child has ended, too. */
 SELKIE_API int selkie_uv_kv_lock_fd(const selkie_uv *handle);

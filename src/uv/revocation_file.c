@@ -331,9 +331,10 @@ int revocation_file_status(struct selkie_uv_inner *inner) {
     return state->error == 0 && has_unwritten_lines(state) ? UV_EBUSY : state->error;
 }
 
-void revocation_file_close(struct selkie_uv_inner *inner) {
+int revocation_file_flush(struct selkie_uv_inner *inner) {
     (void)finish_revocation_job(inner, NEVER);
     update_revocation_file(inner, needs_revocation_file(inner), NEVER);
+    return inner->revocations.error;
 }
 
 void revocation_file_poll(struct selkie_uv_inner *inner) {

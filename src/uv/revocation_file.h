@@ -38,7 +38,7 @@ void revocation_file_report_damage(const struct selkie_uv_inner *inner);
 int revocation_file_status(struct selkie_uv_inner *inner);
 
 /* The same, but waits for the disk however long it takes. */
-void revocation_file_close(struct selkie_uv_inner *inner);
+int revocation_file_flush(struct selkie_uv_inner *inner);
 
 /* Continues after a slow write, and checks the file every few seconds. */
 void revocation_file_poll(struct selkie_uv_inner *inner);

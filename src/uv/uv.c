@@ -55,10 +55,11 @@ int selkie_uv_snapshot_status(const selkie_uv *handle) {
 }
 
 int selkie_uv_revocations_status(const selkie_uv *handle) {
-    if (handle->inner == NULL) {
-        return 0;
-    }
-    return revocation_file_status(handle->inner);
+    return handle->inner != NULL ? revocation_file_flush(handle->inner) : 0;
+}
+
+int selkie_uv_revocations_poll(const selkie_uv *handle) {
+    return handle->inner != NULL ? revocation_file_status(handle->inner) : 0;
 }
 
 int selkie_uv_kv_lock_fd(const selkie_uv *handle) {
@@ -81,7 +82,7 @@ static void on_closed(uv_handle_t *uv_handle) {
 
 void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     struct selkie_uv_inner *inner = handle->inner;
-    revocation_file_close(inner);
+    (void)revocation_file_flush(inner);
     inner->closing = true;
     inner->closed = closed;
     lookups_close(inner);
