@@ -14,7 +14,7 @@ endforeach()
 
 selkie_register(node_swarm/first_seeds node_swarm --seeds 1 150 --require-coverage)
 if(SELKIE_CHECK_TREE) # optimised
-    selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 151 2500)
+    selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 151 2500 --require-coverage)
     selkie_register(node_swarm/more_seeds_with_credentials node_swarm --credentials --seeds 1 400 --require-coverage)
 endif()
 selkie_register(node_swarm/credential_seeds node_swarm --credentials

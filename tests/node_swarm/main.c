@@ -10,6 +10,7 @@
 #include "run.h"
 
 enum { EXIT_VIOLATION = 1, EXIT_USAGE = 2, LISTED_SEEDS_MAX = 8 };
+enum { SEEDS_FOR_ALL_BREAKAGES = 2000 }; /* only a quarter of the runs have one */
 
 static const char usage[] =
     "usage: node_swarm (--seed N | --seeds FROM COUNT | --file FILE) [OPTION...]\n"
@@ -135,8 +136,8 @@ static unsigned print_count(const char *group, const char *name, uint64_t count)
 }
 
 /* Returns how many things were never exercised. */
-static unsigned print_coverage(const struct coverage *coverage, const struct arguments *arguments) {
-    const bool has_credentials = arguments->has_credentials;
+static unsigned print_coverage(const struct summary *summary, bool has_credentials) {
+    const struct coverage *coverage = &summary->coverage;
     unsigned missing = 0;
     for (unsigned i = 0; i < (has_credentials ? FAULT_KIND_COUNT : FIRST_CREDENTIAL_FAULT); i++) {
         missing += print_count("fault", fault_name(i), coverage->faults[i]);
@@ -149,8 +150,9 @@ static unsigned print_coverage(const struct coverage *coverage, const struct arg
     for (enum situation i = 0; i < (has_credentials ? SITUATION_COUNT : FIRST_CREDENTIAL_SITUATION); i++) {
         missing += print_count("situation", situation_name(i), coverage->situations[i]);
     }
-    for (unsigned i = 0; i < BREAKAGE_KIND_COUNT; i++) { /* a run has at most one, so other modes have too few */
-        missing += print_count("breakage", breakage_name(i), coverage->breakages[i]) != 0 && arguments->only_store;
+    for (unsigned i = 0; i < BREAKAGE_KIND_COUNT; i++) {
+        unsigned is_missing = print_count("breakage", breakage_name(i), coverage->breakages[i]);
+        missing += summary->seeds >= SEEDS_FOR_ALL_BREAKAGES ? is_missing : 0;
     }
     for (enum exception i = 0; i < EXCEPTION_COUNT; i++) {
         (void)print_count("exception", exception_name(i), coverage->exceptions[i]);
@@ -283,7 +285,7 @@ int main(int argc, char **argv) {
         run_seed(arguments.first_seed + i, &arguments, &summary);
     }
     bool shows_coverage = arguments.requires_coverage || (!arguments.is_quiet && summary.seeds > 1);
-    unsigned missing = shows_coverage ? print_coverage(&summary.coverage, &arguments) : 0;
+    unsigned missing = shows_coverage ? print_coverage(&summary, arguments.has_credentials) : 0;
     print_failures(&summary);
     if (arguments.requires_coverage && missing > 0) {
         printf("FAILED: %u of the counts above are 0\n", missing);

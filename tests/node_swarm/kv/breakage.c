@@ -133,6 +133,18 @@ static void restore_old_file(const struct fault *fault) {
     kv_disk_replace(fault->world, fault->machine, &fault->machine->kv_disk.backup);
 }
 
+static bool can_outlast_tombstones(const struct machine *machine) {
+    return has_file(machine) && machine->process->world->plan->kv.lasting_tombstone_us != 0;
+}
+
+/* Takes a backup whose entries are then deleted, and waits until their tombstones are collected. */
+static void outlast_tombstones(const struct fault *fault) {
+    struct world *world = fault->world;
+    kv_file_copy_set(world, &fault->machine->kv_disk.backup, &fault->machine->kv_disk.current);
+    kv_workload_delete_all(world);
+    world_run_until(world, world->now_us + world->plan->kv.lasting_tombstone_us + SELKIE_S(1));
+}
+
 static void delete_file(const struct fault *fault) {
     kv_disk_truncate(fault->world, fault->machine, 0);
 }
@@ -198,6 +210,7 @@ static const struct breakage_kind {
     {"damaged-file", 1, BREAKS_START, NULL, damage_file, has_file},
     {"zero-tailed-file", 1, BREAKS_START, NULL, append_zeros, has_file},
     {"old-file", 2, BREAKS_START, NULL, restore_old_file, has_backup},
+    {"expired-file", 4, BREAKS_START, outlast_tombstones, restore_old_file, can_outlast_tombstones},
     {"missing-file", 1, BREAKS_START, NULL, delete_file, has_file},
     {"stale-seed", 1, BREAKS_START, NULL, set_stale_seed, NULL},
 };

@@ -5,7 +5,7 @@
 
 #include "node_swarm/plan.h"
 
-enum { BREAKAGE_KIND_COUNT = 19 };
+enum { BREAKAGE_KIND_COUNT = 20 };
 
 enum breakage_scope {
     BREAKS_PATH,    /* both its ends count as healthy */
