@@ -12,6 +12,7 @@ sys.path += [str(ROOT / "tests" / name) for name in ("agent", "common", "network
 
 # Imported by name, because the tests have no type annotations.
 agents: Any = importlib.import_module("_agents")
+bulk: Any = importlib.import_module("_bulk")
 loopback: Any = importlib.import_module("_loopback")
 namespaces: Any = importlib.import_module("_namespaces")
 network: Any = importlib.import_module("_network")

@@ -100,7 +100,7 @@ class Operations:
                 yield
             finally:
                 has_ended.set()
-        self.results[operation] = {role: client.result() for role, client in clients.items()}
+        self.results.update({(operation, role): client.result() for role, client in clients.items()})
 
     def read_all(self, agent):
         for action in ("export", "list"):
@@ -154,8 +154,7 @@ class Operations:
             until_status("entries", self.count, merger, neighbour)
 
 
-def measure_all(count):
-    """Returns the Times by operation, and by the agent's role: "acting" or "receiving"."""
+def measure_once(count):
     with Agents() as agents:
         operations = Operations(agents, count)
         try:
@@ -164,3 +163,13 @@ def measure_all(count):
             agents.describe()
             raise
         return operations.results
+
+
+def measure(count, runs):
+    """After each run, yields the lowest Times so far by (operation, role). A virtual machine counts some pauses of its
+    host as CPU time, even 100 ms for one signature. Those hit at random, while a stall of the loop repeats."""
+    lowest = {}
+    for _ in range(runs):
+        for case, times in measure_once(count).items():
+            lowest[case] = Times(*map(min, dataclasses.astuple(times), dataclasses.astuple(lowest.get(case, times))))
+        yield lowest

@@ -41,6 +41,12 @@ class Tables(unittest.TestCase):
     def test_credentials_stay_within_their_simulated_limits(self):
         self.assertEqual(self.rows(BUILD / "bench/bench_credentials", 50)[-1][:3], ["50", "members,", "credentials:"])
 
+    def test_every_bulk_operation_is_measured_and_documented(self):
+        rows = self.rows(SOURCE / "bench/bulk", "--entries", 100, "--runs", 2, separator=" | ")
+        self.assertEqual(rows[-1][:2], ["merge", "receiving"])
+        for operation, *_ in rows[1:]:
+            self.assertIn(f"| {operation} |", (SOURCE / "docs/dev/performance.md").read_text())
+
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_a_cluster_of_agents_is_measured(self):
         flags = "--systems selkie --members 3 --crashes 1 --rest 2 --partition 1".split()
