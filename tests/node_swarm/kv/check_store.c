@@ -280,10 +280,18 @@ static bool is_common(const struct process *process, unsigned key, unsigned writ
     return true;
 }
 
+/* P43.7: what restricted signers write beyond their share is refused without a stall, or they could block every sync. */
+static bool may_exceed_share(const struct process *process, const struct kv_write *write) {
+    const struct credentials_plan *plan = &process->world->plan->credentials;
+    return process->machine->plan->kv_size == SELKIE_KV_SIZE_MIN && plan->lists_key_prefix &&
+           (plan->listed & (bit(write->process->machine->index) | write->endorsers)) != 0;
+}
+
 static void check_caught_up(struct process *process, const struct process *source) {
     for (unsigned key = 0; key < process->world->plan->kv.key_count; key++) {
         unsigned write = source->kv.keys[key].shown;
-        if (write != KV_NO_WRITE && !kv_may_be_orphan(process->world, key, write) && is_common(process, key, write)) {
+        if (write != KV_NO_WRITE && !kv_may_be_orphan(process->world, key, write) && is_common(process, key, write) &&
+            !may_exceed_share(process, kv_write_of(process->world, key, write))) {
             count_check(process->world, KV_SYNCED);
             if (!kv_entries_has(process, key, write)) {
                 violate(process->world, KV_SYNCED, kv_about(key),
