@@ -93,8 +93,9 @@ struct selkie_uv_options {
     const char *credential_file;
 
     /* The file that keeps revocations across restarts, instead of those in `node`. selkie_uv_start reads it if it
-     * exists. New revocations are appended, and the loop waits until they are on disk. A failed write is logged once and
-     * retried. host.revoked is called too, once for each, but its result is not used. NULL: none. */
+     * exists. A thread appends new revocations, and the loop waits up to 50 ms for it. The node confirms them once they
+     * are on disk. A failed write is logged once and retried. host.revoked is called too, once for each, but its result
+     * is not used. NULL: none. */
     const char *revocations_path;
 };
 
