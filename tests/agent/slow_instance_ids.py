@@ -11,6 +11,7 @@ import _registration
 import _selkie
 from _agents import DEADLINE, request, until
 from _registration import instances, stop
+from _space import fill_reserved_space
 
 
 def described(agent, field):
@@ -42,12 +43,6 @@ class Case(_registration.Case):
     def observers(self, agent):
         """One peer with the store, and one that sees only member data."""
         return self.agents.start(join=agent), self.agents.start("--kv", "off", join=agent)
-
-    def fill_store(self, agent):
-        for size in 500, 1:
-            number = 0
-            while agent.run("kv", "set", f"fill/{size}/{number}", "x" * size)[0] == 0:
-                number += 1
 
 
 class Describing(Case):
@@ -225,13 +220,13 @@ class Lifetimes(Case):
             wrapper.wait(DEADLINE)
         self.expect(agent, {"other": "passing"})
 
-    def test_a_full_store_refuses_new_records_but_neither_a_failure_nor_a_restart(self):
+    def test_a_full_reserved_space_refuses_new_records_but_neither_a_failure_nor_a_restart(self):
         flags = "--kv-size", "4000", "--kv-file", self.agents.folder / "kv", "--service", "db:1 id=d"
         agent = self.start(*flags)
         peer = self.agents.start("--kv-size", "4000", join=agent)
         self.register(agent, "web:none", id="a", check_ttl_s=600)
         self.succeed(agent, "report", "a", "passing")
-        self.fill_store(agent)
+        fill_reserved_space(agent)
         self.refuse(agent, "register", 507, "cannot publish", service="web:none", id="b")
         self.succeed(agent, "report", "a", "failing")
         self.expect(peer, {"a": "failing", "d": "passing"})
