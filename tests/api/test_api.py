@@ -36,7 +36,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "0.4": "0.2"}  # of versions with headers in include/, oldest first
+SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "43e69f99": "0.2"}  # of versions with include/, oldest first
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 FORMER_NAMES = """
 struct selkie_news;
@@ -270,7 +270,7 @@ class Examples(Api):
         for name in ("db-1", "web-1"):
             credential = self.file_of(program, name)
             credential.touch(0o600)
-            credential.write_bytes((FOLDER / f"0.4/state/{name}.credential").read_bytes())
+            credential.write_bytes((FOLDER / f"43e69f99/state/{name}.credential").read_bytes())
             files[name] = (credential, f"{credential}.revocations", free_address())
         restricted = self.start(program, *files["web-1"])
         self.until_printed(restricted, "^missing right: event:hello")
