@@ -138,6 +138,11 @@ static bool read_target_filter(struct target_listing *listing, struct error *err
     return true;
 }
 
+/* Returns NULL if the filter can match several services. */
+static const char *single_service(const struct target_listing *listing) {
+    return listing->name != NULL && strpbrk(listing->name, "*?[\\") == NULL ? listing->name : NULL;
+}
+
 /* Prometheus keeps its targets after an error, and drops those that a successful response lacks. */
 void get_targets(struct agent *agent, struct http_request *request) {
     struct error error;
@@ -145,7 +150,7 @@ void get_targets(struct agent *agent, struct http_request *request) {
     struct target_listing *listing = memory_zeroed(1, sizeof *listing + query_size);
     memcpy(listing->query, request->query, query_size);
     const bool is_valid = read_target_filter(listing, &error);
-    const char *refusal = is_valid ? service_catalog_unavailable(agent) : error.text;
+    const char *refusal = is_valid ? service_catalog_unavailable(agent, single_service(listing)) : error.text;
     if (refusal != NULL) {
         respond_error(request, is_valid ? 503 : 400, refusal);
         free(listing);

@@ -17,7 +17,7 @@
 enum {
     TICK_MS = 500,        /* for what changes without notice: the state of the store, holds, members marked as left */
     ARRIVAL_MS = 10000,   /* see has_everything_arrived */
-    APPEARANCE_MS = 2000, /* how long the instances of a new member wait for its records */
+    APPEARANCE_MS = 2000, /* how long records may normally lag behind the data of their member */
     RESTORED_MS = 3 * 60000,  /* after starting or joining: by then the node has restored its absent members */
     ISOLATION_MS = 15 * 60000 /* after this, the other members are taken to be really gone */
 };
@@ -30,11 +30,13 @@ struct cached_member {
     const struct catalog_instance **listed;
     char ip[SELKIE_INET_TEXT_SIZE], address_text[SELKIE_INET_TEXT_SIZE];
     uint64_t added_ms, failed_ms;
-    uint64_t hidden_ms; /* since when member_is_hidden; 0: it is not */
-    bool is_recent;     /* it has failed so recently that its instances can be held */
-    bool lacks_records; /* its records do not match its digest, and it is live or we have no store */
-    bool is_appearing;  /* it is new, and its instances wait for its records */
-    bool is_verified;   /* see verify_restored */
+    uint64_t hidden_ms;  /* since when member_is_hidden; 0: it is not */
+    uint64_t lacking_ms; /* since when it lacks records */
+    bool is_recent;      /* it has failed so recently that its instances can be held */
+    bool lacks_records;  /* it is live, and its records do not match its digest */
+    bool is_overdue;     /* it has lacked them for APPEARANCE_MS. An ordinary registration must not fail any read */
+    bool is_appearing;   /* it is new, and its instances wait for its records */
+    bool is_verified;    /* see verify_restored */
     bool is_changed;
     struct list_link link;
 };
@@ -49,7 +51,7 @@ struct service_catalog {
     void (*changed)(struct agent *agent);
     uv_timer_t timer;
     bool is_notifying;                        /* the timer fires in the next iteration of the loop */
-    const char *obstacle, *notified_obstacle; /* why it is unavailable */
+    const char *obstacle, *notified_obstacle; /* why all of it is unavailable */
     uint64_t notified_version, reviewed_ms;
 
     size_t live_count, failed_count; /* of the other members */
@@ -60,7 +62,7 @@ struct service_catalog {
     struct arrival {
         bool is_over, follows_isolation;
         size_t fewest_missing;
-        uint64_t progress_ms;
+        uint64_t largest_store, progress_ms;
     } arrival;
 };
 
@@ -124,7 +126,7 @@ static void list_instances(struct agent *agent, struct cached_member *cached) {
     cached->member.instances = (struct catalog_instances){cached->listed, 0};
     for (size_t i = 0; i < cached->merged.count && !cached->is_appearing; i++) {
         struct catalog_instance *instance = &cached->merged.items[i];
-        if (!instance->is_pending || was_listed_plain(&before, instance)) {
+        if (!instance->is_pending || !kv_is_on(agent) || was_listed_plain(&before, instance)) {
             instance->member = &cached->member;
             cached->listed[cached->member.instances.count++] = instance;
         }
@@ -149,8 +151,9 @@ static void update_cached(struct agent *agent, struct cached_member *cached, con
                                 .maintenance = selkie_node_maintenance(&cached->data),
                                 .is_self = found->is_self,
                                 .is_failed = is_failed};
-    cached->lacks_records =
-        (!is_failed || !kv_is_on(agent)) && !member_records_are_complete(agent, is_failed ? &cached->data : found);
+    cached->lacking_ms = cached->lacks_records ? cached->lacking_ms : uv_now(&agent->loop);
+    cached->lacks_records = !is_failed && kv_is_on(agent) && !member_records_are_complete(agent, &cached->data);
+    cached->is_overdue = cached->lacks_records && uv_now(&agent->loop) - cached->lacking_ms >= APPEARANCE_MS;
     cached->is_appearing = is_new && cached->lacks_records && !found->is_self;
     cached->is_changed = false;
     cached->hidden_ms = 0;
@@ -316,7 +319,7 @@ static void verify_restored(const struct agent *agent, struct cached_member *cac
     }
     const bool is_failed = found.status == SELKIE_MEMBER_FAILED;
     cached->is_verified = is_failed || member_records_are_complete(agent, &found);
-    if (is_failed && !member_records_are_all_kept(agent, &found)) {
+    if (is_failed && kv_is_on(agent) && !member_records_are_all_kept(agent, &found)) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING,
                   "the catalog lacks instances of the failed member %s until it returns: its saved records are missing "
                   "or out of date",
@@ -341,7 +344,7 @@ static void follow_unreported(struct agent *agent, struct service_catalog *catal
     }
     LIST_EACH (cached, &catalog->members, struct cached_member, link) {
         verify_restored(agent, cached);
-        if (cached->is_appearing ||
+        if ((cached->lacks_records && !cached->is_overdue) ||
             ((cached->member.is_failed || cached->hidden_ms != 0) &&
              (!find_listed(agent, cached, &found) || cached->is_recent != is_recent_failure(agent, cached)))) {
             cached->is_changed = catalog->is_changed = true;
@@ -412,16 +415,14 @@ static bool has_everything_arrived(const struct agent *agent, struct service_cat
         arrival->fewest_missing = missing;
         arrival->progress_ms = uv_now(&agent->loop);
     }
+    /* In the first catch-up, records queue behind the user's entries. */
+    const struct selkie_kv_status store = kv_status_of(agent);
+    if (!store.is_synced && store.size + store.reserved_size > arrival->largest_store) {
+        arrival->largest_store = store.size + store.reserved_size;
+        arrival->progress_ms = uv_now(&agent->loop);
+    }
     arrival->is_over = missing == 0 || uv_now(&agent->loop) - arrival->progress_ms >= ARRIVAL_MS;
     return arrival->is_over;
-}
-
-static const char *find_store_obstacle(const struct agent *agent, const struct service_catalog *catalog) {
-    if (!kv_is_on(agent)) {
-        return catalog->incomplete_count > 0 ? "other members have instance records, but this agent has no store"
-                                             : NULL;
-    }
-    return selkie_node_kv_is_synced(agent->member.node) ? NULL : "the key-value store is not synced yet";
 }
 
 static const char *find_obstacle(struct agent *agent, struct service_catalog *catalog) {
@@ -445,15 +446,46 @@ static const char *find_obstacle(struct agent *agent, struct service_catalog *ca
         return "half or more of the members from before this agent's restart are missing: if they are gone, run "
                "`selkie force-leave` once `selkie members` lists them as failed";
     }
-    const char *obstacle = find_store_obstacle(agent, catalog);
-    if (obstacle == NULL && !has_everything_arrived(agent, catalog)) {
+    if (!has_everything_arrived(agent, catalog)) {
         return "the instances of some members have not arrived yet";
     }
-    if (obstacle == NULL && !saved_records_restore(agent, &catalog->saved)) {
+    if (!saved_records_restore(agent, &catalog->saved)) {
         return "members that may have had instances before this agent's restart are missing: it lists them as failed "
                "about 30 seconds after it has joined";
     }
-    return obstacle;
+    return NULL;
+}
+
+static bool announces_service(const struct cached_member *cached, const char *service) {
+    for (size_t i = 0; i < cached->merged.count; i++) {
+        if (strcasecmp(cached->merged.items[i].record.service, service) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One sick member must not refuse the lists of all others. If most seem sick, the fault is probably this agent's, and
+ * a service without known instances may have some that are only records. */
+static const char *explain_missing_records(const struct agent *agent, const char *service) {
+    const struct service_catalog *catalog = agent->catalog;
+    size_t announcing = 0, missing = 0;
+    if (catalog->incomplete_count == 0 ||
+        (service != NULL && service_catalog_find(&catalog->view, service).count > 0)) {
+        return NULL;
+    }
+    LIST_EACH (cached, &catalog->members, const struct cached_member, link) {
+        if (service != NULL && cached->is_overdue && announces_service(cached, service)) {
+            return "this service has instances, but their records have not arrived";
+        }
+        if (!cached->member.is_self && !cached->member.is_failed && selkie_node_record_digest(&cached->data) != 0) {
+            announcing++;
+            missing += cached->is_overdue && member_records_find(agent, &cached->member.address) == NULL;
+        }
+    }
+    return missing >= 2 && 2 * missing > announcing
+               ? "this agent lacks the instance records of most members: see `selkie info`"
+               : NULL;
 }
 
 /* ---- Life cycle ---- */
@@ -465,7 +497,7 @@ static void on_catalog_tick(uv_timer_t *timer) {
     bool is_due = catalog->is_notifying;
     catalog->is_notifying = false;
     if (!is_due) {
-        (void)service_catalog_unavailable(agent);
+        (void)service_catalog_unavailable(agent, NULL);
         is_due = catalog->obstacle != catalog->notified_obstacle || catalog->view.version != catalog->notified_version;
         catalog->notified_version = catalog->view.version;
     }
@@ -510,14 +542,14 @@ const struct catalog_view *service_catalog_read(struct agent *agent) {
     return &catalog->view;
 }
 
-const char *service_catalog_unavailable(struct agent *agent) {
+const char *service_catalog_unavailable(struct agent *agent, const char *service) {
     if (agent->is_leaving || agent->has_left) {
         return "the agent is leaving";
     }
     (void)service_catalog_read(agent);
     agent->catalog->obstacle = find_obstacle(agent, agent->catalog);
     saved_records_update(agent, &agent->catalog->saved, service_catalog_read(agent)); /* with the restored records */
-    return agent->catalog->obstacle;
+    return agent->catalog->obstacle != NULL ? agent->catalog->obstacle : explain_missing_records(agent, service);
 }
 
 void service_catalog_watch(struct agent *agent, void (*changed)(struct agent *agent)) {

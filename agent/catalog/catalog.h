@@ -34,8 +34,8 @@ struct catalog_view {
     uint64_t version; /* while it stays the same, so do the contents and all pointers */
 };
 
-/* Returns why the catalog may be incomplete and must not be served, or NULL. The text is static. */
-const char *service_catalog_unavailable(struct agent *agent);
+/* Returns why a read of this service (NULL: of any list) may be incomplete and must fail, or NULL. The text is static. */
+const char *service_catalog_unavailable(struct agent *agent, const char *service);
 
 /* Brings the catalog up to date, which is cheap if nothing has changed. What the view points to is valid until the
  * next call of this function or service_catalog_unavailable, or until the loop runs: then compare `version`. */

@@ -19,7 +19,7 @@ struct catalog_instance {
     bool has_record;
     bool is_in_member_data;
     bool is_in_dns;  /* it is in member data, or only did not fit */
-    bool is_pending; /* its record has not arrived yet. catalog.h lists it only if it did before */
+    bool is_pending; /* its record has not arrived. catalog.h lists it only if it did before, or without a store */
 
     /* Set by catalog.h. */
     const struct catalog_member *member;

@@ -26,7 +26,7 @@ struct saved_records {
     uint64_t allowed_ms;    /* the earliest time of the next write */
 };
 
-/* Call it once the store is synced, and again until it returns true. Returns false while a member of the file is neither
+/* Call it once the records are in, and again until it returns true. Returns false while a member of the file is neither
  * back nor listed as failed or left. */
 bool saved_records_restore(struct agent *agent, struct saved_records *saved);
 

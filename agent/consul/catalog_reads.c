@@ -370,13 +370,15 @@ static bool step_health_state(const struct consul_call *call, void *cursor, stru
 
 #define CATALOG_READ(step)                                                                                             \
     { CONSUL_FROM_CATALOG, sizeof(struct catalog_cursor), (step) }
+#define SERVICE_READ(step)                                                                                             \
+    { CONSUL_FROM_SERVICE, sizeof(struct catalog_cursor), (step) }
 
 const struct consul_read consul_catalog_services = CATALOG_READ(step_catalog_services);
-const struct consul_read consul_catalog_service = CATALOG_READ(step_catalog_service);
+const struct consul_read consul_catalog_service = SERVICE_READ(step_catalog_service);
 const struct consul_read consul_catalog_nodes = CATALOG_READ(step_catalog_nodes);
 const struct consul_read consul_catalog_node = CATALOG_READ(step_catalog_node);
-const struct consul_read consul_health_service = CATALOG_READ(step_health_service);
-const struct consul_read consul_health_checks = CATALOG_READ(step_health_checks);
+const struct consul_read consul_health_service = SERVICE_READ(step_health_service);
+const struct consul_read consul_health_checks = SERVICE_READ(step_health_checks);
 const struct consul_read consul_health_node = CATALOG_READ(step_health_node);
 
 /* A misspelled state must not look like the absence of such checks. */

@@ -97,11 +97,15 @@ const char *consul_store_unavailable(struct agent *agent) {
     return is_store_alone(agent, &status) ? "this agent has not compared its store with another member yet" : NULL;
 }
 
-static const char *explain_unavailable(struct agent *agent, enum consul_source source) {
-    if (source == CONSUL_FROM_STORE) {
-        return consul_store_unavailable(agent);
+static bool is_from_catalog(enum consul_source source) {
+    return source == CONSUL_FROM_CATALOG || source == CONSUL_FROM_SERVICE;
+}
+
+static const char *explain_unavailable(const struct consul_call *call, enum consul_source source) {
+    if (is_from_catalog(source)) {
+        return service_catalog_unavailable(call->agent, source == CONSUL_FROM_SERVICE ? call->name : NULL);
     }
-    return source == CONSUL_FROM_CATALOG ? service_catalog_unavailable(agent) : NULL;
+    return source == CONSUL_FROM_STORE ? consul_store_unavailable(call->agent) : NULL;
 }
 
 /* ---- Scheduling ---- */
@@ -167,7 +171,7 @@ static void mark_outdated(struct consul_query *query) {
 void consul_notify_catalog(struct agent *agent) {
     LIST_EACH_SAFE (query, &agent->consul.queries, struct consul_query, link) {
         const enum consul_source source = query->read->source;
-        if (!query->is_outdated && (source == CONSUL_FROM_CATALOG || explain_unavailable(agent, source) != NULL)) {
+        if (!query->is_outdated && (is_from_catalog(source) || explain_unavailable(&query->call, source) != NULL)) {
             mark_outdated(query);
         }
     }
@@ -328,8 +332,7 @@ static bool may_continue(struct consul *consul, struct consul_query *query) {
 /* Does at least one step, and puts the query where it belongs. The data is checked before each slice, because it may
  * become incomplete between two. */
 static void run_query(struct consul *consul, struct consul_query *query, uint64_t ends_ns) {
-    const char *unavailable =
-        query->cursor != NULL ? explain_unavailable(query->call.agent, query->read->source) : NULL;
+    const char *unavailable = query->cursor != NULL ? explain_unavailable(&query->call, query->read->source) : NULL;
     if (unavailable != NULL) {
         finish_answer(query, unavailable);
     }
@@ -441,7 +444,7 @@ static bool read_wait(const struct consul_call *call, uint64_t *wait_ms, struct 
 
 void consul_read(const struct consul_call *call, const struct consul_read *read) {
     struct consul *consul = &call->agent->consul;
-    const char *unavailable = explain_unavailable(call->agent, read->source);
+    const char *unavailable = explain_unavailable(call, read->source);
     const bool is_full =
         consul->waiting_count >= consul->waiting_max || consul->unsent_count >= 2 * consul->waiting_max;
     uint64_t index = 0, wait_ms = 0;

@@ -12,6 +12,7 @@
 enum consul_source {
     CONSUL_FROM_AGENT,   /* always answers, and never blocks */
     CONSUL_FROM_CATALOG, /* 503 while the catalog may be incomplete */
+    CONSUL_FROM_SERVICE, /* the same, but it needs only the instances of the service `name` */
     CONSUL_FROM_STORE    /* 503 while the store is stalled or not synced. Depends on the prefix `name` */
 };
 

@@ -233,14 +233,6 @@ class Completeness(_consul_api.Case):
         self.until(reader, "catalog/service/db", lambda got: len(got) == 4)
         self.assertEqual(until(lambda: self.services(reader), reader), [("small", "w")])
 
-    def test_an_agent_without_a_store_refuses_also_after_the_member_with_records_has_failed(self):
-        owner, _ = self.cluster(["--service", "web:80 id=w"], [])
-        reader = self.agents.start("--profile", "local", "--kv", "off", join=owner)
-        until(lambda: "has no store" in str(request(reader, "GET", "targets")) and len(reader.members()) == 3, reader)
-        owner.signal(signal.SIGKILL)
-        until(lambda: "failed" in reader.members().values(), reader)
-        self.assertEqual(request(reader, "GET", "targets")[0], 503)
-
     def test_an_agent_that_has_never_joined_serves_no_keys(self):
         silent = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
         silent.bind(("127.0.0.1", 0))

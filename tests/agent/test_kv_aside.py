@@ -75,8 +75,10 @@ class FileAside(unittest.TestCase):
         handler = _kv.Handler(self.folder, "runs")
         one = self.start("one", self.new_key)
         new = self.start("new", self.new_key, "--on", f"kv={handler.program}", join=one)
-        two = self.start("two", self.new_key, join=one)
+        two = self.start("two", self.new_key, "--service", "web:80 id=on-two", join=one)
         self.assertEqual(handler.changes(0), ("yes", []))
+        for agent in (one, two, new):
+            until(lambda: "on-two" in str(_agents.request(agent, "GET", "targets")), agent)
         self.assertEqual([status(agent)["synced"] for agent in (one, two, new)], [False, False, True])
         self.assertEqual([status(agent)["file_aside"] for agent in (one, two, new)], [True, True, False])
         until(lambda: status(new)["file_aside_members"] == 2, new)

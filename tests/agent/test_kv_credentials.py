@@ -157,6 +157,7 @@ class StoreWithCredentials(CertifiedCase):
             result = kv(rebuilt, action)
             self.refuse(result, "is not synced: it is empty, and db has orphans")
             self.refuse(result, recovery)
+        until(lambda: request(rebuilt, "GET", "targets")[0] == 200, rebuilt)
         return holder, rebuilt
 
     def check_recovery(self, holder, rebuilt):

@@ -174,8 +174,14 @@ class Failures(Case):
         for _ in range(3):
             reader = self.agents.start(*_jobs.PATIENT, join=seed)
             assert_always_complete(reader, set(map(str, range(300))), lambda: True)
-        without_store = self.agents.start(*_jobs.PATIENT, "--kv", "off", join=seed)
-        until(lambda: "has no store" in str(request(without_store, "GET", "targets")), without_store)
+
+    def test_an_agent_without_a_store_lists_instances_as_member_data_describes_them(self):
+        reader = self.agents.start(*FAST, "--kv", "off")
+        owner = self.start_owner(reader, "a")
+        until(lambda: states(reader) == {"a:80": "passing"}, reader)
+        owner.signal(signal.SIGKILL)
+        until(lambda: states(reader) == {"a:80": "lost"}, reader)
+        self.assertNotIn("saved records", reader.text())
 
     def test_an_agent_whose_store_stalls_keeps_serving_its_catalog(self):
         source, _ = _jobs.start_cluster(self.agents, 2, *_jobs.PATIENT)
@@ -187,6 +193,9 @@ class Failures(Case):
         register(source, "web:80", id="a")
         self.assertEqual(until(lambda: states(small), small), {"a": "passing"})
         self.assertRegex(small.run("info")[1], r"reserved keys: \d+ of 2,048 bytes\n +stalled")
+        never_synced = self.agents.start(*_jobs.PATIENT, "--kv-size", "2048", join=source)
+        self.assertEqual(until(lambda: states(never_synced), never_synced), {"a": "passing"})
+        self.assertFalse(_kv.status(never_synced)["synced"])
 
     def test_an_agent_that_is_cut_off_refuses_until_the_members_are_back(self):
         reader = self.agents.start(*FAST)
