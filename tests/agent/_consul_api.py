@@ -25,7 +25,8 @@ class Answer(collections.namedtuple("Answer", "status headers text")):
 
 def port_of(agent):
     if not hasattr(agent, "consul_port"):
-        agent.consul_port = int(re.findall(r"serving the Consul-compatible API at \S+:(\d+)", agent.text())[-1])
+        ports = until(lambda: re.findall(r"serving the Consul-compatible API at \S+:(\d+)", agent.text()), agent)
+        agent.consul_port = int(ports[-1])
     return agent.consul_port
 
 
