@@ -118,6 +118,7 @@ static void a_full_reserved_space_takes_changes_of_status_but_no_new_record(void
     (void)state;
     char key[32];
     const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key, .may_be_reserved = true};
+    agent->services.is_running = true; /* the records of a starting agent may exceed the limit */
     assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
     unsigned count = 0;
     do {

@@ -56,7 +56,7 @@ class WithKey(_registration.Case):
         self.assertIn(f"{keys[1]}: the reserved space of the store is full", out.decode())
         self.assertEqual(list(_kv.values(agent, "large")) + list(_kv.values(agent, "selkie/")), ["large", keys[0]])
 
-    def test_a_record_that_does_not_fit_at_the_start_is_published_once_there_is_space(self):
+    def test_a_starting_agent_publishes_its_records_beyond_the_limit(self):
         large = "x" * 5000
         agent = self.start(*SMALL)
         self.register(agent, "web:none", id="a", meta={"large": large})
@@ -64,10 +64,7 @@ class WithKey(_registration.Case):
         config = self.agents.folder / "config"
         config.write_text("".join(f"service db:{port} meta=large={large[:800]}\n" for port in range(1, 6)))
         agent = self.start(*SMALL, "--config", config)
-        until(lambda: "Retrying" in agent.text(), agent)
-        config.write_text("tag a=b\n")
-        self.assertEqual(agent.run("reload")[0], 0)
-        until_records(self.agents.start(*SMALL, join=agent), "a")
+        until_records(self.agents.start(*SMALL, join=agent), "a", *(f"db:{port}" for port in range(1, 6)))
 
 
 class WithCredentials(CertifiedCase):
