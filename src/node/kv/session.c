@@ -493,7 +493,7 @@ static bool is_link_finished(const selkie_node *node, const struct kv_link *link
 static void note_if_flapping(selkie_node *node, struct kv_link *link) {
     if (link->flapping_since != NEVER && link->session.started_at >= link->flapping_since + KV_FLAPPING_US) {
         link->flapping_since = node->now;
-        kv_topology_note_failure(node, link);
+        kv_topology_note_refusal(node, link);
     }
 }
 

@@ -214,6 +214,18 @@ static void the_second_oldest_finds_the_only_member_whose_link_to_a_sick_root_wo
 }
 
 /* Rules: P39.13 */
+static void a_sick_root_dismisses_the_children_that_write_nothing(void **state) {
+    (void)state;
+    form_in_order_without_digests(9);
+    drop_large_datagrams(0, INBOUND);
+    stores_fill(1, 0, 1, LARGE_VALUE);
+    stores_run(SELKIE_S(20));
+    for (unsigned i = 1; i < 9; i++) {
+        assert_int_equal(stores_status(i).entries, 1);
+    }
+}
+
+/* Rules: P39.13 */
 static void a_root_that_is_short_of_memory_is_bypassed(void **state) {
     (void)state;
     stores_form(3, LIMIT);
@@ -287,6 +299,7 @@ int main(void) {
         STORES_TEST(the_children_of_a_sick_root_get_each_others_writes_and_warn),
         STORES_TEST(a_member_whose_link_to_a_sick_parent_works_still_gets_the_writes),
         STORES_TEST(the_second_oldest_finds_the_only_member_whose_link_to_a_sick_root_works),
+        STORES_TEST(a_sick_root_dismisses_the_children_that_write_nothing),
         STORES_TEST(a_root_that_is_short_of_memory_is_bypassed),
         STORES_TEST(a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree),
         STORES_TEST(a_link_whose_other_end_is_gone_closes),
