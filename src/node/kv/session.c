@@ -281,6 +281,8 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
 #define KV_REFUSAL_RETRY_US SELKIE_S(2)
 #define KV_FLAPPING_US SELKIE_S(3)
 #define KV_KEEPALIVE_US SELKIE_S(10)
+#define KV_REST_KEEPALIVE_US SELKIE_S(600)
+#define KV_REST_AFTER_US SELKIE_S(60) /* without a change */
 
 enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4 };
 
@@ -312,12 +314,14 @@ static uint64_t last_progress_time(const struct kv_session *session) {
 }
 
 /* P39.13: an idle link looks the same as one whose path is broken, or whose other end is gone. The parent waits longer
- * than the child, so that usually only one of them sends. */
+ * than the child, so that usually only one of them sends. At rest, digests find such a link once it matters. */
 static uint64_t keepalive_time(const selkie_node *node, const struct kv_link *link) {
     if (link->session.pending_count > 0 || kv_link_is_temporary(node, link)) {
         return NEVER;
     }
-    return last_progress_time(&link->session) + KV_KEEPALIVE_US + (link->is_child ? KV_STUCK_US : 0);
+    const uint64_t idle_since = last_progress_time(&link->session);
+    const bool is_at_rest = kv_is_synced(node) && idle_since > node->kv->entries.changed_at + KV_REST_AFTER_US;
+    return idle_since + (is_at_rest ? KV_REST_KEEPALIVE_US : KV_KEEPALIVE_US) + (link->is_child ? KV_STUCK_US : 0);
 }
 
 /* Returns false if the frame ends before the link has sent all that it can. */
@@ -452,7 +456,8 @@ static uint64_t silence_deadline(const struct kv_link *link) {
     }
 
     /* Each direction has its own channel, so neither shows that the other works. */
-    const uint64_t idle_until = last_progress_time(session) + KV_KEEPALIVE_US;
+    const uint64_t idle_us = kv_link_has_sent(link, KV_CHECKED) ? KV_REST_KEEPALIVE_US : KV_KEEPALIVE_US;
+    const uint64_t idle_until = last_progress_time(session) + idle_us;
     const uint64_t ack_due_at = (session->pending_count > 0 ? session->handled_at : idle_until) + KV_SILENCE_US;
     return min_u64(ack_due_at, session->answer_due_at);
 }

@@ -243,6 +243,7 @@ static void a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree
     static const unsigned counts[] = {3, 90};
     for (unsigned i = 0; i < 2; i++) {
         stores_form(counts[i], LIMIT);
+        stores_set(0, "a", "0");
         stores_run(SELKIE_S(5));
         stores_cut(0, 1);
         stores_run(SELKIE_S(16)); /* the link is idle, so only a keepalive notices */
@@ -266,6 +267,7 @@ static void a_link_whose_other_end_is_gone_closes(void **state) {
     (void)state;
     for (unsigned is_cut = 0; is_cut <= 1; is_cut++) {
         stores_form(3, LIMIT);
+        stores_set(1, "a", "1");
         kv_link_open(stores_node(1), node_self(stores_node(2)));
         selkie_node_wake(stores_node(1));
         STORES_UNTIL(kv_link_has_received(stores_link(1, 2), KV_CHECKED), SELKIE_S(1));
@@ -276,12 +278,24 @@ static void a_link_whose_other_end_is_gone_closes(void **state) {
     }
 }
 
+/* Rules: P39.13, P39.17 */
+static void a_path_that_breaks_at_rest_holds_up_no_later_write(void **state) {
+    (void)state;
+    for (unsigned count = 3; count <= 8; count++) {
+        stores_form(count, LIMIT);
+        stores_run(SELKIE_S(100));
+        stores_cut(0, 1);
+        run_busy(0, 30);
+        stores_until_equal(SELKIE_MS(100));
+    }
+}
+
 /* Rules: P39.13 */
 static void idle_links_stay_open(void **state) {
     (void)state;
     stores_form(3, LIMIT);
     const uint64_t opened = stores_stats(2).kv_links_opened, sent = stores_link(0, 2)->session.sent_count;
-    stores_run(SELKIE_S(300));
+    stores_run(SELKIE_S(1500));
     assert_int_equal(stores_stats(2).kv_links_opened, opened);
     assert_int_equal(stores_link(0, 2)->session.sent_count, sent);
     assert_int_equal(stores_stats(0).kv_link_timeouts + stores_stats(2).kv_link_timeouts, 0);
@@ -303,6 +317,7 @@ int main(void) {
         STORES_TEST(a_root_that_is_short_of_memory_is_bypassed),
         STORES_TEST(a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree),
         STORES_TEST(a_link_whose_other_end_is_gone_closes),
+        STORES_TEST(a_path_that_breaks_at_rest_holds_up_no_later_write),
         STORES_TEST(idle_links_stay_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
