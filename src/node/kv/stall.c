@@ -24,6 +24,7 @@ void kv_stall_refuse(selkie_node *node, struct kv_link *link, const struct kv_up
         *stall = (struct kv_stall){.is_stalled = true, .refused_at = node->now};
         kv_topology_review_soon(node);
     }
+    stall->refused_from = link->peer;
     stall->refused_bytes += update->key_size + update->value_size;
     link->session.is_stalled = true; /* the link stays open, because deletes can make space */
 }
@@ -47,6 +48,10 @@ static void retry_when_due(selkie_node *node) {
 static void end_stall_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
     if (kv_has_come(node, stall->refused_at + KV_STALL_RETRY_US + KV_STALL_MARGIN_US)) {
+        if (kv_is_synced(node) && !kv_has_compared_with_whole_store(node) &&
+            kv_link_find(node, &stall->refused_from) == NULL) {
+            problem_report(node, PROBLEM_KV_CUT_SHORT, NULL, "it has refused entries of a member that is gone");
+        }
         *stall = (struct kv_stall){0};
         kv_topology_review_soon(node);
         kv_log(node, SELKIE_LOG_INFO, "the key-value store no longer refuses the writes of other members");

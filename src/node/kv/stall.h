@@ -8,6 +8,7 @@
 
 struct kv_stall {
     bool is_stalled;
+    struct selkie_inet refused_from; /* the sender of the last update that we refused */
 
     /* Since the last retry. */
     uint64_t refused_at; /* the first update */

@@ -37,9 +37,32 @@ static void a_catch_up_that_is_cut_short_ends_after_60_s_with_an_error(void **st
 
     stores_start(2, 0);
     stores_until_equal(SELKIE_S(1));
+    stores_run(SELKIE_S(1));
     stores_restart(0, 0);
     stores_until_equal(SELKIE_S(20));
     assert_int_equal(stores_stats(0).kv_catch_ups_cut_short + stores_stats(2).kv_catch_ups_cut_short, 0);
+}
+
+/* Rules: P39.19, P39.23 */
+static void restarts_do_not_hide_that_a_catch_up_was_cut_short(void **state) {
+    (void)state;
+    cut_catch_up_short();
+    for (unsigned i = 0; i < 2; i++) {
+        stores_restart(0, 0);
+        stores_run(SELKIE_S(19));
+        assert_false(stores_status(0).is_synced);
+    }
+    stores_run(SELKIE_S(2));
+    assert_true(stores_status(0).is_synced && stores_stats(0).kv_catch_ups_cut_short == 1);
+}
+
+/* Rules: P39.11 */
+static void a_stall_that_ends_because_its_source_is_gone_is_reported(void **state) {
+    (void)state;
+    stall_synced_member();
+    stores_crash(0);
+    stores_run(SELKIE_S(40));
+    assert_true(!stores_status(1).is_stalled && stores_stats(1).kv_catch_ups_cut_short == 1);
 }
 
 /* Rules: P39.19 */
@@ -170,6 +193,8 @@ static void zeros_at_the_end_of_a_file_are_a_torn_append(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(a_catch_up_that_is_cut_short_ends_after_60_s_with_an_error),
+        STORES_TEST(restarts_do_not_hide_that_a_catch_up_was_cut_short),
+        STORES_TEST(a_stall_that_ends_because_its_source_is_gone_is_reported),
         STORES_TEST(a_catch_up_in_which_we_stalled_was_cut_short),
         STORES_TEST(another_newcomer_does_not_wait_and_does_not_hide_that_a_catch_up_was_cut_short),
         STORES_TEST(the_return_of_the_source_with_its_file_ends_the_wait),

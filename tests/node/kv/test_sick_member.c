@@ -76,6 +76,20 @@ static void members_with_files_do_not_wait_for_a_sick_source(void **state) {
 }
 
 /* Rules: P39.19 */
+static void members_without_files_do_not_overtake_the_sick_member_with_the_only_file(void **state) {
+    (void)state;
+    stop_with_one_old_file(3);
+    stores.hosts[0].file.size = stores.hosts[1].file.size = 0;
+    drop_large_datagrams(2, OUTBOUND);
+    for (unsigned i = 0; i < 3; i++) {
+        stores_start(i, 0);
+        stores_run(SELKIE_MS(500));
+    }
+    stores_run(SELKIE_S(100));
+    assert_true(!stores_status(0).is_synced && !stores_status(1).is_synced && stores_status(2).is_synced);
+}
+
+/* Rules: P39.19 */
 static void a_member_that_comes_and_goes_does_not_restart_the_timeout(void **state) {
     (void)state;
     stores_start_all(2, LIMIT);
@@ -146,18 +160,23 @@ static void a_newcomer_waits_while_the_store_has_only_orphans(void **state) {
         certified_revoke(0, 1);
         certified_start(2, 0);
         stores_run(SELKIE_S(100));
+        if (ending == HOLDER_GONE) {
+            assert_int_equal(selkie_node_leave(stores_node(0), SELKIE_S(1)), 0);
+            stores_run(SELKIE_S(50));
+            assert_false(stores_status(2).is_synced);
+            STORES_UNTIL(stores_stats(2).kv_catch_ups_cut_short == 1, SELKIE_S(15));
+            continue;
+        }
         assert_true(!stores_status(2).is_synced && stores_status(2).waits_for_orphans);
         assert_true(selkie_node_kv_has_orphans_at(stores_node(2), node_self(stores_node(0))));
         const struct stores_file *file = &stores.hosts[0].file;
         if (ending == MERGE) {
             assert_int_equal(selkie_node_kv_merge(stores_node(2), file->bytes, file->size, false, &loaded), 0);
-        } else if (ending == ENDORSEMENT) {
-            certified_endorse(0);
         } else {
-            stores_crash(0);
+            certified_endorse(0);
         }
         STORES_UNTIL(stores_status(2).is_synced, SELKIE_S(30));
-        assert_string_equal(stores_list(2), ending == HOLDER_GONE ? "" : "a=1");
+        assert_string_equal(stores_list(2), "a=1");
         assert_false(stores_status(2).waits_for_orphans);
     }
 }
@@ -305,6 +324,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(members_with_files_go_on_after_10_s_and_the_sick_oldest_waits),
         STORES_TEST(members_with_files_do_not_wait_for_a_sick_source),
+        STORES_TEST(members_without_files_do_not_overtake_the_sick_member_with_the_only_file),
         STORES_TEST(a_member_that_comes_and_goes_does_not_restart_the_timeout),
         STORES_TEST(a_long_catch_up_from_a_member_that_is_not_synced_is_progress),
         STORES_TEST(a_member_of_version_0_4_is_waited_for_only_if_it_is_older),
