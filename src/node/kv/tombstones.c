@@ -2,7 +2,7 @@
 
 #include "node/kv/store.h"
 
-enum { KV_ENDS_PER_RUN = 4096, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
+enum { KV_ENDS_PER_RUN = 1024, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
 enum { KV_STEPS_PER_END = 32 }; /* an eviction goes through all signers and horizons, and so counts as several ends */
 
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
