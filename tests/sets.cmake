@@ -38,7 +38,7 @@ selkie_test_set(manual 7200 ".*/(${large}|convergence/large_.*)") # too slow in 
 
 # The fallbacks of other systems, on Linux. `run --leader` refuses there, as agent/test_leader_command checks. The
 # completions and manual pages are the same in all builds, and need the lab.
-selkie_test_set(manual 900 "portable/agent/test_(supervised_failover|completions|pages)")
+selkie_test_set(manual 900 "portable/agent/test_(supervised_failover|kv_bulk|completions|pages)")
 selkie_test_set(portable 900 "portable/(agent|thread|uv)/.*")
 selkie_test_set(manual 900 portable/.*)
 
@@ -79,7 +79,7 @@ endforeach()
 
 # Each other test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
-    cluster/test_codecs convergence/.*
+    agent/test_kv_bulk cluster/test_codecs convergence/.*
     examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
     lab/test_manual node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)

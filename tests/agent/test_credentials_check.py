@@ -46,7 +46,7 @@ class Check(CertifiedCase):
         self.expect(db, 0, "\nready for pass 3(.|\n)*note: ops-1 still trusts the shared key")
         for agent in (ops, db):
             agent.log.with_suffix(".conf").write_text(f"credential {agent.log.with_suffix('.credential')}\n")
-            self.succeed(agent.run("reload"))
+            until(lambda: agent.run("reload")[0] == 0, agent)  # the check asks, but a reload depends on gossip
         self.expect(ops, 0, "^the migration is complete")
 
     def test_it_follows_the_replacement_of_an_authority(self):

@@ -20,7 +20,7 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
     X(OPERATE,    "operate",    PATTERN_NONE,     "events/signing.c leader/leader.c leader/settings.c leader/voters.c") \
     X(OWNER,      "owner",      PATTERN_NONE,     "messages/owners.c") \
     X(JOB,        "job:",       PATTERN_WHOLE,    "kv/key_rights.c messages/owners.c") \
-    X(STORE,      "store:",     PATTERN_PREFIX,   "kv/access.c kv/key_rights.c kv/signers.c kv/signing.c") \
+    X(STORE,      "store:",     PATTERN_PREFIX,   "kv/space.c kv/key_rights.c kv/signers.c kv/signing.c") \
     X(STORE_READ, "store-read", PATTERN_NONE,     "create.c kv/key_rights.c kv/store.c members/data_rights.c members/tags.c")
 /* clang-format on */
 
