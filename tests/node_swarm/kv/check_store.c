@@ -8,7 +8,8 @@
 #include "node/kv/kv.h"
 #include "node_swarm/world.h"
 
-#define ALONE_MIN_US SELKIE_MS(14500) /* 15 s on a fast clock */
+#define WITH_FILE_MIN_US (ALONE_MIN_US * 2 / 3) /* 10 s instead of 15 */
+#define ALONE_MIN_US SELKIE_MS(14500)           /* 15 s on a fast clock */
 #define FULL_SCAN_EVERY_US SELKIE_S(5)
 
 /* What a store takes apart from its entries, for each link, and for each tombstone. */
@@ -248,6 +249,12 @@ static bool could_reach_all(const struct process *process) {
     return true;
 }
 
+/* P39.19: a member with a synced file does not wait for a source that a fault keeps from serving it. */
+static bool has_timed_out_with_file(const struct process *process) {
+    uint64_t now_us = process->world->now_us;
+    return process->kv.has_synced_file && now_us >= process->kv.created_us + WITH_FILE_MIN_US;
+}
+
 /* A stalled member ranks below all others, however old it is. It is no source, so another stalled member,
  * which has no space for its entries, does not wait for it. */
 static bool must_have_asked(const struct process *process, const struct process *other) {
@@ -255,6 +262,9 @@ static bool must_have_asked(const struct process *process, const struct process 
     bool has_stalled = other->kv.stalled_us > since_us || kv_status(other).is_stalled;
     bool ranks_higher = kv_generation(other) < kv_generation(process) && !has_stalled;
     if (has_stalled && kv_status(process).is_stalled) {
+        return false;
+    }
+    if (has_timed_out_with_file(process) && !could_reach_all(process)) {
         return false;
     }
     return other->kv.synced_us <= since_us && kv_lists_store(process, other) &&
