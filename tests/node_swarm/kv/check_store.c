@@ -252,7 +252,7 @@ static bool could_reach_all(const struct process *process) {
 /* P39.19: a member with a synced file does not wait for a source that a fault keeps from serving it. */
 static bool has_timed_out_with_file(const struct process *process) {
     uint64_t now_us = process->world->now_us;
-    return process->kv.has_synced_file && now_us >= process->kv.created_us + WITH_FILE_MIN_US;
+    return process->kv.may_have_synced_file && now_us >= process->kv.created_us + WITH_FILE_MIN_US;
 }
 
 /* A stalled member ranks below all others, however old it is. It is no source, so another stalled member,

@@ -54,6 +54,7 @@ struct kv_view {
     bool has_written_before_sync;
     bool has_file_aside;  /* since its start */
     bool has_synced_file; /* it has loaded the whole file of a synced store */
+    bool may_have_synced_file;
 };
 
 void kv_history_init(struct world *world);

@@ -144,6 +144,7 @@ int kv_disk_load(struct process *process) {
     if (state == SELKIE_KV_FILE_OTHER_CLUSTER) {
         set_aside(process);
     }
+    process->kv.may_have_synced_file = file->written.size > 0 && state <= SELKIE_KV_FILE_TORN;
     process->kv.has_synced_file = file->is_of_synced_store;
     process->kv.has_file_aside = kv_status(process).is_file_aside;
     if (file->has_aside_state && !process->kv.has_file_aside) {
