@@ -170,7 +170,8 @@ static bool fits_own_limit(const selkie_node *node, const struct kv_entry *old, 
     const struct kv_space *space = space_of_update(node, update);
     const uint64_t share = restricted_share(node->kv->limit);
     const uint64_t excess = space->restricted_size - min_u64(space->restricted_size, share);
-    const uint64_t limit = node->kv->limit + max_u64(excess, min_u64(space->restricted_hidden, share));
+    const uint64_t uncounted = max_u64(excess, min_u64(space->restricted_hidden, share));
+    const uint64_t limit = node->kv->limit + min_u64(uncounted, node->kv->limit); /* a loaded file can have more */
     if (fits_size(space->size, old, update, limit)) {
         return true;
     }
