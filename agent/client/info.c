@@ -123,8 +123,9 @@ static void add_store(struct table *table, const json_t *store) {
              human_count(size, json_count_of(store, "size")), human_count(limit, json_count_of(store, "limit")));
     add(table, "store", text);
     if (json_count_of(store, "reserved_size") > 0) {
-        snprintf(text, sizeof text, "reserved keys: %s of %s bytes",
-                 human_count(size, json_count_of(store, "reserved_size")), limit);
+        const uint64_t reserved = json_count_of(store, "reserved_size");
+        snprintf(text, sizeof text, "reserved keys: %s of %s bytes%s", human_count(size, reserved), limit,
+                 reserved > json_count_of(store, "limit") ? "; full, so records may be missing" : "");
         add(table, "", text);
     }
     if (json_flag_of(store, "stalled")) {

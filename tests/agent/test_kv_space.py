@@ -65,6 +65,7 @@ class WithKey(_registration.Case):
         config.write_text("".join(f"service db:{port} meta=large={large[:800]}\n" for port in range(1, 6)))
         agent = self.start(*SMALL, "--config", config)
         until_records(self.agents.start(*SMALL, join=agent), "a", *(f"db:{port}" for port in range(1, 6)))
+        self.assertRegex(agent.run("info")[1], "reserved keys: .*; full")
 
 
 class WithCredentials(CertifiedCase):
