@@ -12,7 +12,8 @@ foreach(function rights_allow certified_name_covers revocation_set_lacks signatu
     target_link_options(node_swarm PRIVATE -Wl,--wrap=${function}) # see wrap.h
 endforeach()
 
-selkie_register(node_swarm/first_seeds node_swarm --seeds 1 150 --require-coverage)
+selkie_register(node_swarm/first_seeds node_swarm --seeds 1 150 --require-coverage
+    --file ${CMAKE_CURRENT_SOURCE_DIR}/rare_seeds.txt)
 if(SELKIE_CHECK_TREE) # optimised
     selkie_register(node_swarm/more_seeds node_swarm --quiet --seeds 151 2500 --require-coverage)
     selkie_register(node_swarm/more_seeds_with_credentials node_swarm --credentials --seeds 1 400 --require-coverage)
