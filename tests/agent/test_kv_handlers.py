@@ -67,7 +67,7 @@ class Handlers(unittest.TestCase):
         ended = self.agents.folder / "ended"
         starter = f"[ $SELKIE_KV_FULL = no ] && exec touch {ended}; {daemon.program} &"
         flags = ("--on", f"kv:kill=sh -c '{self.handler.program}; true'", "--on", f"kv:kill=sh -c '{starter}'")
-        agent = self.agents.start(*flags, "--handler-timeout", "1h", join=self.other)
+        agent = self.agents.start(*flags, "--handler-timeout", "1h")  # alone: others would wait for its confirmations
         self.handler.run(0), daemon.run(0)
         put(agent, "kill")
         until(ended.exists, agent)  # so the run that started the daemon is over
