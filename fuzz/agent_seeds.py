@@ -244,7 +244,8 @@ def requests() -> Seeds:
     targets = (request("GET", f"targets?{query}") for query in ("", "name=W*&tag=B&tag=a", "name=db", "tag=c"))
     until_synced = request("GET", "kv/watch")
     yield "targets", b"---\n".join((until_synced, request("PATCH", "tags", '{"role": "web"}'), instance, *targets))
-    for number, answer in enumerate(("silent: <10.0.0.1:7946 10.0.0.9:1", "silent: x", "0123456789abcdef")):
+    answers = ("silent: <10.0.0.1:7946 10.0.0.9:1", "silent: x", "0123456789abcdef", "silent: full-size: 10.0.0.1:7946")
+    for number, answer in enumerate(answers):
         asked = request("GET", "reachability?from=all") + b"---\n" + request("GET", "views")
         yield f"answer-{number}", b"4" + answer.encode() + b"---\n" + asked
     yield "reasons", b"4web:80: refused\n\xff: x\nnone---\n" + b"---\n".join(2 * [request("GET", "reasons")])

@@ -130,6 +130,8 @@ static int load_file(const struct host *host, const struct file *file, enum selk
 static int merge_file(const struct host *host, unsigned what, enum selkie_kv_file *state) {
     void *bytes = exact_copy(&given);
     const bool any_cluster = (what & MERGES_ANY_CLUSTER) != 0;
+    FUZZ_MUST(selkie_node_kv_merge(host->node, bytes, given.size, any_cluster, NULL) == SELKIE_NODE_E_INVALID);
+    FUZZ_MUST(selkie_node_kv_merge_step(host->node, NULL, 1, any_cluster, state) == SELKIE_NODE_E_INVALID);
     int error;
     do {
         error = what & MERGES_IN_STEPS ? selkie_node_kv_merge_step(host->node, bytes, given.size, any_cluster, state)
