@@ -2,7 +2,6 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/path.h"
-#include "agent/registry/writer.h"
 #include "agent/rights.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"
@@ -75,6 +74,14 @@ void revocations_log_self(struct agent *agent) {
 bool revocations_are_stored(const struct agent *agent) {
     const struct writer *writer = agent->revocations.writer;
     return (writer == NULL || writer_is_current(writer)) && selkie_uv_revocations_poll(&agent->member) == 0;
+}
+
+void revocations_wait_until_stored(const struct agent *agent, writer_done *done, void *context) {
+    if (agent->revocations.writer != NULL) {
+        writer_wait(agent->revocations.writer, done, context);
+    } else {
+        done(context, NULL);
+    }
 }
 
 static void write_all(struct agent *agent) {

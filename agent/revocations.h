@@ -3,6 +3,7 @@
 #ifndef SELKIE_AGENT_REVOCATIONS_H
 #define SELKIE_AGENT_REVOCATIONS_H
 
+#include "agent/registry/writer.h"
 #include "agent/settings/options.h"
 #include "selkie/credential.h"
 
@@ -30,6 +31,9 @@ void revocations_log_self(struct agent *agent);
 
 /* Returns true if all revocations that the node holds are on disk. */
 bool revocations_are_stored(const struct agent *agent);
+
+/* As writer_wait, if the agent writes the file. Otherwise calls `done` now: the libuv host has waited briefly. */
+void revocations_wait_until_stored(const struct agent *agent, writer_done *done, void *context);
 
 /* Writes the revocations again, in case somebody has deleted or replaced the file. */
 void revocations_restore(struct agent *agent);

@@ -116,7 +116,22 @@ static bool apply_revocations(struct change_request *change) {
     return failed == 0 || error_set(&change->error, "%s", selkie_node_strerror(failed));
 }
 
+/* A revocation is in force even if it is not stored, which the log and an alert report. */
+static void on_revocations_stored(void *request, const char *problem) {
+    (void)problem;
+    respond(request, 200, json_object());
+}
+
 void post_revoke(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"text", NULL};
-    respond_to_change(agent, request, fields, apply_revocations);
+    struct change_request change = {.agent = agent, .body = read_object(request, fields), .status = 400};
+    if (change.body == NULL) {
+        return;
+    }
+    if (apply_revocations(&change)) {
+        revocations_wait_until_stored(agent, on_revocations_stored, request);
+    } else {
+        respond_error(request, change.status, change.error.text);
+    }
+    json_decref(change.body);
 }
