@@ -27,7 +27,7 @@ class Hang(unittest.TestCase):
             self.assertEqual(_network.watch(others, WATCHED), [])
             network.agree("all still agree")
             self.assertEqual(reports.failures(), [])
-            self.assertIn("this process did not run for a while", hanging.text())
+            self.assertIn("this process did not run for a while", hanging.log.read_text())  # text() omits it
             self.assertNotIn(" failed", hanging.text())
 
 
