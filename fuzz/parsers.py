@@ -128,6 +128,7 @@ PARTLY = {
     "agent/api/kv_read.c": "read_stale",
     "agent/api/kv_write.c": "",
     "agent/api/kv_merge.c": "",
+    "agent/api/credentials.c": "",
     "agent/api/kv_endorse.c": "read_endorsing",
     "agent/kv/waits.c": "",
     "agent/api/leader.c": "read_count read_report",
