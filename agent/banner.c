@@ -1,8 +1,8 @@
 #include "agent/banner.h"
 
+#include "agent/base/address_text.h"
 #include "agent/base/line_queue.h"
-#include "agent/own_member.h"
-#include "agent/settings/address_text.h"
+#include "agent/base/own_member.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 

@@ -1,9 +1,9 @@
 #include "agent/maintenance.h"
 
 #include "agent/agent_state.h"
-#include "agent/own_member.h"
+#include "agent/base/own_member.h"
+#include "agent/member.h"
 #include "agent/registry/registry.h"
-#include "agent/settings/member.h"
 #include "cli/memory.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #ifndef SELKIE_AGENT_MAINTENANCE_H
 #define SELKIE_AGENT_MAINTENANCE_H
 
-#include "agent/registry/writer.h"
+#include "agent/base/writer.h"
 #include "cli/error.h"
 
 struct agent;

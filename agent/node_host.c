@@ -6,18 +6,18 @@
 #include "agent/base/systemd.h"
 #include "agent/catalog/catalog.h"
 #include "agent/catalog/member_records.h"
+#include "agent/discovery/lost.h"
 #include "agent/dns/dns.h"
-#include "agent/events/notify.h"
-#include "agent/jobs/catalog.h"
+#include "agent/jobs/job_store.h"
 #include "agent/jobs/quorum.h"
 #include "agent/jobs/runs.h"
 #include "agent/join/seed_search.h"
+#include "agent/key_writer.h"
 #include "agent/kv/feed.h"
 #include "agent/kv/waits.h"
+#include "agent/notify.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
-#include "agent/services/lost.h"
-#include "agent/settings/key_writer.h"
 
 #include <stdlib.h>
 

@@ -1,14 +1,14 @@
 #include "agent/reload.h"
 
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
 #include "agent/base/text_list.h"
 #include "agent/consul/consul.h"
 #include "agent/dependents.h"
 #include "agent/dns/dns.h"
-#include "agent/own_member.h"
+#include "agent/member.h"
 #include "agent/registry/registry.h"
-#include "agent/rights.h"
 #include "agent/settings/credential.h"
-#include "agent/settings/member.h"
 #include "agent/settings/programs.h"
 #include "cli/memory.h"
 

@@ -2,7 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/path.h"
-#include "agent/rights.h"
+#include "agent/base/rights.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"
 

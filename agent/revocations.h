@@ -3,7 +3,7 @@
 #ifndef SELKIE_AGENT_REVOCATIONS_H
 #define SELKIE_AGENT_REVOCATIONS_H
 
-#include "agent/registry/writer.h"
+#include "agent/base/writer.h"
 #include "agent/settings/options.h"
 #include "selkie/credential.h"
 

@@ -2,11 +2,11 @@
 
 #include "agent/api/api.h"
 #include "agent/api/audit.h"
+#include "agent/base/address_text.h"
 #include "agent/base/systemd.h"
 #include "agent/consul/consul.h"
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
-#include "agent/settings/address_text.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -1,15 +1,15 @@
 #include "agent/start.h"
 
 #include "agent/banner.h"
+#include "agent/base/own_member.h"
 #include "agent/base/systemd.h"
 #include "agent/maintenance.h"
+#include "agent/member.h"
 #include "agent/own_files.h"
-#include "agent/own_member.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
 #include "agent/services/states.h"
 #include "agent/settings/credential.h"
-#include "agent/settings/member.h"
 #include "agent/settings/options.h"
 
 #include <sys/mman.h>

@@ -9,8 +9,8 @@
  * All clients, by default one, send their request in the same iteration of the loop. The hold is the CPU time of the
  * longest iteration, with the node's timers. Each datagram of the agent also goes through a real socket, so that its
  * cost counts. */
-#include "agent/jobs/catalog.h"
-#include "agent/kv/entry.h"
+#include "agent/base/kv_entry.h"
+#include "agent/jobs/job_store.h"
 #include "agent/served.h"
 #include "bench/common.h"
 #include "common/crowd.h"

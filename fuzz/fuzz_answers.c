@@ -8,8 +8,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "agent/client/client.h"
-#include "agent/commands.h"
+#include "commands/client.h"
+#include "commands/commands.h"
 #include "fuzz/input.h"
 
 enum { WORDS_MAX = 4, MEMBERS = 2 };

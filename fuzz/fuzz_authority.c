@@ -1,7 +1,7 @@
 /* Fuzzes the file of an authority, and ledgers. No error repeats anything of the file, which may be secret. */
 #include <string.h>
 
-#include "agent/authority/ledger.h"
+#include "commands/authority/ledger.h"
 #include "fuzz/input.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {

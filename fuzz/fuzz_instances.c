@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "agent/checks/named_check.h"
-#include "agent/services/filter.h"
+#include "agent/instances/filter.h"
 #include "agent/settings/options.h"
 #include "fuzz/input.h"
 

@@ -2,8 +2,8 @@
  * one that the node accepts, and its value is the same after another export. */
 #include <string.h>
 
-#include "agent/client/kv_export_file.h"
-#include "agent/kv/entry.h"
+#include "agent/base/kv_entry.h"
+#include "commands/kv_export_file.h"
 #include "fuzz/input.h"
 
 static void must_survive_export(json_t *object) {

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/services/record.h"
+#include "agent/instances/record.h"
 #include "fuzz/input.h"
 
 enum { FIXED_SIZE = 12 }; /* the ID and the service follow these bytes */

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "agent/api/api.h"
+#include "agent/discovery/lost.h"
 #include "agent/http/parser.h"
 #include "agent/leave.h"
-#include "agent/services/lost.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"
 #include "tests/agent/served.h"

@@ -6,11 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/base/address_text.h"
 #include "agent/checks/target.h"
 #include "agent/events/event.h"
-#include "agent/handlers/handler.h"
 #include "agent/programs/invocation.h"
-#include "agent/settings/address_text.h"
+#include "agent/settings/handler.h"
 #include "agent/settings/key_file.h"
 #include "agent/settings/options.h"
 #include "agent/settings/origins.h"

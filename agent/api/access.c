@@ -4,7 +4,7 @@
  * a browser sends the token only to the host for which somebody typed it. */
 #include "agent/api/access.h"
 
-#include "agent/api/respond.h"
+#include "agent/http/respond.h"
 
 #include <string.h>
 #include <strings.h>

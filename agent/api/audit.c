@@ -1,6 +1,6 @@
 #include "agent/api/audit.h"
 
-#include "agent/api/respond.h"
+#include "agent/http/respond.h"
 
 #include <stdio.h>
 #include <string.h>

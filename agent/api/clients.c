@@ -1,10 +1,10 @@
 #include "agent/api/clients.h"
 
-#include "agent/api/respond.h"
+#include "agent/base/own_member.h"
 #include "agent/events/describe.h"
-#include "agent/own_member.h"
+#include "agent/http/respond.h"
+#include "agent/instances/filter.h"
 #include "agent/registry/registry.h"
-#include "agent/services/filter.h"
 
 #include <stdlib.h>
 #include <string.h>

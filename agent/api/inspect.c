@@ -1,11 +1,11 @@
 /* Read-only routes about the agent itself and its counters. */
 #include "agent/api/requests.h"
+#include "agent/base/own_member.h"
 #include "agent/base/path.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
 #include "agent/isolation.h"
 #include "agent/kv/diagnosis.h"
-#include "agent/own_member.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* The routes of jobs: the list, and the reports of `selkie run`. */
 #include "agent/api/requests.h"
+#include "agent/base/rights.h"
 #include "agent/http/slices.h"
-#include "agent/jobs/catalog.h"
+#include "agent/jobs/job_store.h"
 #include "agent/jobs/runs.h"
 #include "agent/kv/waits.h"
-#include "agent/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 #include "agent/api/join_waits.h"
 
 #include "agent/agent_state.h"
-#include "agent/api/respond.h"
-#include "agent/rights.h"
+#include "agent/base/rights.h"
+#include "agent/http/respond.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* POST /v1/kv/endorse. Each request handles one page of the records, so that it does not hold up the agent's loop. */
 #include "agent/api/requests.h"
-#include "agent/kv/entry.h"
+#include "agent/base/kv_entry.h"
+#include "agent/base/rights.h"
 #include "agent/kv/waits.h"
-#include "agent/rights.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* Leader election: who leads, handovers, raising the term, and the requests of supervisors. */
 #include "agent/api/election_cursor.h"
 #include "agent/api/requests.h"
+#include "agent/base/rights.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
-#include "agent/rights.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 

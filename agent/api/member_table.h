@@ -5,7 +5,7 @@
 #ifndef SELKIE_AGENT_API_MEMBER_TABLE_H
 #define SELKIE_AGENT_API_MEMBER_TABLE_H
 
-#include "agent/api/respond.h"
+#include "agent/http/respond.h"
 #include "selkie/node.h"
 
 struct member_row {

@@ -1,9 +1,9 @@
 /* Routes about members: the member list, and the history of one member. */
 #include "agent/api/requests.h"
+#include "agent/base/member_filter.h"
 #include "agent/catalog/member_records.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
-#include "agent/member_filter.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 

@@ -1,10 +1,10 @@
 /* The route that finds the owners of a key, and checks the quorum of a job. */
 #include "agent/api/audit.h"
 #include "agent/api/requests.h"
+#include "agent/base/rights.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
 #include "agent/jobs/quorum.h"
-#include "agent/rights.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"

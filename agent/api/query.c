@@ -3,8 +3,8 @@
 #include "agent/api/audit.h"
 #include "agent/api/clients.h"
 #include "agent/api/requests.h"
+#include "agent/base/rights.h"
 #include "agent/events/describe.h"
-#include "agent/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

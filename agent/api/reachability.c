@@ -2,8 +2,8 @@
  * it does the same with full-size packets, for those that did. */
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
+#include "agent/base/rights.h"
 #include "agent/http/target.h"
-#include "agent/rights.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"

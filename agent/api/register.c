@@ -1,9 +1,9 @@
 /* Routes that register and deregister instances at run time, and report the status of their TTL checks. */
 #include "agent/api/clients.h"
 #include "agent/api/requests.h"
+#include "agent/base/rights.h"
+#include "agent/discovery/lost.h"
 #include "agent/registry/registry.h"
-#include "agent/rights.h"
-#include "agent/services/lost.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

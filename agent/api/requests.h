@@ -3,7 +3,7 @@
 #define SELKIE_AGENT_API_REQUESTS_H
 
 #include "agent/agent_state.h"
-#include "agent/api/respond.h"
+#include "agent/http/respond.h"
 
 /* Routes that only read. */
 void get_agent(struct agent *agent, struct http_request *request);

@@ -3,7 +3,7 @@
  * traffic than one. */
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
-#include "agent/rights.h"
+#include "agent/base/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -2,10 +2,10 @@
 
 #include "agent/agent_state.h"
 #include "agent/api/join_waits.h"
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
 #include "agent/catalog/member_records.h"
 #include "agent/catalog/saved_records.h"
-#include "agent/own_member.h"
-#include "agent/rights.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 

@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_CATALOG_INSTANCE_H
 #define SELKIE_AGENT_CATALOG_INSTANCE_H
 
-#include "agent/services/record.h"
+#include "agent/instances/record.h"
 
 struct catalog_member;
 struct known_record;

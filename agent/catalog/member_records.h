@@ -5,7 +5,7 @@
 #ifndef SELKIE_AGENT_CATALOG_MEMBER_RECORDS_H
 #define SELKIE_AGENT_CATALOG_MEMBER_RECORDS_H
 
-#include "agent/services/record.h"
+#include "agent/instances/record.h"
 #include "base/list.h"
 
 struct known_record {

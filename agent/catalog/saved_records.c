@@ -3,8 +3,8 @@
 #include "agent/agent_state.h"
 #include "agent/base/base64.h"
 #include "agent/base/path.h"
+#include "agent/base/writer.h"
 #include "agent/catalog/member_records.h"
-#include "agent/registry/writer.h"
 #include "base/fnv.h"
 #include "cli/memory.h"
 

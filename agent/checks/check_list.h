@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_CHECKS_CHECK_LIST_H
 #define SELKIE_AGENT_CHECKS_CHECK_LIST_H
 
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 
 enum { CHECKS_SIZE = 32768 };
 

@@ -5,8 +5,8 @@
 #include "agent/base/log.h"
 #include "agent/checks/health.h"
 #include "agent/checks/named_check.h"
+#include "agent/instances/instance.h"
 #include "agent/programs/environment.h"
-#include "agent/services/instance.h"
 #include "base/list.h"
 
 #include <uv.h>

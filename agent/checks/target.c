@@ -1,9 +1,9 @@
 #include "agent/checks/target.h"
 
+#include "agent/base/address_text.h"
 #include "agent/base/redact.h"
 #include "agent/checks/curl.h"
 #include "agent/programs/invocation.h"
-#include "agent/settings/address_text.h"
 #include "agent/supervisor/executable.h"
 #include "base/minmax.h"
 #include "cli/memory.h"

@@ -3,8 +3,8 @@
 #ifndef SELKIE_AGENT_CHECKS_TARGET_H
 #define SELKIE_AGENT_CHECKS_TARGET_H
 
-#include "agent/checks/check_options.h"
 #include "agent/checks/health.h"
+#include "agent/instances/check_options.h"
 #include "selkie/inet.h"
 
 #include <jansson.h>

@@ -1,11 +1,11 @@
 /* The reads that always answer: agent/, status/ and catalog/datacenters. They do not depend on the catalog. */
 #include "agent/agent_state.h"
+#include "agent/base/address_text.h"
+#include "agent/base/own_member.h"
 #include "agent/consul/discovery.h"
 #include "agent/consul/objects.h"
 #include "agent/maintenance.h"
-#include "agent/own_member.h"
 #include "agent/registry/by_id.h"
-#include "agent/settings/address_text.h"
 #include "base/minmax.h"
 
 /* The lowest version that Nomad accepts. Clients expect more routes from later ones. */

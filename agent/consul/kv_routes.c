@@ -1,12 +1,12 @@
 #include "agent/consul/kv_routes.h"
 
 #include "agent/agent_state.h"
-#include "agent/api/respond.h"
 #include "agent/base/base64.h"
+#include "agent/base/rights.h"
 #include "agent/consul/reads.h"
+#include "agent/http/respond.h"
 #include "agent/http/slices.h"
 #include "agent/kv/lines.h"
-#include "agent/rights.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -2,10 +2,10 @@
 
 #include "agent/agent_state.h"
 #include "agent/api/join_waits.h"
+#include "agent/base/kv_entry.h"
+#include "agent/base/rights.h"
 #include "agent/catalog/catalog.h"
 #include "agent/http/target.h"
-#include "agent/kv/entry.h"
-#include "agent/rights.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/platform/processes.h"

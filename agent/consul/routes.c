@@ -1,9 +1,9 @@
 /* Routes each request of the Consul-compatible API to its handler, unless it is denied or refused. */
 #include "agent/api/access.h"
+#include "agent/base/reserve.h"
 #include "agent/consul/discovery.h"
 #include "agent/consul/kv_routes.h"
 #include "agent/consul/registration.h"
-#include "agent/reserve.h"
 
 #include <strings.h>
 

@@ -6,7 +6,7 @@
 #include "agent/dns/hosts.h"
 #include "agent/dns/message.h"
 #include "agent/dns/networks.h"
-#include "agent/dns/settings.h"
+#include "agent/settings/dns.h"
 
 /* The client of a query, and its transport. */
 struct dns_client {

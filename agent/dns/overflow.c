@@ -2,7 +2,7 @@
 
 #include "agent/catalog/instance.h"
 #include "agent/catalog/member_records.h"
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 #include "cli/memory.h"
 
 #include <stdio.h>

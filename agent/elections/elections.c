@@ -1,10 +1,10 @@
 #include "agent/elections/elections.h"
 
 #include "agent/agent_state.h"
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
 #include "agent/base/systemd.h"
-#include "agent/events/notify.h"
-#include "agent/own_member.h"
-#include "agent/rights.h"
+#include "agent/notify.h"
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"

@@ -1,6 +1,6 @@
 #include "agent/events/describe.h"
 
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 #include "cli/memory.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "agent/base/log.h"
 #include "agent/base/text_list.h"
 #include "agent/events/describe.h"
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 #include "base/panic.h"
 
 #include <string.h>

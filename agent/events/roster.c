@@ -2,7 +2,7 @@
 
 #include "agent/base/text_list.h"
 #include "agent/events/describe.h"
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 #include "agent/handlers/handlers.h"
 
 #include "agent/agent_state.h"
+#include "agent/base/own_member.h"
 #include "agent/base/redact.h"
 #include "agent/events/event.h"
 #include "agent/handlers/kv_handlers.h"
 #include "agent/handlers/run.h"
-#include "agent/own_member.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 

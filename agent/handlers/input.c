@@ -1,7 +1,7 @@
 #include "agent/handlers/input.h"
 
 #include "agent/agent_state.h"
-#include "agent/own_member.h"
+#include "agent/base/own_member.h"
 #include "cli/memory.h"
 
 #include <ctype.h>

@@ -1,6 +1,6 @@
 #include "agent/http/tcp_socket.h"
 
-#include "agent/settings/address_text.h"
+#include "agent/base/address_text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,10 +1,10 @@
 #include "agent/jobs/runs.h"
 
 #include "agent/agent_state.h"
-#include "agent/api/respond.h"
-#include "agent/jobs/catalog.h"
+#include "agent/base/own_member.h"
+#include "agent/http/respond.h"
+#include "agent/jobs/job_store.h"
 #include "agent/kv/store.h"
-#include "agent/own_member.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

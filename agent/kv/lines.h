@@ -3,7 +3,7 @@
 #ifndef SELKIE_AGENT_KV_LINES_H
 #define SELKIE_AGENT_KV_LINES_H
 
-#include "agent/kv/entry.h"
+#include "agent/base/kv_entry.h"
 #include "agent/kv/feed.h"
 #include "selkie/node.h"
 

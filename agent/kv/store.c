@@ -1,8 +1,8 @@
 #include "agent/kv/store.h"
 
 #include "agent/agent_state.h"
-#include "agent/kv/entry.h"
-#include "agent/rights.h"
+#include "agent/base/kv_entry.h"
+#include "agent/base/rights.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -1,7 +1,7 @@
 #include "agent/programs/environment.h"
 
-#include "agent/services/instance.h"
-#include "agent/settings/address_text.h"
+#include "agent/base/address_text.h"
+#include "agent/instances/instance.h"
 #include "cli/memory.h"
 
 #include <stdbool.h>

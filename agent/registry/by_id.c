@@ -1,7 +1,7 @@
 #include "agent/registry/by_id.h"
 
+#include "agent/base/rights.h"
 #include "agent/registry/registry.h"
-#include "agent/rights.h"
 #include "agent/services/own_instance.h"
 
 /* ---- Reading ---- */

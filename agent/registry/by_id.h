@@ -4,7 +4,7 @@
 #ifndef SELKIE_AGENT_REGISTRY_BY_ID_H
 #define SELKIE_AGENT_REGISTRY_BY_ID_H
 
-#include "agent/services/result.h"
+#include "agent/instances/result.h"
 #include "cli/error.h"
 #include "cli/json.h"
 

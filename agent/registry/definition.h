@@ -3,7 +3,7 @@
 #define SELKIE_AGENT_REGISTRY_DEFINITION_H
 
 #include "agent/http/control_socket.h"
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 #include "cli/json.h"
 
 #define DEFINITION_TTL_MIN_US 1000000

@@ -1,7 +1,7 @@
 #include "agent/registry/drains.h"
 
 #include "agent/agent_state.h"
-#include "agent/own_member.h"
+#include "agent/base/own_member.h"
 #include "agent/services/states.h"
 
 #include <stdio.h>

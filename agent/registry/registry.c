@@ -1,9 +1,9 @@
 #include "agent/registry/registry.h"
 
 #include "agent/agent_state.h"
+#include "agent/discovery/lost.h"
 #include "agent/registry/drains.h"
 #include "agent/registry/file.h"
-#include "agent/services/lost.h"
 #include "agent/services/states.h"
 #include "cli/memory.h"
 

@@ -3,10 +3,10 @@
 #ifndef SELKIE_AGENT_REGISTRY_REGISTRY_H
 #define SELKIE_AGENT_REGISTRY_REGISTRY_H
 
+#include "agent/base/writer.h"
 #include "agent/http/server.h"
+#include "agent/instances/result.h"
 #include "agent/registry/definition.h"
-#include "agent/registry/writer.h"
-#include "agent/services/result.h"
 
 struct agent;
 

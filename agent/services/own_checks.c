@@ -1,7 +1,7 @@
 /* Runs the health checks of an own instance (own_instance.h). */
+#include "agent/base/local_address.h"
+#include "agent/base/own_member.h"
 #include "agent/checks/target.h"
-#include "agent/dns/local_address.h"
-#include "agent/own_member.h"
 #include "agent/services/own_instance.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #include "agent/services/own_instance.h"
 
-#include "agent/own_member.h"
-#include "agent/rights.h"
-#include "agent/services/record.h"
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
+#include "agent/instances/record.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Describes an own instance as a record (own_instance.h). */
+#include "agent/base/address_text.h"
+#include "agent/instances/record.h"
 #include "agent/services/own_instance.h"
-#include "agent/services/record.h"
-#include "agent/settings/address_text.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

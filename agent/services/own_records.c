@@ -1,10 +1,10 @@
 /* Publishes the records of this member (record.h), and their digest in its member data. */
 #include "agent/agent_state.h"
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
 #include "agent/catalog/catalog.h"
 #include "agent/catalog/member_records.h"
-#include "agent/own_member.h"
-#include "agent/rights.h"
-#include "agent/services/record.h"
+#include "agent/instances/record.h"
 #include "cli/memory.h"
 
 #include <search.h>

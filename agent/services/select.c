@@ -1,7 +1,7 @@
 /* What services.h does to the instances that a selector chooses: draining, reports of TTL checks, and details. */
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
 #include "agent/events/describe.h"
-#include "agent/own_member.h"
-#include "agent/rights.h"
 #include "agent/services/own_instance.h"
 #include "cli/memory.h"
 

@@ -1,10 +1,10 @@
 #include "agent/services/services.h"
 
+#include "agent/base/address_text.h"
+#include "agent/base/own_member.h"
 #include "agent/checks/curl.h"
-#include "agent/own_member.h"
 #include "agent/services/conflict.h"
 #include "agent/services/own_instance.h"
-#include "agent/settings/address_text.h"
 #include "base/minmax.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #define SELKIE_AGENT_SERVICES_SERVICES_H
 
 #include "agent/checks/checks.h"
-#include "agent/services/result.h"
+#include "agent/instances/result.h"
 #include "agent/settings/options.h"
 
 struct agent;

@@ -1,6 +1,6 @@
 #include "agent/services/states.h"
 
-#include "agent/own_member.h"
+#include "agent/base/own_member.h"
 #include "agent/services/own_instance.h"
 #include "cli/memory.h"
 

@@ -1,6 +1,6 @@
 #include "agent/settings/credential.h"
 
-#include "agent/rights.h"
+#include "agent/base/rights.h"
 #include "agent/settings/key_file.h"
 
 #include <ctype.h>

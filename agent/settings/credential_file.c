@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 static bool parse(const char *text, const char *path, struct credential_file *file, struct error *error) {
@@ -47,4 +48,10 @@ bool credential_trusts(const struct selkie_credential_info *info, const char *fi
         }
     }
     return false;
+}
+
+uint64_t credential_clock_us(void) {
+    struct timespec now = {0};
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return now.tv_sec > 0 ? (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 : 0;
 }

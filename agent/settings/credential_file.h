@@ -26,4 +26,7 @@ static inline bool credential_has_certificate(const struct selkie_credential_inf
 
 bool credential_trusts(const struct selkie_credential_info *info, const char *fingerprint);
 
+/* Microseconds since 1970. */
+uint64_t credential_clock_us(void);
+
 #endif

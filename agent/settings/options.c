@@ -1,9 +1,9 @@
 #include "agent/settings/options.h"
 
+#include "agent/base/address_text.h"
 #include "agent/base/systemd.h"
 #include "agent/checks/target.h"
 #include "agent/programs/invocation.h"
-#include "agent/settings/address_text.h"
 #include "agent/settings/seed_list.h"
 #include "agent/settings/sources.h"
 #include "base/panic.h"

@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_SETTINGS_SERVICES_H
 #define SELKIE_AGENT_SETTINGS_SERVICES_H
 
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 
 #include <stddef.h>
 

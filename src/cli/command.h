@@ -19,7 +19,7 @@ struct command {
     /* Runs the command, including `--help`. argv[0] is the command's name. Returns the exit status. */
     int (*main)(const struct command *command, int argc, char **argv);
 
-    /* Used by client_main (agent/client/client.h). */
+    /* Used by client_main (commands/client.h). */
     const char *words;          /* positional arguments in the usage line ("HOST..."), or NULL */
     const char *description;    /* help text, as complete lines */
     struct setting_group flags; /* in addition to the flags common to all commands */

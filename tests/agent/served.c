@@ -2,10 +2,10 @@
 #include "served.h"
 
 #include "agent/api/api.h"
+#include "agent/base/reserve.h"
 #include "agent/http/control_socket.h"
 #include "agent/leave.h"
 #include "agent/registry/registry.h"
-#include "agent/reserve.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,9 +3,9 @@
 #define _POSIX_C_SOURCE 200809L
 #include "agent/api/api.h"
 #include "agent/api/election_cursor.h"
-#include "agent/api/respond.h"
+#include "agent/http/respond.h"
 #include "agent/http/slices.h"
-#include "agent/jobs/catalog.h"
+#include "agent/jobs/job_store.h"
 #include "common/crowd.h"
 #include "served.h"
 

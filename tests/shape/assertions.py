@@ -4,7 +4,7 @@ import re
 
 import _tree
 
-files = _tree.c_files("src", "agent")
+files = _tree.c_files("src", "agent", "commands")
 complaints = [
     f"{_tree.name_of(path)}: use SELKIE_ASSERT of base/panic.h instead of assert"
     for path in files

@@ -10,7 +10,7 @@ import _tree
 LISTED = ["src/engine"]
 OTHERS = [
     *("src/node", "src/base", "src/codec", "src/parts", "src/uv", "src/thread", "src/sim", "src/sim_node", "src/cli"),
-    *("agent", "lab"),
+    *("agent", "commands", "lab"),
 ]
 MODULAR = ["src/node"]
 TOP = "top level"

@@ -7,7 +7,7 @@ import sys
 import _tree
 
 LAYERS = "base engine codec parts sim node sim_node uv thread cli".split()
-PROGRAMS = ["agent", "lab"]  # each links the layers, but not the other
+PROGRAMS = ["agent", "commands", "lab"]  # each links the layers, but not the other
 
 
 def defined_names(directory):

@@ -10,7 +10,8 @@ page = (_tree.SOURCE / "docs/dev/architecture.md").read_text()
 section = page.partition("\n## Containers\n")[2].partition("\n## ")[0]
 exceptions = ("src/base/", *re.findall(r"^\| `(\S+)` \|", section, re.M))
 complaints = [f"the exception {name} does not exist" for name in exceptions if not (_tree.SOURCE / name).exists()]
-files = [path for path in _tree.c_files("src", "agent") if not _tree.name_of(path).startswith(exceptions)]
+sources = _tree.c_files("src", "agent", "commands")
+files = [path for path in sources if not _tree.name_of(path).startswith(exceptions)]
 for path in files:
     for name, fields in STRUCT.findall(_tree.without_comments(path.read_text())):
         if re.search(rf"\b(selkie_)?{name} \*[^;()]*(?<=\*)(next|prev)", fields):

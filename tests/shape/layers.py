@@ -29,6 +29,7 @@ MAY = {
     "src/sim/conform": ({"sim/", "sim/conform", "base"} | PUBLIC, None),
     "src/cli": ({"cli", "base"} | PUBLIC, None),
     "agent": ({"cli", "agent", "base"} | PUBLIC, None),
+    "commands": ({"cli", "agent", "commands", "base"} | PUBLIC, None),
     "lab": ({"cli", "lab"} | PUBLIC, None),
     "lab/chart": ({"cli", "lab/chart"}, None),
     "lab/scenario": (SCENARIO, None),
@@ -37,7 +38,7 @@ MAY = {
     "lab/page": (RESULT | {"lab/page"}, None),
     "examples": (PUBLIC, None),
     "contrib": (PUBLIC, None),
-    "fuzz": (PUBLIC | {"fuzz", "node", "uv", "cli", "agent", "tests/agent"}, None),
+    "fuzz": (PUBLIC | {"fuzz", "node", "uv", "cli", "agent", "commands", "tests/agent"}, None),
     "bench": (PUBLIC | {"bench", "common"}, None),
     "bench/query.c": (PUBLIC | {"node"}, None),
     "bench/api.c": (PUBLIC | {"bench", "agent", "common"}, None),
@@ -103,7 +104,7 @@ def complain(path, line, include, quoted):
 
 
 complaints = []
-files = _tree.c_files("include", "src", "agent", "lab", "examples", "contrib", "fuzz", "bench", "tests")
+files = _tree.c_files("include", "src", "agent", "commands", "lab", "examples", "contrib", "fuzz", "bench", "tests")
 for path in files:
     for number, line in enumerate(path.read_text().splitlines(), 1):
         match = re.match(r'\s*#\s*include\s+([<"])([^>"]+)[>"]', line)

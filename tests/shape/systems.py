@@ -33,7 +33,8 @@ def findings(name, source):
 
 
 complaints = []
-files = [path for path in _tree.c_files("src", "agent", "lab", "python") if not _tree.name_of(path).startswith(LAYERS)]
+sources = _tree.c_files("src", "agent", "commands", "lab", "python")
+files = [path for path in sources if not _tree.name_of(path).startswith(LAYERS)]
 for path in files:
     name, source = _tree.name_of(path), path.read_text()
     for offset, text in findings(name, source):

@@ -1,5 +1,5 @@
 /* The words that describe an instance. */
-#include "agent/services/instance.h"
+#include "agent/instances/instance.h"
 
 #include <stdlib.h>
 #include <string.h>

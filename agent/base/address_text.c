@@ -1,0 +1,122 @@
+#include "agent/base/address_text.h"
+
+#include "agent/base/redact.h"
+#include "cli/memory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DIGITS "0123456789"
+#define SEPARATORS ", \t\r\n"
+
+enum { PORT_MAX = 65535, HOST_MAX = 253, TEXT_SIZE = 100 };
+
+const char *address_text_port(const char *address) {
+    const char *bracket = strrchr(address, ']'), *colon = strrchr(bracket != NULL ? bracket : address, ':');
+    bool is_bare_ipv6 = bracket == NULL && strchr(address, ':') != colon;
+    return colon != NULL && !is_bare_ipv6 ? colon + 1 : NULL;
+}
+
+bool address_text_read_port(const char *text, uint16_t *port, struct error *error) {
+    unsigned long number = text[strspn(text, DIGITS)] == '\0' ? strtoul(text, NULL, 10) : 0;
+    *port = (uint16_t)number;
+    return (number > 0 && number <= PORT_MAX) ||
+           error_set(error, "\"%s\" is not a port: 1 to %d is expected", text, PORT_MAX);
+}
+
+bool address_text_check(const char *address, unsigned min, struct error *error) {
+    const char *port = address_text_port(address);
+    if (port == NULL || port[0] == '\0' || port[strspn(port, DIGITS)] != '\0') {
+        return true;
+    }
+    unsigned long number = strtoul(port, NULL, 10);
+    return (number >= min && number <= PORT_MAX) ||
+           error_set(error, "%s is not a port: %u to %d is expected", port, min, PORT_MAX);
+}
+
+bool address_text_read(const char *given, unsigned port, struct selkie_inet *address, struct error *error) {
+    char text[TEXT_SIZE];
+    bool has_port = address_text_port(given) != NULL;
+    bool is_bare_ipv6 = !has_port && given[0] != '[' && strchr(given, ':') != NULL;
+    int length = has_port ? snprintf(text, sizeof text, "%s%s", given[0] == ':' ? "[::]" : "", given)
+                          : snprintf(text, sizeof text, "%s%s%s:%u", is_bare_ipv6 ? "[" : "", given,
+                                     is_bare_ipv6 ? "]" : "", port);
+    return (length < TEXT_SIZE && selkie_inet_parse(address, text)) ||
+           error_set(error, "\"%s\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:%u or [2001:db8::5]:%u",
+                     given, port, port);
+}
+
+const char *address_text_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]) {
+    size_t brackets = selkie_inet_format(address, text)[0] == '[';
+    size_t length = (size_t)(strrchr(text, ':') - text) - 2 * brackets;
+    memmove(text, text + brackets, length);
+    text[length] = '\0';
+    return text;
+}
+
+/* ---- Seeds ---- */
+
+static bool check_host(const char *seed, struct error *error) {
+    static const char known[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS "-._:[]%";
+    const char *unknown = seed[0] == '-' ? seed : seed + strspn(seed, known);
+    const char *advice = ((unsigned char)*unknown & 0x80) != 0
+                             ? ". Write an internationalized name in Punycode, which begins with xn--"
+                             : "";
+    if (strstr(seed, "://") != NULL) {
+        return error_set(error, "\"%.*s\" is a URL: a host name or an address is expected", redact_length(seed), seed);
+    }
+    if (*unknown != '\0') {
+        return error_set(error, "\"%s\" is not a host name: letters from a to z, digits, - and . are expected%s", seed,
+                         advice);
+    }
+    return strlen(seed) <= HOST_MAX ||
+           error_set(error, "\"%s\" is too long: a host name has at most %d bytes", seed, HOST_MAX);
+}
+
+/* Checks that a host given as an address is valid for a member. */
+static bool check_member(const char *seed, struct error *error) {
+    struct selkie_inet address;
+    struct error ignored;
+    if (!address_text_read(seed, 1, &address, &ignored)) {
+        return true;
+    }
+    const char *problem = selkie_inet_member_validate(&address);
+    return problem == NULL || error_set(error, "%s", problem);
+}
+
+const char *address_text_next(const char **rest, size_t *length) {
+    const char *text = *rest + strspn(*rest, SEPARATORS);
+    *length = strcspn(text, SEPARATORS);
+    *rest = text + *length;
+    return *length > 0 ? text : NULL;
+}
+
+const char *address_text_find(const char *list, const char *text, size_t length) {
+    const char *found;
+    size_t found_length;
+    while ((found = address_text_next(&list, &found_length)) != NULL &&
+           (found_length != length || memcmp(found, text, length) != 0)) {
+    }
+    return found;
+}
+
+bool address_text_check_seeds(const char *list, struct error *error) {
+    const char *text;
+    size_t length;
+    bool good = true;
+    while (good && (text = address_text_next(&list, &length)) != NULL) {
+        char *seed = memory_copy_part(text, length);
+        good = check_host(seed, error) && address_text_check(seed, 1, error) && check_member(seed, error);
+        free(seed);
+    }
+    return good;
+}
+
+unsigned address_text_count(const char *list) {
+    unsigned count = 0;
+    for (size_t length; address_text_next(&list, &length) != NULL;) {
+        count++;
+    }
+    return count;
+}

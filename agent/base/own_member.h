@@ -1,0 +1,15 @@
+/* The member that this agent runs. */
+#ifndef SELKIE_AGENT_BASE_OWN_MEMBER_H
+#define SELKIE_AGENT_BASE_OWN_MEMBER_H
+
+#include "selkie/node.h"
+
+/* Its strings are valid until the node changes. */
+struct selkie_node_member own_member(const selkie_node *node);
+
+/* Like selkie_node_strerror, but for operators, who know an agent and no node. */
+static inline const char *own_member_strerror(int failed) {
+    return failed == SELKIE_NODE_E_LEAVING ? "the agent is leaving" : selkie_node_strerror(failed);
+}
+
+#endif

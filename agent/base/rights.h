@@ -1,0 +1,37 @@
+/* The agent's checks of its own rights. They exist for clear errors: the other members enforce the rights. A right is
+ * given as its name, with any colon, and its subject: ("service:", "web") or ("store-read", ""). */
+#ifndef SELKIE_AGENT_BASE_RIGHTS_H
+#define SELKIE_AGENT_BASE_RIGHTS_H
+
+#include "cli/error.h"
+
+#include <stdbool.h>
+
+struct agent;
+
+#define REVOKED_TEXT "the credential of this member is revoked: install a new one with `selkie credential install`"
+
+/* Returns false, and names the right, if the list does not grant it. */
+bool rights_require(const char *rights, const char *right, const char *subject, struct error *error);
+
+/* The same for the right that a `key=value` tag needs. */
+bool rights_require_tag(const char *rights, const char *tag, struct error *error);
+
+/* Returns "all" for an agent without a certificate. */
+const char *agent_rights(const struct agent *agent);
+
+bool agent_is_revoked(const struct agent *agent);
+
+/* Returns the HTTP header that marks a response as stale (RFC 7234, section 5.5.1), or NULL if it is not revoked. */
+const char *agent_revocation_header(const struct agent *agent);
+
+/* Returns true if the agent's credential has the right, even if it is revoked. */
+bool agent_allows(const struct agent *agent, const char *right, const char *subject);
+
+/* Returns false, and says why, if the credential lacks the right or is revoked. */
+bool agent_require(const struct agent *agent, const char *right, const char *subject, struct error *error);
+
+/* Like selkie_node_strerror, but for operators: it names a missing right. Valid until the next call. */
+const char *agent_strerror(const struct agent *agent, int failed);
+
+#endif

@@ -1,0 +1,514 @@
+#include "agent/discovery/lost.h"
+
+#include "agent/agent_state.h"
+#include "agent/base/own_member.h"
+#include "agent/catalog/member_records.h"
+#include "agent/events/describe.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define KEY_PREFIX "selkie/lost/"
+#define KEPT_US SELKIE_S(UINT64_C(86400))
+
+enum {
+    KEY_SIZE = SELKIE_KV_KEY_MAX + 1, /* a long host name is cut off */
+    LISTED_MAX = 200,
+    RECORD_LOSSES_MAX = 256 /* of a failed member's instances that are not in its data */
+};
+
+/* agent->lost.records has an object per service, which maps the key of each record to an array of these two. */
+enum { RECORD_TIME, RECORD_TEXT };
+
+/* ---- Keys and records ---- */
+
+static const char *format_key(char key[KEY_SIZE], const struct selkie_inet *member, const struct instance_id *id) {
+    char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
+    struct instance_id lower = *id;
+    service_name_lower(id->service, lower.service);
+    const size_t length =
+        (size_t)snprintf(key, KEY_SIZE, KEY_PREFIX "%s/%s/", lower.service, selkie_inet_format(member, address));
+    snprintf(key + length, KEY_SIZE - length, "%.*s", (int)(KEY_SIZE - length - 1),
+             instance_id_format_endpoint(&lower, instance));
+    return key;
+}
+
+/* Returns the part of the key after the service, or NULL if the key is not ours. Any member can write any key. */
+static const char *parse_key(const char *key, char service[SERVICE_NAME_SIZE]) {
+    if (strncmp(key, KEY_PREFIX, strlen(KEY_PREFIX)) != 0) {
+        return NULL;
+    }
+    const char *name = key + strlen(KEY_PREFIX);
+    const size_t length = strcspn(name, "/");
+    snprintf(service, SERVICE_NAME_SIZE, "%.*s", (int)length, name);
+    return length < SERVICE_NAME_SIZE && record_is_service_name(service) ? name + length : NULL;
+}
+
+static bool is_key_of_member(const char *key, const char *address) {
+    char service[SERVICE_NAME_SIZE];
+    const char *rest = parse_key(key, service);
+    const size_t length = strlen(address);
+    return rest != NULL && *rest == '/' && strncmp(rest + 1, address, length) == 0 && rest[1 + length] == '/';
+}
+
+/* The caller frees the text. */
+static char *format_record(const struct selkie_node_member *member, const struct instance_id *id, const char *cause,
+                           bool is_client) {
+    char text[INSTANCE_ID_SIZE], time[LOG_TIME_SIZE], ip[SELKIE_INET_TEXT_SIZE];
+    catalog_format_ip(selkie_inet_is_unspecified(&id->address) ? &member->address : &id->address, ip);
+    json_t *object = json_object();
+    json_put(object, "name", json_text(id->service));
+    json_put(object, "id", json_text(instance_id_format_endpoint(id, text)));
+    json_put(object, "address",
+             describe_host_and_port(id->host[0] != '\0' ? id->host : ip, selkie_inet_port(&id->address)));
+    json_put(object, "state", json_string("lost"));
+    json_put(object, "member", json_text(member->name));
+    json_put(object, "member_address", describe_address(&member->address));
+    json_put(object, "cause", json_string(cause));
+    json_put(object, "since", json_string(log_time(time)));
+    if (is_client) {
+        json_put(object, "client", json_true());
+    }
+    return json_line(object);
+}
+
+static bool is_of_client(const struct agent *agent, const struct instance_id *id) {
+    return agent->lost.is_of_client != NULL && agent->lost.is_of_client(agent, id);
+}
+
+/* A client socket must not end a loss that the operator's instance has announced. `text` may be NULL. */
+static bool is_protected(const char *text, bool by_client) {
+    json_t *record = by_client && text != NULL ? json_loads(text, 0, NULL) : NULL;
+    const bool is_operators = record != NULL && !json_flag_of(record, "client") &&
+                              strcmp(json_text_of(record, "cause"), "member-failed") != 0;
+    json_decref(record);
+    return is_operators;
+}
+
+/* ---- Records in memory ---- */
+
+static uint64_t now_us(const struct agent *agent) {
+    return selkie_node_now(agent->member.node);
+}
+
+static uint64_t age_of(const struct agent *agent, const json_t *record) {
+    return now_us(agent) - (uint64_t)json_integer_value(json_array_get(record, RECORD_TIME));
+}
+
+static const char *text_of(const json_t *record) {
+    return json_string_value(json_array_get(record, RECORD_TEXT));
+}
+
+static void remember(struct agent *agent, const char *key, const char *text) {
+    char service[SERVICE_NAME_SIZE];
+    (void)parse_key(key, service);
+    if (agent->lost.records == NULL) {
+        agent->lost.records = json_object();
+    }
+    if (json_object_get(agent->lost.records, service) == NULL) {
+        json_put(agent->lost.records, service, json_object());
+    }
+    json_t *record = json_array();
+    json_append(record, json_count(now_us(agent)));
+    json_append(record, json_string(text));
+    json_put(json_object_get(agent->lost.records, service), key, record);
+}
+
+/* Drops the records of a service that have at least this age. */
+static void drop_older(struct agent *agent, const char *service, uint64_t age_us, bool by_client) {
+    json_t *records = json_object_get(agent->lost.records, service), *record;
+    const char *key;
+    void *next;
+    json_object_foreach_safe(records, next, key, record) {
+        if (age_of(agent, record) >= age_us && !is_protected(text_of(record), by_client)) {
+            (void)json_object_del(records, key);
+        }
+    }
+    if (json_object_size(records) == 0) {
+        (void)json_object_del(agent->lost.records, service);
+    }
+}
+
+void lost_free(struct agent *agent) {
+    json_decref(agent->lost.records);
+    json_decref(agent->lost.obsolete);
+    json_decref(agent->lost.own_keys);
+    agent->lost = (struct lost_instances){.records = NULL};
+}
+
+/* ---- Records in the store ---- */
+
+static bool write_entry(struct agent *agent, const char *key, const char *text) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = key,
+                                          .value = text,
+                                          .value_size = strlen(text),
+                                          .ttl_us = KEPT_US,
+                                          .may_be_reserved = true};
+    return selkie_node_kv_set(agent->member.node, &entry) == 0;
+}
+
+/* Returns true if there was such an entry. A delete of a missing key would be remembered for a month. */
+static bool delete_entry(struct agent *agent, const char *key) {
+    struct selkie_kv_entry entry;
+    return selkie_node_kv_get(agent->member.node, key, &entry) &&
+           selkie_node_kv_delete_reserved(agent->member.node, key, false) == 0;
+}
+
+/* `address`: only the entries of this member; NULL: all with the prefix. */
+static void delete_entries(struct agent *agent, const char *prefix, const char *address, bool by_client) {
+    char key[SELKIE_KV_KEY_MAX + 1];
+    struct selkie_kv_entry entry;
+    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(agent->member.node, prefix, at, &entry);
+         at = &entry) {
+        snprintf(key, sizeof key, "%s", entry.key);
+        entry.key = key; /* a delete frees the original */
+        if ((address == NULL || is_key_of_member(key, address)) && !is_protected(entry.value, by_client)) {
+            (void)delete_entry(agent, key);
+        }
+    }
+}
+
+static void delete_service(struct agent *agent, const char *name, bool by_client) {
+    char service[SERVICE_NAME_SIZE], prefix[KEY_SIZE];
+    snprintf(prefix, sizeof prefix, KEY_PREFIX "%s/", service_name_lower(name, service));
+    delete_entries(agent, prefix, NULL, by_client);
+}
+
+/* ---- Reading ---- */
+
+/* The node reports no change when force-leave turns a failed member into one that has left. */
+static bool has_member_left(const selkie_node *node, const char *key) {
+    char service[SERVICE_NAME_SIZE], text[SELKIE_INET_TEXT_SIZE];
+    struct selkie_inet address;
+    struct selkie_node_member member;
+    const char *rest = parse_key(key, service) + 1;
+    snprintf(text, sizeof text, "%.*s", (int)strcspn(rest, "/"), rest);
+    return selkie_inet_parse(&address, text) && selkie_node_find(node, &address, &member) &&
+           member.status == SELKIE_MEMBER_LEFT;
+}
+
+typedef void record_visitor(void *context, const char *service, const char *text);
+
+/* Also drops the records in memory that have ended. */
+static void visit_records(const struct agent *agent, record_visitor *visit, void *context) {
+    const selkie_node *node = agent->member.node;
+    char service[SERVICE_NAME_SIZE];
+    struct selkie_kv_entry entry;
+    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, KEY_PREFIX, at, &entry); at = &entry) {
+        const char *rest = parse_key(entry.key, service);
+        if (rest != NULL && *rest == '/' &&
+            json_object_get(json_object_get(agent->lost.records, service), entry.key) == NULL) {
+            visit(context, service, entry.value);
+        }
+    }
+    const char *name, *key;
+    json_t *records, *record;
+    json_object_foreach(agent->lost.records, name, records) {
+        void *next;
+        json_object_foreach_safe(records, next, key, record) {
+            if (age_of(agent, record) >= KEPT_US || has_member_left(node, key)) {
+                (void)json_object_del(records, key);
+            } else {
+                visit(context, name, text_of(record));
+            }
+        }
+    }
+}
+
+static void count_record(void *counts, const char *service, const char *text) {
+    (void)text;
+    json_put(counts, service, json_integer(json_integer_value(json_object_get(counts, service)) + 1));
+}
+
+json_t *lost_count(const struct agent *agent) {
+    json_t *counts = json_object();
+    visit_records(agent, count_record, counts);
+    return counts;
+}
+
+struct listing {
+    const struct service_filter *filter;
+    json_t *list;
+    json_t *services; /* has a field for each service in the list */
+};
+
+static bool is_valid_record(const json_t *record) {
+    static const char *const fields[] = {"name", "id", "state", "member", "member_address", "cause", "since", NULL};
+    const char *const *field = fields;
+    while (*field != NULL && json_is_string(json_object_get(record, *field))) {
+        field++;
+    }
+    return *field == NULL;
+}
+
+static void list_record(void *context, const char *service, const char *text) {
+    struct listing *listing = context;
+    if (json_array_size(listing->list) >= LISTED_MAX && json_object_get(listing->services, service) != NULL) {
+        return;
+    }
+    json_t *record = json_loads(text, 0, NULL);
+    if (is_valid_record(record) && service_filter_matches(listing->filter, record)) {
+        (void)json_object_del(record, "client");
+        json_append(listing->list, json_incref(record));
+        json_put(listing->services, service, json_true());
+    }
+    json_decref(record);
+}
+
+json_t *lost_list(const struct agent *agent, const struct service_filter *filter) {
+    struct listing listing = {.filter = filter, .list = json_array(), .services = json_object()};
+    visit_records(agent, list_record, &listing);
+    json_decref(listing.services);
+    return listing.list;
+}
+
+/* ---- Losing instances ---- */
+
+static bool find_instance(const struct selkie_node_member *member, const struct instance_id *id,
+                          struct selkie_node_instance *found) {
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, found);) {
+        const struct instance_id other = instance_id_of(found);
+        if (instance_id_equal(&other, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_key_protected(const struct agent *agent, const char *key, bool by_client) {
+    char service[SERVICE_NAME_SIZE];
+    struct selkie_kv_entry entry;
+    (void)parse_key(key, service);
+    return is_protected(text_of(json_object_get(json_object_get(agent->lost.records, service), key)), by_client) ||
+           (selkie_node_kv_get(agent->member.node, key, &entry) && is_protected(entry.value, by_client));
+}
+
+static struct instance_id identity_of(const struct catalog_instance *instance) {
+    struct instance_id id = record_identity(&instance->record);
+    id.has_no_port = id.has_no_port && instance->has_record; /* the service in the tags is only a name */
+    return instance->has_record ? id : instance_id_endpoint(&id);
+}
+
+static struct member_instances merge_instances(const struct agent *agent, const struct selkie_node_member *member) {
+    return member_instances_merge(member, member_records_find(agent, &member->address));
+}
+
+/* An endpoint that other instances share is not lost. */
+static bool can_be_lost(const struct agent *agent, const struct selkie_node_member *self,
+                        const struct instance_id *id) {
+    struct member_instances own = merge_instances(agent, self);
+    size_t count = 0;
+    bool is_draining = selkie_node_maintenance(self) != NULL;
+    for (size_t i = 0; i < own.count; i++) {
+        const struct instance_id other = identity_of(&own.items[i]);
+        if (instance_id_same_endpoint(&other, id)) {
+            is_draining = is_draining || own.items[i].record.is_draining;
+            count++;
+        }
+    }
+    member_instances_free(&own);
+    return count == 1 && !is_draining;
+}
+
+void lost_announce(struct agent *agent, const struct instance_id *id, const char *cause) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    char key[KEY_SIZE];
+    const bool is_client = is_of_client(agent, id);
+    format_key(key, &self.address, id);
+    if (!can_be_lost(agent, &self, id) || is_key_protected(agent, key, is_client)) {
+        return;
+    }
+    char *text = format_record(&self, id, cause, is_client);
+    if (!write_entry(agent, key, text)) {
+        remember(agent, key, text);
+    }
+    free(text);
+}
+
+/* A member that restarts at another address can be back before its former address is reported as failed. */
+static bool has_moved(const struct agent *agent, const struct selkie_node_member *failed,
+                      const struct instance_id *id) {
+    const struct roster *roster = &agent->handlers.roster;
+    struct selkie_node_instance instance;
+    for (size_t i = 0; i < roster->count && failed->name[0] != '\0'; i++) {
+        if (strcmp(roster->members[i].name, failed->name) == 0) {
+            const struct selkie_node_member live = roster_describe(&roster->members[i]);
+            return find_instance(&live, id, &instance);
+        }
+    }
+    return false;
+}
+
+static void remember_failure(struct agent *agent, const struct selkie_node_member *member,
+                             const struct instance_id *id) {
+    char key[KEY_SIZE], *text = format_record(member, id, "member-failed", false);
+    remember(agent, format_key(key, &member->address, id), text);
+    free(text);
+}
+
+void lost_follow_failure(struct agent *agent, const struct selkie_node_member *member) {
+    if (member_records_find(agent, &member->address) == NULL || selkie_node_maintenance(member) != NULL) {
+        return;
+    }
+    struct member_instances merged = merge_instances(agent, member);
+    for (size_t i = 0, count = 0; i < merged.count && count < RECORD_LOSSES_MAX; i++) {
+        if (!merged.items[i].is_in_member_data && !merged.items[i].record.is_draining) {
+            const struct instance_id id = identity_of(&merged.items[i]);
+            remember_failure(agent, member, &id);
+            count++;
+        }
+    }
+    member_instances_free(&merged);
+}
+
+/* ---- Forgetting them ---- */
+
+static bool forget_key(struct agent *agent, const char *key, bool by_client) {
+    char service[SERVICE_NAME_SIZE];
+    if (is_key_protected(agent, key, by_client)) {
+        return false;
+    }
+    (void)parse_key(key, service);
+    const bool was_in_memory = json_object_del(json_object_get(agent->lost.records, service), key) == 0;
+    return delete_entry(agent, key) || was_in_memory;
+}
+
+size_t lost_forget(struct agent *agent, const struct instance_id *id, bool by_client) {
+    char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
+    if (!instance_id_is_name(id)) {
+        const struct selkie_node_member self = own_member(agent->member.node);
+        return forget_key(agent, format_key(key, &self.address, id), by_client);
+    }
+    json_t *counts = lost_count(agent);
+    const size_t count = (size_t)json_integer_value(json_object_get(counts, service_name_lower(id->service, service)));
+    json_decref(counts);
+    if (count > 0) {
+        drop_older(agent, service, 0, false);
+        delete_service(agent, service, false);
+        snprintf(key, sizeof key, KEY_PREFIX "%s", service);
+        (void)write_entry(agent, key, "{}"); /* without a store, each agent needs the command */
+    }
+    return count;
+}
+
+void lost_forget_member(struct agent *agent, const struct selkie_inet *address) {
+    char text[SELKIE_INET_TEXT_SIZE];
+    delete_entries(agent, KEY_PREFIX, selkie_inet_format(address, text), false);
+}
+
+/* `what` is the name of a service, or a key. */
+static void mark_obsolete(struct agent *agent, const char *what, bool by_client) {
+    if (agent->lost.obsolete == NULL) {
+        agent->lost.obsolete = json_array();
+    }
+    json_t *item = json_object();
+    json_put(item, "what", json_text(what));
+    json_put(item, "by_client", json_boolean(by_client));
+    json_append(agent->lost.obsolete, item);
+}
+
+/* Gossip is slower than the store, so an agent may hear that an instance passes after the announcement of its loss.
+ * That is why only the agent of the passing instance deletes entries. */
+static void follow_presence(struct agent *agent, const struct selkie_inet *member, bool is_self,
+                            const struct instance_id *id, bool is_passing) {
+    char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
+    const bool by_client = is_self && is_of_client(agent, id);
+    format_key(key, member, id);
+    service_name_lower(id->service, service);
+    if (is_passing) {
+        drop_older(agent, service, 0, by_client);
+        if (is_self) {
+            mark_obsolete(agent, service, by_client);
+        }
+    } else if (is_self) { /* the instance is back, and its own state says the rest */
+        mark_obsolete(agent, key, by_client);
+    } else {
+        (void)json_object_del(json_object_get(agent->lost.records, service), key);
+    }
+}
+
+void lost_follow_service(struct agent *agent, const struct selkie_node_member *member,
+                         const struct service_change *change) {
+    const struct selkie_node_instance *instance = &change->instance;
+    const struct instance_id id = instance_id_of(instance);
+    if (!change->is_gone) {
+        follow_presence(agent, &member->address, member->is_self, &id, instance->state == SELKIE_SERVICE_PASSING);
+    } else if (member->status == SELKIE_MEMBER_FAILED && instance->state != SELKIE_SERVICE_DRAINING &&
+               !has_moved(agent, member, &id)) {
+        remember_failure(agent, member, &id);
+    }
+}
+
+static void follow_record(struct agent *agent, const struct selkie_node_member *member, const char *key) {
+    const struct instance_record *record = member_records_find_key(agent, &member->address, key);
+    if (record != NULL) {
+        const struct instance_id id = record_identity(record);
+        const bool is_draining = record->is_draining || selkie_node_maintenance(member) != NULL;
+        follow_presence(agent, &member->address, member->is_self, &id,
+                        record_worst_status(record) <= RECORD_WARNING && !is_draining);
+    }
+}
+
+/* An own record is published before its instance is known to be that of a client socket, so it waits. */
+static void follow_record_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
+    struct selkie_node_member member;
+    if (!selkie_node_find(agent->member.node, &entry->member, &member)) {
+        return;
+    }
+    if (member.is_self) {
+        agent->lost.own_keys = agent->lost.own_keys != NULL ? agent->lost.own_keys : json_object();
+        json_put(agent->lost.own_keys, entry->key, json_true());
+    } else if (json_object_size(agent->lost.records) > 0) {
+        follow_record(agent, &member, entry->key);
+    }
+}
+
+void lost_delete_obsolete(struct agent *agent) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    const char *key;
+    json_t *item;
+    json_object_foreach(agent->lost.own_keys, key, item) {
+        follow_record(agent, &self, key);
+    }
+    (void)json_object_clear(agent->lost.own_keys);
+    json_t *obsolete = agent->lost.obsolete;
+    size_t i;
+    agent->lost.obsolete = NULL;
+    json_array_foreach(obsolete, i, item) {
+        const char *what = json_text_of(item, "what");
+        const bool by_client = json_flag_of(item, "by_client");
+        if (record_is_service_name(what)) {
+            delete_service(agent, what, by_client);
+        } else {
+            (void)forget_key(agent, what, by_client);
+        }
+    }
+    json_decref(obsolete);
+}
+
+/* The entry may arrive late, after a partition, and must not erase what was lost since it was written. */
+void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
+    char service[SERVICE_NAME_SIZE];
+    const char *rest = parse_key(entry->key, service);
+    if (record_is_entry(entry) && entry->value != NULL) {
+        follow_record_entry(agent, entry);
+    } else if (rest != NULL && *rest == '\0' && entry->value != NULL) {
+        drop_older(agent, service, entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0, false);
+    }
+}
+
+/* The instances that passed before now could not delete entries that had not arrived. */
+void lost_notify_synced(struct agent *agent) {
+    const struct selkie_node_member self = own_member(agent->member.node);
+    struct member_instances own = merge_instances(agent, &self);
+    for (size_t i = 0; i < own.count; i++) {
+        if (catalog_instance_for_node(&own.items[i], &self).state == SELKIE_SERVICE_PASSING) {
+            const struct instance_id id = identity_of(&own.items[i]);
+            mark_obsolete(agent, id.service, is_of_client(agent, &id));
+        }
+    }
+    member_instances_free(&own);
+    lost_delete_obsolete(agent);
+}

@@ -1,0 +1,63 @@
+/* Lost instances: those that went away although nobody asked for it. Without a memory of them, a service that loses its
+ * last instance looks like a service that never existed. docs/monitoring.md has the rules.
+ *
+ * Each agent sees a member fail, and keeps those records in its own memory: a network partition must not leave false
+ * records on the other side. Only an instance's own agent sees its command fail or its TTL expire. It announces that in
+ * the key-value store, or keeps it in memory if it cannot be stored. All entries expire after a day:
+ *
+ *     selkie/lost/SERVICE/ADDRESS/ID   the JSON of docs/api.md. SERVICE is in lower case, ADDRESS is the member's,
+ *                                      and ID is the instance's endpoint, even if it was given an ID
+ *     selkie/lost/SERVICE              `selkie deregister SERVICE` has run: all agents drop their earlier records
+ *
+ * The record of a client socket's instance also has `"client": true`, which the API leaves out. */
+#ifndef SELKIE_AGENT_DISCOVERY_LOST_H
+#define SELKIE_AGENT_DISCOVERY_LOST_H
+
+#include "agent/events/roster.h"
+#include "agent/instances/filter.h"
+
+struct agent;
+
+/* All zeros at the start. */
+struct lost_instances {
+    json_t *records; /* those in memory */
+    json_t
+        *obsolete; /* the services and keys whose entries are to be deleted, each with whether a client caused that */
+    json_t *own_keys; /* of the own records that have changed since lost_delete_obsolete */
+    /* Whether a client socket has this instance. It is a callback, because services.c depends on this file. */
+    bool (*is_of_client)(const struct agent *agent, const struct instance_id *id);
+};
+
+/* ---- Changes ---- */
+
+/* Announces the loss of an instance of this member, unless it is draining. Call it before the instance is removed. */
+void lost_announce(struct agent *agent, const struct instance_id *id, const char *cause);
+
+/* Forgets one lost instance of this member, or without a port all those of the service in the cluster. Returns how many
+ * there were. A client socket always names a port. */
+size_t lost_forget(struct agent *agent, const struct instance_id *id, bool by_client);
+
+/* Forgets what a member has announced, because it is gone for good. */
+void lost_forget_member(struct agent *agent, const struct selkie_inet *address);
+
+/* For the changes of the roster, and the callbacks of the store. */
+void lost_follow_service(struct agent *agent, const struct selkie_node_member *member,
+                         const struct service_change *change);
+void lost_follow_failure(struct agent *agent, const struct selkie_node_member *member); /* for its records */
+void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry);
+void lost_notify_synced(struct agent *agent);
+
+/* Completes lost_follow_service for this member. The node must not change while the roster reads its members. */
+void lost_delete_obsolete(struct agent *agent);
+
+void lost_free(struct agent *agent);
+
+/* ---- Reading. The caller frees the results ---- */
+
+/* Returns an object with the number of lost instances per service, whose name is in lower case. */
+json_t *lost_count(const struct agent *agent);
+
+/* Lists the lost instances that match. After the first 200, it adds only one instance of each further service. */
+json_t *lost_list(const struct agent *agent, const struct service_filter *filter);
+
+#endif

@@ -1,0 +1,44 @@
+/* The options of a health check, such as `every=2s` or `status=200-299,404`. */
+#ifndef SELKIE_AGENT_INSTANCES_CHECK_OPTIONS_H
+#define SELKIE_AGENT_INSTANCES_CHECK_OPTIONS_H
+
+#include "cli/error.h"
+
+#include <stdint.h>
+
+enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64, CHECK_TIMEOUT_MIN_MS = 10 };
+
+/* 0 and "" mean that the option was not given. */
+struct check_options {
+    uint64_t every_ms, timeout_ms;
+    uint64_t grace_ms;        /* failures do not count for this long while the instance is starting */
+    unsigned failures;        /* consecutive failed runs that make the check fail */
+    unsigned successes;       /* consecutive successful runs that make the check pass */
+    uint64_t remove_after_ms; /* see check_host.failed_too_long. No option sets it */
+    /* For HTTP: */
+    char host[CHECK_HOST_SIZE];                 /* the Host header */
+    char statuses[CHECK_STATUSES_SIZE];         /* the accepted statuses: "200-299,404" */
+    char warning_statuses[CHECK_STATUSES_SIZE]; /* the option warning-status */
+    char method[sizeof "HEAD"];
+    char verify_tls[sizeof "yes"]; /* the option verify-tls: "yes" or "no" */
+};
+
+/* The names of the options. Ends with NULL. */
+extern const char *const check_option_names[];
+
+/* Validates and sets one option. An option can be set only once. */
+bool check_options_set(struct check_options *options, const char *name, const char *value, struct error *error);
+
+/* Takes the options that were not given from `defaults`. */
+void check_options_inherit(struct check_options *options, const struct check_options *defaults);
+
+/* Returns true if options are given that only an HTTP check can use. */
+bool check_options_need_http(const struct check_options *options);
+
+/* Returns true if an HTTP response with this status passes. */
+bool check_options_accept(const struct check_options *options, unsigned status);
+
+/* Returns true if this status is a warning, whether it is accepted or not. */
+bool check_options_warn(const struct check_options *options, unsigned status);
+
+#endif

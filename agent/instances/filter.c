@@ -1,0 +1,109 @@
+#define _GNU_SOURCE /* FNM_CASEFOLD */
+#include "agent/instances/filter.h"
+
+#include "cli/json.h"
+#include "cli/suggestion.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+static const char *const state_names[FILTER_STATE_COUNT + 1] = {"passing",  "failing", "draining",
+                                                                "starting", "lost",    NULL};
+
+bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error) {
+    size_t i = 0;
+    while (i < FILTER_STATE_COUNT && strcmp(state_names[i], state) != 0) {
+        i++;
+    }
+    if (i == FILTER_STATE_COUNT) {
+        return suggestion_refuse("state", state, state_names, error);
+    }
+    filter->has_state[i] = filter->has_any_state = true;
+    return true;
+}
+
+bool service_filter_wants_only_lost(const struct service_filter *filter) {
+    for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
+        if (filter->has_state[i] && strcmp(state_names[i], "lost") != 0) {
+            return false;
+        }
+    }
+    return filter->has_any_state;
+}
+
+const char *service_shown_state(const json_t *service) {
+    const char *state = json_text_of(service, "state");
+    return strcmp(state, "failing") == 0 && strcmp(json_text_of(service, "health"), "starting") == 0 ? "starting"
+                                                                                                     : state;
+}
+
+static bool has_state(const struct service_filter *filter, const json_t *service) {
+    for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
+        if (filter->has_state[i] && (strcmp(json_text_of(service, "state"), state_names[i]) == 0 ||
+                                     strcmp(service_shown_state(service), state_names[i]) == 0)) {
+            return true;
+        }
+    }
+    return !filter->has_any_state;
+}
+
+bool service_filter_matches(const struct service_filter *filter, const json_t *service) {
+    return has_state(filter, service) &&
+           (filter->name == NULL || fnmatch(filter->name, json_text_of(service, "name"), FNM_CASEFOLD) == 0) &&
+           (filter->member == NULL || fnmatch(filter->member, json_text_of(service, "member"), 0) == 0);
+}
+
+/* ---- Selecting ---- */
+
+static bool has_id(const json_t *service, const struct instance_id *selector) {
+    struct instance_id id;
+    struct error ignored;
+    if (selector->given[0] != '\0') {
+        return strcmp(json_text_of(service, "id"), selector->given) == 0;
+    }
+    return !instance_id_is_name(selector) && instance_id_read(&id, json_text_of(service, "id"), &ignored) &&
+           instance_id_equal(&id, selector);
+}
+
+/* Compares with the address that clients use, so that NAME:ADDRESS:PORT also works with the member's address. */
+static bool has_name_and_address(const json_t *service, const struct instance_id *selector) {
+    struct instance_id id = {.service = ""};
+    struct error ignored;
+    const char *name = json_text_of(service, "name"), *address = json_text_of(service, "address");
+    const char *endpoint = json_text_of(service, "endpoint");
+    snprintf(id.service, sizeof id.service, "%s", name);
+    const bool has_port = selkie_inet_parse(&id.address, address) || instance_id_read(&id, endpoint, &ignored);
+    return selector->given[0] == '\0' &&
+           (instance_id_is_name(selector) ? strcasecmp(selector->service, name) == 0
+                                          : has_port && instance_id_selects(selector, &id));
+}
+
+json_t *service_select(const json_t *services, const struct instance_id *selector) {
+    json_t *selected = json_array(), *service;
+    size_t i;
+    json_array_foreach(services, i, service) {
+        if (has_id(service, selector)) {
+            (void)json_array_clear(selected);
+            json_append(selected, json_incref(service));
+            break;
+        }
+        if (has_name_and_address(service, selector)) {
+            json_append(selected, json_incref(service));
+        }
+    }
+    return selected;
+}
+
+bool service_refuse_unknown(const json_t *own, const char *instances, struct error *error) {
+    struct suggestion suggestion = suggestion_for(instances);
+    bool is_name = strchr(instances, ':') == NULL;
+    const json_t *service;
+    size_t i;
+    json_array_foreach(own, i, service) {
+        suggestion_add(&suggestion, json_string_value(json_object_get(service, is_name ? "name" : "id")));
+    }
+    error_set(error, "this member has no %s \"%s\"", is_name ? "service" : "instance", instances);
+    return suggestion_complete(&suggestion, "", "`selkie services` lists the services of all members", error);
+}

@@ -1,0 +1,354 @@
+#include "agent/instances/instance.h"
+
+#include "agent/base/address_text.h"
+#include "agent/base/redact.h"
+#include "cli/memory.h"
+#include "cli/suggestion.h"
+#include "cli/value.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define CHECK_PREFIX "check-"
+
+enum { DURATION_MIN_US = 1000000, META_KEY_MAX = 128 };
+
+/* ---- Tags and metadata ---- */
+
+void instance_spec_put_detail(struct instance_spec *spec, const char *field, json_t *value) {
+    if (spec->details == NULL) {
+        spec->details = json_object();
+    }
+    json_put(spec->details, field, value);
+}
+
+json_t *instance_spec_tags(const struct instance_spec *spec) {
+    json_t *list = json_object_get(spec->details, "tags");
+    if (list != NULL) {
+        return json_incref(list);
+    }
+    const char *tags = spec->tags;
+    list = json_array();
+    for (size_t length; *tags != '\0'; tags += length + (tags[length] == ',')) {
+        length = strcspn(tags, ",");
+        json_append(list, json_bytes(tags, length));
+    }
+    return list;
+}
+
+static bool has_tag(const char *tags, const char *tag, size_t length) {
+    for (size_t other; *tags != '\0'; tags += other + (tags[other] == ',')) {
+        other = strcspn(tags, ",");
+        if (other == length && strncasecmp(tags, tag, length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns false if member data cannot hold the tag. */
+static bool add_label(struct instance_spec *spec, const char *tag) {
+    const size_t used = strlen(spec->tags), length = strlen(tag);
+    if (!service_name_is_valid(tag) || has_tag(spec->tags, tag, length) ||
+        used + (used > 0) + length >= sizeof spec->tags) {
+        return false;
+    }
+    snprintf(spec->tags + used, sizeof spec->tags - used, "%s%s", used > 0 ? "," : "", tag);
+    return true;
+}
+
+bool instance_spec_add_tag(struct instance_spec *spec, const char *tag, struct error *error) {
+    if (!instance_text_is_valid(tag)) {
+        return error_set(error, "a tag must be UTF-8 without control characters");
+    }
+    json_t *all = instance_spec_tags(spec);
+    json_append(all, json_text(tag));
+    if (add_label(spec, tag)) {
+        json_decref(all);
+    } else {
+        instance_spec_put_detail(spec, "tags", all);
+    }
+    return true;
+}
+
+static bool add_tags(struct instance_spec *spec, const char *tags, struct error *error) {
+    const bool is_list = tags[strspn(tags, LABEL_CHARACTERS ",")] == '\0';
+    bool good = is_list || instance_spec_add_tag(spec, tags, error);
+    for (bool has_more = is_list; good && has_more;) {
+        const size_t length = strcspn(tags, ",");
+        char *tag = memory_copy_part(tags, length);
+        good = service_name_is_valid(tag)
+                   ? has_tag(spec->tags, tag, length) || instance_spec_add_tag(spec, tag, error)
+                   : error_set(error,
+                               "\"%s\" is not a tag: a DNS label of up to 63 letters, digits and hyphens is expected",
+                               tag);
+        free(tag);
+        has_more = tags[length] == ',';
+        tags += length + 1;
+    }
+    return good;
+}
+
+/* The value is not quoted in an error: it may be long, or a secret. */
+bool instance_spec_add_meta(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
+    if (*key == '\0' || strlen(key) > META_KEY_MAX || key[strspn(key, LABEL_CHARACTERS "_./")] != '\0') {
+        return error_set(error, "a key of 1 to %d letters, digits and the characters -_./ is expected", META_KEY_MAX);
+    }
+    if (!instance_text_is_valid(value)) {
+        return error_set(error, "the value of %s must be UTF-8 without control characters", key);
+    }
+    if (json_object_get(spec->details, "meta") == NULL) {
+        instance_spec_put_detail(spec, "meta", json_object());
+    }
+    json_t *meta = json_object_get(spec->details, "meta");
+    if (json_object_get(meta, key) != NULL) {
+        return error_set(error, "%s is given twice", key);
+    }
+    json_put(meta, key, json_text(value));
+    return true;
+}
+
+static bool add_meta(struct instance_spec *spec, const char *pair, struct error *error) {
+    const size_t length = strcspn(pair, "=");
+    char *key = memory_copy_part(pair, length);
+    const bool good = pair[length] == '=' ? instance_spec_add_meta(spec, key, pair + length + 1, error)
+                                          : error_set(error, "KEY=VALUE is expected");
+    free(key);
+    return good;
+}
+
+/* ---- Options ---- */
+
+static bool refuse_repetition(struct error *error) {
+    return error_set(error, "it is given twice");
+}
+
+static bool set_weight(struct instance_spec *spec, const char *value, struct error *error) {
+    uint64_t weight;
+    if (spec->weight != 0) {
+        return refuse_repetition(error);
+    }
+    if (!parse_count(value, 1, UINT16_MAX, &weight, error)) {
+        return false;
+    }
+    spec->weight = (uint16_t)weight;
+    return true;
+}
+
+/* The value is not quoted in the error: it may be a program with its secrets. */
+static bool set_check(struct instance_spec *spec, const char *value, struct error *error) {
+    spec->has_tcp_check = true;
+    return strcasecmp(value, "tcp") == 0 ||
+           error_set(error, "check=tcp is expected, or check-path=/PATH for HTTP. Only the agent's setting `check` can "
+                            "run a program");
+}
+
+/* Nor is this value: its query may be a secret. */
+static bool set_check_path(struct instance_spec *spec, const char *value, struct error *error) {
+    size_t length = strlen(value);
+    if (spec->check_path[0] != '\0') {
+        return refuse_repetition(error);
+    }
+    if (value[0] != '/') {
+        return error_set(error, "a path that begins with / is expected, such as /health");
+    }
+    for (size_t i = 0; i < length; i++) {
+        if (value[i] <= ' ' || value[i] > '~' || value[i] == '#') {
+            return error_set(error, "the path has a character that must be percent-encoded, such as %%20 for a space");
+        }
+    }
+    if (length >= sizeof spec->check_path) {
+        return error_set(error, "at most %zu characters are expected", sizeof spec->check_path - 1);
+    }
+    memcpy(spec->check_path, value, length + 1);
+    return true;
+}
+
+static bool set_duration(uint64_t *ms, const char *value, struct error *error) {
+    uint64_t us;
+    if (*ms != 0) {
+        return refuse_repetition(error);
+    }
+    if (!parse_duration(value, &us, error)) {
+        return false;
+    }
+    *ms = us / 1000;
+    return us >= DURATION_MIN_US || error_set(error, "%s is too short: at least 1s is expected", value);
+}
+
+static bool set_value(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
+    if (strcmp(key, "tag") == 0) {
+        return add_tags(spec, value, error);
+    }
+    if (strcmp(key, "id") == 0) {
+        return spec->id.given[0] == '\0' ? instance_id_give(&spec->id, value, error) : refuse_repetition(error);
+    }
+    if (strcmp(key, "meta") == 0) {
+        return add_meta(spec, value, error);
+    }
+    if (strcmp(key, "check-https") == 0) {
+        return parse_yes_or_no(value, &spec->uses_https, error);
+    }
+    if (strcmp(key, "check-ttl") == 0) {
+        return set_duration(&spec->check_ttl_ms, value, error);
+    }
+    if (strcmp(key, "remove-after") == 0) {
+        return set_duration(&spec->check_options.remove_after_ms, value, error);
+    }
+    if (strcmp(key, "weight") == 0) {
+        return set_weight(spec, value, error);
+    }
+    if (strcmp(key, "strict") == 0) {
+        return parse_yes_or_no(value, &spec->is_strict, error);
+    }
+    if (strcmp(key, "check") == 0) {
+        return set_check(spec, value, error);
+    }
+    if (strcmp(key, "check-path") == 0) {
+        return set_check_path(spec, value, error);
+    }
+    if (strcmp(key, "check-port") == 0) {
+        return spec->check_port == 0 ? address_text_read_port(value, &spec->check_port, error)
+                                     : refuse_repetition(error);
+    }
+    return check_options_set(&spec->check_options, key + strlen(CHECK_PREFIX), value, error);
+}
+
+static bool check_key(const char *key, struct error *error) {
+    static const char *const keys[] = {"tag",
+                                       "weight",
+                                       "strict",
+                                       "check",
+                                       "check-path",
+                                       "check-port",
+                                       "check-host",
+                                       "check-status",
+                                       "check-every",
+                                       "check-timeout",
+                                       "check-failures",
+                                       "check-grace",
+                                       "id",
+                                       "meta",
+                                       "check-successes",
+                                       "check-https",
+                                       "check-verify-tls",
+                                       "check-warning-status",
+                                       "check-ttl",
+                                       "remove-after",
+                                       NULL};
+    for (const char *const *known = keys; *known != NULL; known++) {
+        if (strcmp(key, *known) == 0) {
+            return true;
+        }
+    }
+    char *shown = memory_copy_part(key, (size_t)redact_length(key));
+    (void)suggestion_refuse("option", shown, keys, error);
+    free(shown);
+    return false;
+}
+
+bool instance_spec_set(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
+    if (!check_key(key, error)) {
+        return false;
+    }
+    if (value == NULL && strcmp(key, "strict") != 0 && strcmp(key, "check-https") != 0) {
+        return error_set(error, "%s needs a value: %s=VALUE is expected", key, key);
+    }
+    if (!set_value(spec, key, value != NULL ? value : "yes", error)) {
+        error_prefix(error, "%s: ", key);
+        return false;
+    }
+    return true;
+}
+
+/* ---- Descriptions ---- */
+
+bool instance_spec_init(struct instance_spec *spec, const char *id, struct error *error) {
+    memset(spec, 0, sizeof *spec);
+    if (strchr(id, ':') == NULL) {
+        return error_set(error, "\"%s\" has no port: NAME:PORT is expected, as in web:8080", id);
+    }
+    return instance_id_read(&spec->id, id, error);
+}
+
+void instance_spec_free(struct instance_spec *spec) {
+    json_decref(spec->details);
+    spec->details = NULL;
+}
+
+struct shared_spec {
+    struct instance_spec spec;
+    size_t holders;
+};
+
+const struct instance_spec *instance_spec_share(const struct instance_spec *spec) {
+    struct shared_spec *shared = memory_resize(NULL, 1, sizeof *shared);
+    *shared = (struct shared_spec){*spec, 1};
+    (void)json_incref(spec->details);
+    return &shared->spec;
+}
+
+const struct instance_spec *instance_spec_retain(const struct instance_spec *shared) {
+    ((struct shared_spec *)shared)->holders++;
+    return shared;
+}
+
+void instance_spec_release(const struct instance_spec *shared) {
+    struct shared_spec *block = (struct shared_spec *)shared;
+    if (block != NULL && --block->holders == 0) {
+        instance_spec_free(&block->spec);
+        free(block);
+    }
+}
+
+static bool has_own_check(const struct instance_spec *spec) {
+    return spec->has_tcp_check || spec->check_path[0] != '\0';
+}
+
+bool instance_spec_has_check(const struct instance_spec *spec) {
+    return has_own_check(spec) || spec->check_ttl_ms != 0 || json_object_get(spec->details, "checks") != NULL;
+}
+
+/* Member data has no state "warning". */
+bool instance_spec_needs_record(const struct instance_spec *spec) {
+    return spec->details != NULL || spec->id.given[0] != '\0' || !instance_id_suits_node(&spec->id) ||
+           spec->check_ttl_ms != 0 || spec->check_options.warning_statuses[0] != '\0';
+}
+
+bool instance_spec_is_basic(const struct instance_spec *spec) {
+    const struct check_options *options = &spec->check_options;
+    return !instance_spec_needs_record(spec) && !spec->uses_https && options->verify_tls[0] == '\0' &&
+           options->successes == 0 && options->remove_after_ms == 0;
+}
+
+bool instance_spec_validate_with(const struct instance_spec *spec, bool has_check, bool has_http_check,
+                                 struct error *error) {
+    const struct check_options *options = &spec->check_options;
+    bool has_path = spec->check_path[0] != '\0';
+    bool has_timing = options->every_ms != 0 || options->timeout_ms != 0 || options->failures != 0 ||
+                      options->grace_ms != 0 || options->successes != 0;
+    if (has_path && spec->has_tcp_check) {
+        return error_set(error, "check=tcp and check-path cannot be used together");
+    }
+    if (check_options_need_http(options) && !has_path && !has_http_check) {
+        return error_set(error, "check-host and check-status need an HTTP check: add check-path=/PATH");
+    }
+    if (spec->uses_https ? !has_path : options->verify_tls[0] != '\0' && !has_http_check) {
+        return error_set(error, "an HTTPS check needs both check-https and check-path=/PATH");
+    }
+    if (has_own_check(spec) && spec->id.has_no_port && spec->check_port == 0) {
+        return error_set(error, "the instance has no port to check: add check-port=PORT");
+    }
+    has_check = has_check || json_object_get(spec->details, "checks") != NULL;
+    if ((!has_own_check(spec) && (spec->check_port != 0 || (has_timing && !has_check))) ||
+        (options->remove_after_ms != 0 && !has_check && !instance_spec_has_check(spec))) {
+        return error_set(error, "there are options for a check, but no check: add check=tcp or check-path=/PATH");
+    }
+    return true;
+}
+
+bool instance_spec_validate(const struct instance_spec *spec, struct error *error) {
+    return instance_spec_validate_with(spec, false, false, error);
+}

@@ -1,0 +1,148 @@
+/* A service instance as people describe it, in the settings and in registrations: `web:8081 tag=canary strict`. */
+#ifndef SELKIE_AGENT_INSTANCES_INSTANCE_H
+#define SELKIE_AGENT_INSTANCES_INSTANCE_H
+
+#include "agent/instances/check_options.h"
+#include "cli/json.h"
+#include "selkie/node.h"
+
+#define LABEL_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-"
+
+enum {
+    SERVICE_NAME_SIZE = 64,
+    INSTANCE_HOST_SIZE = 254,
+    INSTANCE_GIVEN_ID_SIZE = 256,
+    INSTANCE_ID_SIZE = SERVICE_NAME_SIZE + INSTANCE_HOST_SIZE + sizeof ":65535",
+    INSTANCE_TAGS_SIZE = 256,
+    CHECK_PATH_SIZE = 512
+};
+
+/* Returns true for a DNS label, which names and tags must be in member data. */
+bool service_name_is_valid(const char *name);
+
+/* Returns true for UTF-8 without control characters. */
+bool instance_text_is_valid(const char *text);
+
+/* Writes the name in lower case, and returns `lower`. */
+const char *service_name_lower(const char *name, char lower[SERVICE_NAME_SIZE]);
+
+/* ---- Identity ---- */
+
+/* Identifies an instance within its member: by the ID that it was given, or else by its endpoint, which is the rest. */
+struct instance_id {
+    char service[SERVICE_NAME_SIZE]; /* case-insensitive */
+    struct selkie_inet address;      /* an unspecified IP: `host`, or else the member's address */
+    char host[INSTANCE_HOST_SIZE];   /* a host name, or "" */
+    bool has_no_port;                /* the port is `none`. Otherwise, port 0 means that only the name was given */
+    char given[INSTANCE_GIVEN_ID_SIZE];
+};
+
+/* Parses NAME, NAME:PORT or NAME:HOST:PORT. */
+bool instance_id_read(struct instance_id *id, const char *text, struct error *error);
+
+/* Validates and sets the given ID. */
+bool instance_id_give(struct instance_id *id, const char *given, struct error *error);
+
+/* Parses what instance_id_read parses, or id=ID. */
+bool instance_id_read_selector(struct instance_id *id, const char *text, struct error *error);
+
+/* Returns the identity without the given ID. */
+struct instance_id instance_id_endpoint(const struct instance_id *id);
+
+/* Returns true for a name alone: a whole service, or the service in the tags. */
+bool instance_id_is_name(const struct instance_id *id);
+
+/* Returns true if member data can hold the endpoint. */
+bool instance_id_suits_node(const struct instance_id *id);
+
+/* Returns the identity of an instance that the node has described. */
+struct instance_id instance_id_of(const struct selkie_node_instance *instance);
+
+/* Writes the given ID, or else the endpoint. Returns `text`. */
+const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_ID_SIZE]);
+
+/* Writes the form that instance_id_read parses. Returns `text`. */
+const char *instance_id_format_endpoint(const struct instance_id *id, char text[INSTANCE_ID_SIZE]);
+
+bool instance_id_equal(const struct instance_id *a, const struct instance_id *b);
+bool instance_id_same_endpoint(const struct instance_id *a, const struct instance_id *b);
+
+/* Returns true if two instances that the node has described have the same identity. */
+bool instance_is_same(const struct selkie_node_instance *a, const struct selkie_node_instance *b);
+
+/* Returns true if the instance has the ID of the selector, or its name, port and host as far as they are given. */
+bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance);
+
+/* ---- Description ---- */
+
+struct instance_spec {
+    struct instance_id id;
+    char tags[INSTANCE_TAGS_SIZE]; /* those that member data can hold, separated by commas */
+    uint16_t weight;               /* 0: not given */
+    bool is_strict;
+    /* The instance's own check, which is never a program: */
+    bool has_tcp_check;
+    char check_path[CHECK_PATH_SIZE];   /* of an HTTP check; "": there is none */
+    uint16_t check_port;                /* 0: the instance's port */
+    struct check_options check_options; /* also the defaults for `check` lines of the settings */
+    bool uses_https;
+    uint64_t check_ttl_ms; /* of a further check, whose status is reported; 0: there is none */
+    /* Fields of the JSON definition that only a record can publish, or NULL: `tags` (all of them), `meta`, `checks`,
+     * `warning_weight`, `tagged_addresses` and `tag_override`. Copies share the object. */
+    json_t *details;
+};
+
+/* Free a description after instance_spec_init or a successful read. */
+void instance_spec_free(struct instance_spec *spec);
+
+/* A description is large, so an instance and its registration share one copy. Each holder releases it. */
+const struct instance_spec *instance_spec_share(const struct instance_spec *spec);
+const struct instance_spec *instance_spec_retain(const struct instance_spec *shared);
+void instance_spec_release(const struct instance_spec *shared);
+
+/* Parses the words of an instance, and validates them as instance_spec_validate does. */
+bool instance_spec_read(struct instance_spec *spec, const char *words, struct error *error);
+
+/* The same, except that the options of checks need no check: the settings can have it in another line. */
+bool instance_spec_read_setting(struct instance_spec *spec, const char *words, struct error *error);
+
+/* Builds a description piece by piece, for flags and JSON. `value` is NULL for a word without one: "strict". */
+bool instance_spec_init(struct instance_spec *spec, const char *id, struct error *error);
+bool instance_spec_set(struct instance_spec *spec, const char *key, const char *value, struct error *error);
+
+/* Adds one tag as it is, whereas the key "tag" splits a list of DNS labels. */
+bool instance_spec_add_tag(struct instance_spec *spec, const char *tag, struct error *error);
+bool instance_spec_add_meta(struct instance_spec *spec, const char *key, const char *value, struct error *error);
+
+/* Takes ownership of the value. */
+void instance_spec_put_detail(struct instance_spec *spec, const char *field, json_t *value);
+
+/* Returns all tags, as a list that the caller frees. */
+json_t *instance_spec_tags(const struct instance_spec *spec);
+
+bool instance_spec_has_check(const struct instance_spec *spec);
+
+/* Returns true if member data cannot describe the instance alone. */
+bool instance_spec_needs_record(const struct instance_spec *spec);
+
+/* Returns false if its record is too large. Default IDs and names of checks are not counted. */
+bool instance_spec_fits_record(const struct instance_spec *spec);
+
+/* Returns true if the file of registrations stores the description as the words of instance_spec_format. */
+bool instance_spec_is_basic(const struct instance_spec *spec);
+
+/* Refuses options that would have no effect. */
+bool instance_spec_validate(const struct instance_spec *spec, struct error *error);
+
+/* The same for an instance that has further checks: any at all, and HTTP checks among them. */
+bool instance_spec_validate_with(const struct instance_spec *spec, bool has_check, bool has_http_check,
+                                 struct error *error);
+
+/* Does to a line of the settings what plain_value does, but escapes the quoted values of id=, tag= and meta= for
+ * instance_spec_read. The caller frees the result. */
+char *instance_words_normalize(const char *line);
+
+/* Returns canonical words for a description that is basic or came from words. The caller frees them. */
+char *instance_spec_format(const struct instance_spec *spec);
+
+#endif

@@ -1,0 +1,184 @@
+/* The identity of an instance (instance.h). */
+#include "agent/base/address_text.h"
+#include "agent/instances/instance.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define NAME_CHARACTERS LABEL_CHARACTERS "_."
+#define NO_PORT "none"
+
+/* ---- Names ---- */
+
+static bool is_name(const char *text, size_t length, size_t size) {
+    return length > 0 && length < size && strspn(text, NAME_CHARACTERS) >= length && strchr("-.", text[0]) == NULL &&
+           text[length - 1] != '-';
+}
+
+bool service_name_is_valid(const char *name) {
+    return is_name(name, strlen(name), SERVICE_NAME_SIZE) && strpbrk(name, "_.") == NULL;
+}
+
+const char *service_name_lower(const char *name, char lower[SERVICE_NAME_SIZE]) {
+    snprintf(lower, SERVICE_NAME_SIZE, "%s", name);
+    for (char *c = lower; *c != '\0'; c++) {
+        *c = (char)tolower((unsigned char)*c);
+    }
+    return lower;
+}
+
+bool instance_text_is_valid(const char *text) {
+    json_t *string = json_string(text);
+    bool is_valid = string != NULL;
+    json_decref(string);
+    for (const unsigned char *c = (const unsigned char *)text; is_valid && *c != '\0'; c++) {
+        is_valid = *c >= ' ' && *c != 0x7f && !(c[0] == 0xc2 && c[1] < 0xa0);
+    }
+    return is_valid;
+}
+
+/* ---- Parsing ---- */
+
+/* Digits and dots alone are a mistyped IP address. */
+static bool read_host(struct instance_id *id, const char *text, size_t length, struct error *error) {
+    char with_port[INSTANCE_ID_SIZE];
+    snprintf(with_port, sizeof with_port, "%.*s:1", (int)length, text);
+    if (selkie_inet_parse(&id->address, with_port)) {
+        return selkie_inet_member_validate(&id->address) == NULL ||
+               error_set(error, "clients cannot connect to %.*s: leave the address out to use that of the member",
+                         (int)length, text);
+    }
+    if (!is_name(text, length, sizeof id->host) || strspn(text, "0123456789.") >= length) {
+        return error_set(error, "\"%.*s\" is not a host name or an IP address, such as 172.17.0.2 or [2001:db8::5]",
+                         (int)length, text);
+    }
+    id->address = (struct selkie_inet){0};
+    memcpy(id->host, text, length);
+    return true;
+}
+
+/* Parses PORT or HOST:PORT. */
+static bool read_address(struct instance_id *id, const char *text, struct error *error) {
+    const char *colon = strrchr(text, ':'), *port_text = colon != NULL ? colon + 1 : text;
+    uint16_t port = 0;
+    id->has_no_port = strcmp(port_text, NO_PORT) == 0;
+    const bool good = (id->has_no_port || address_text_read_port(port_text, &port, error)) &&
+                      (colon == NULL || read_host(id, text, (size_t)(colon - text), error));
+    selkie_inet_set_port(&id->address, port);
+    return good;
+}
+
+bool instance_id_read(struct instance_id *id, const char *text, struct error *error) {
+    size_t length = strcspn(text, ":");
+    *id = (struct instance_id){.service = ""};
+    if (!is_name(text, length, sizeof id->service)) {
+        return error_set(error,
+                         "\"%.*s\" is not a service name: up to 63 letters, digits, hyphens, underscores and dots are "
+                         "expected. It cannot begin with a hyphen or a dot, or end with a hyphen",
+                         (int)length, text);
+    }
+    memcpy(id->service, text, length);
+    return text[length] == '\0' || read_address(id, text + length + 1, error);
+}
+
+bool instance_id_give(struct instance_id *id, const char *given, struct error *error) {
+    if (*given == '\0' || strlen(given) >= sizeof id->given || !instance_text_is_valid(given)) {
+        return error_set(error, "an ID of 1 to %zu bytes of UTF-8 without control characters is expected",
+                         sizeof id->given - 1);
+    }
+    memcpy(id->given, given, strlen(given) + 1);
+    return true;
+}
+
+bool instance_id_read_selector(struct instance_id *id, const char *text, struct error *error) {
+    *id = (struct instance_id){.service = ""};
+    return strncmp(text, "id=", strlen("id=")) == 0 ? instance_id_give(id, text + strlen("id="), error)
+                                                    : instance_id_read(id, text, error);
+}
+
+/* ---- Using ---- */
+
+struct instance_id instance_id_of(const struct selkie_node_instance *instance) {
+    struct instance_id id = {.service = ""};
+    snprintf(id.service, sizeof id.service, "%s", instance->service);
+    if (instance->has_own_address) {
+        memcpy(id.address.ip, instance->address.ip, sizeof id.address.ip);
+    }
+    selkie_inet_set_port(&id.address, selkie_inet_port(&instance->address));
+    return id;
+}
+
+struct instance_id instance_id_endpoint(const struct instance_id *id) {
+    struct instance_id endpoint = *id;
+    endpoint.given[0] = '\0';
+    return endpoint;
+}
+
+bool instance_id_is_name(const struct instance_id *id) {
+    return selkie_inet_port(&id->address) == 0 && !id->has_no_port && id->given[0] == '\0';
+}
+
+bool instance_id_suits_node(const struct instance_id *id) {
+    return service_name_is_valid(id->service) && id->host[0] == '\0' && !id->has_no_port;
+}
+
+const char *instance_id_format_endpoint(const struct instance_id *id, char text[INSTANCE_ID_SIZE]) {
+    char ip[SELKIE_INET_TEXT_SIZE], port[sizeof "65535"] = NO_PORT;
+    if (!id->has_no_port) {
+        snprintf(port, sizeof port, "%u", selkie_inet_port(&id->address));
+    }
+    if (strcmp(port, "0") == 0) {
+        snprintf(text, INSTANCE_ID_SIZE, "%s", id->service);
+    } else if (selkie_inet_is_unspecified(&id->address)) {
+        snprintf(text, INSTANCE_ID_SIZE, "%s:%s%s%s", id->service, id->host, id->host[0] != '\0' ? ":" : "", port);
+    } else if (strchr(address_text_format_ip(&id->address, ip), ':') != NULL) {
+        snprintf(text, INSTANCE_ID_SIZE, "%s:[%s]:%s", id->service, ip, port);
+    } else {
+        snprintf(text, INSTANCE_ID_SIZE, "%s:%s:%s", id->service, ip, port);
+    }
+    return text;
+}
+
+const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_ID_SIZE]) {
+    if (id->given[0] == '\0') {
+        return instance_id_format_endpoint(id, text);
+    }
+    memcpy(text, id->given, strlen(id->given) + 1);
+    return text;
+}
+
+bool instance_id_same_endpoint(const struct instance_id *a, const struct instance_id *b) {
+    return selkie_inet_same_address(&a->address, &b->address) && a->has_no_port == b->has_no_port &&
+           strcasecmp(a->service, b->service) == 0 && strcasecmp(a->host, b->host) == 0;
+}
+
+bool instance_id_equal(const struct instance_id *a, const struct instance_id *b) {
+    char a_text[INSTANCE_ID_SIZE], b_text[INSTANCE_ID_SIZE];
+    if (a->given[0] == '\0' && b->given[0] == '\0') {
+        return instance_id_same_endpoint(a, b);
+    }
+    if (a->given[0] != '\0' && b->given[0] != '\0') { /* saves time in long lists */
+        return strcmp(a->given, b->given) == 0;
+    }
+    return strcmp(instance_id_format(a, a_text), instance_id_format(b, b_text)) == 0;
+}
+
+bool instance_is_same(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
+    return selkie_inet_port(&a->address) == selkie_inet_port(&b->address) && a->has_own_address == b->has_own_address &&
+           (!a->has_own_address || selkie_inet_same_address(&a->address, &b->address)) &&
+           strcasecmp(a->service, b->service) == 0;
+}
+
+bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance) {
+    if (selector->given[0] != '\0') {
+        return instance_id_equal(selector, instance);
+    }
+    if (!selkie_inet_is_unspecified(&selector->address) || selector->host[0] != '\0') {
+        return instance_id_same_endpoint(selector, instance);
+    }
+    return strcasecmp(selector->service, instance->service) == 0 &&
+           (instance_id_is_name(selector) ||
+            selkie_inet_port(&selector->address) == selkie_inet_port(&instance->address));
+}

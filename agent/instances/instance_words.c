@@ -1,0 +1,171 @@
+/* The description of an instance as words (instance.h). */
+#include "agent/instances/instance.h"
+#include "cli/memory.h"
+#include "cli/plain_text.h"
+#include "cli/value.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BLANKS " \t\r\n"
+
+/* ---- Free-form text ----
+ *
+ * Within words, ESCAPE and two hexadecimal digits stand for a byte. No value can have this control character. */
+
+enum { ESCAPE = 1, ESCAPED_SIZE = 3 };
+
+/* Returns the end of what it wrote. */
+static char *escape(char *to, const char *text, size_t length) {
+    for (size_t i = 0; i < length; i++) {
+        if (strchr(LABEL_CHARACTERS, text[i]) != NULL) {
+            *to++ = text[i];
+        } else {
+            to += snprintf(to, ESCAPED_SIZE + 1, "%c%02x", ESCAPE, (unsigned char)text[i]);
+        }
+    }
+    return to;
+}
+
+static void unescape(char *text) {
+    char *to = text;
+    for (; *text != '\0'; text++) {
+        *to = *text;
+        if (*text == ESCAPE && strspn(text + 1, "0123456789abcdef") >= 2) {
+            const char digits[] = {text[1], text[2], '\0'};
+            *to = (char)strtoul(digits, NULL, 16);
+            text += 2;
+        }
+        to++;
+    }
+    *to = '\0';
+}
+
+static bool takes_text(const char *word) {
+    return plain_begins(word, "id=") || plain_begins(word, "tag=") || plain_begins(word, "meta=");
+}
+
+char *instance_words_normalize(const char *line) {
+    char *escaped = memory_zeroed(strlen(line) + 1, ESCAPED_SIZE), *to = escaped;
+    const char *word = line;
+    for (const char *at = line; *at != '\0'; at++) {
+        const bool opens = (*at == '"' || *at == '\'') && takes_text(word) && at[-1] == '=';
+        const char *end = opens ? strchr(at + 1, *at) : NULL;
+        if (end != NULL) {
+            to = escape(to, at + 1, (size_t)(end - at - 1));
+            at = end;
+        } else {
+            *to++ = *at;
+            word = strchr(BLANKS, *at) != NULL ? at + 1 : word;
+        }
+    }
+    char *normal = plain_value(escaped);
+    free(escaped);
+    return normal;
+}
+
+/* ---- Parsing ---- */
+
+/* Splits `text` in place. */
+static bool read_words(struct instance_spec *spec, char *text, struct error *error) {
+    char *rest, *word = strtok_r(text, BLANKS, &rest);
+    bool good = instance_spec_init(spec, word != NULL ? word : "", error);
+    while (good && (word = strtok_r(NULL, BLANKS, &rest)) != NULL) {
+        char *value = strchr(word, '=');
+        if (value != NULL) {
+            *value++ = '\0';
+            unescape(value);
+        }
+        good = instance_spec_set(spec, word, value, error);
+    }
+    return good;
+}
+
+bool instance_spec_read_setting(struct instance_spec *spec, const char *words, struct error *error) {
+    char *text = memory_copy(words);
+    bool good = read_words(spec, text, error) && instance_spec_validate_with(spec, true, true, error);
+    free(text);
+    if (!good) {
+        instance_spec_free(spec);
+    }
+    return good;
+}
+
+bool instance_spec_read(struct instance_spec *spec, const char *words, struct error *error) {
+    const bool good = instance_spec_read_setting(spec, words, error) && instance_spec_validate(spec, error);
+    if (!good) {
+        instance_spec_free(spec);
+    }
+    return good;
+}
+
+/* ---- Formatting ---- */
+
+/* Appends " key=value" to an allocated text, unless the value is empty. */
+static void append_text(char **words, const char *key, const char *value) {
+    size_t length = strlen(*words), more = strlen(key) + strlen(value) + sizeof " =";
+    if (value[0] != '\0') {
+        *words = memory_resize(*words, length + more, 1);
+        snprintf(*words + length, more, " %s=%s", key, value);
+    }
+}
+
+static void append_count(char **words, const char *key, unsigned count) {
+    char text[VALUE_TEXT_SIZE];
+    snprintf(text, sizeof text, "%u", count);
+    append_text(words, key, count != 0 ? text : "");
+}
+
+static void append_duration(char **words, const char *key, uint64_t ms) {
+    char text[VALUE_TEXT_SIZE];
+    append_text(words, key, ms != 0 ? format_duration(text, ms * 1000) : "");
+}
+
+/* `name` is NULL, or precedes the text with a = between them. */
+static void append_escaped(char **words, const char *key, const char *name, const char *text) {
+    char *whole = name != NULL ? plain_join_pair(name, text) : memory_copy(text);
+    char *escaped = memory_zeroed(strlen(whole) + 1, ESCAPED_SIZE);
+    (void)escape(escaped, whole, strlen(whole));
+    append_text(words, key, escaped);
+    free(escaped);
+    free(whole);
+}
+
+static void append_details(char **words, const struct instance_spec *spec) {
+    const json_t *tags = json_object_get(spec->details, "tags"), *value;
+    const char *key;
+    size_t i;
+    append_escaped(words, "id", NULL, spec->id.given);
+    append_text(words, "tag", tags == NULL ? spec->tags : "");
+    json_array_foreach(tags, i, value) {
+        append_escaped(words, "tag", NULL, json_string_value(value));
+    }
+    json_object_foreach(json_object_get(spec->details, "meta"), key, value) {
+        append_escaped(words, "meta", key, json_string_value(value));
+    }
+}
+
+char *instance_spec_format(const struct instance_spec *spec) {
+    const struct check_options *options = &spec->check_options;
+    char id[INSTANCE_ID_SIZE], *words = memory_copy(instance_id_format_endpoint(&spec->id, id));
+    append_details(&words, spec);
+    append_count(&words, "weight", spec->weight);
+    append_text(&words, "strict", spec->is_strict ? "yes" : "");
+    append_text(&words, "check", spec->has_tcp_check ? "tcp" : "");
+    append_text(&words, "check-path", spec->check_path);
+    append_count(&words, "check-port", spec->check_port);
+    append_text(&words, "check-host", options->host);
+    append_text(&words, "check-status", options->statuses);
+    append_duration(&words, "check-every", options->every_ms);
+    append_duration(&words, "check-timeout", options->timeout_ms);
+    append_count(&words, "check-failures", options->failures);
+    append_duration(&words, "check-grace", options->grace_ms);
+    append_count(&words, "check-successes", options->successes);
+    append_text(&words, "check-https", spec->uses_https ? "yes" : "");
+    append_text(&words, "check-verify-tls", options->verify_tls);
+    append_text(&words, "check-warning-status", options->warning_statuses);
+    append_duration(&words, "check-ttl", spec->check_ttl_ms);
+    append_duration(&words, "remove-after", options->remove_after_ms);
+    return words;
+}

@@ -1,0 +1,238 @@
+#include "agent/instances/record.h"
+
+#include "base/fnv.h"
+#include "base/utf8.h"
+#include "cli/memory.h"
+#include "selkie/bytes.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_CHARACTERS LABEL_CHARACTERS "_."
+
+enum { RECORD_VERSION = 1 };
+enum { IS_STRICT = 1, HAS_TAG_OVERRIDE = 2, IS_DRAINING = 4 };
+
+const char *record_status_name(enum record_status status) {
+    static const char *const names[] = {"passing", "warning", "starting", "critical"};
+    return names[status];
+}
+
+const char *record_key(const char *service, const char *id, char key[RECORD_KEY_SIZE]) {
+    char lower[SERVICE_NAME_SIZE];
+    snprintf(key, RECORD_KEY_SIZE, RECORD_PREFIX "%s/%016" PRIx64, service_name_lower(service, lower),
+             fnv64_add(FNV64_INIT, id, strlen(id)));
+    return key;
+}
+
+bool record_is_entry(const struct selkie_kv_entry *entry) {
+    return entry->is_ephemeral && strncmp(entry->key, RECORD_PREFIX, strlen(RECORD_PREFIX)) == 0;
+}
+
+struct instance_id record_identity(const struct instance_record *record) {
+    char text[RECORD_HOST_MAX + sizeof "[]:1"];
+    struct instance_id id = {.has_no_port = record->port == 0};
+    snprintf(id.service, sizeof id.service, "%s", record->service);
+    snprintf(id.given, sizeof id.given, "%s", record->id);
+    snprintf(text, sizeof text, strchr(record->host, ':') != NULL ? "[%s]:1" : "%s:1", record->host);
+    if (!selkie_inet_parse(&id.address, text) || selkie_inet_member_validate(&id.address) != NULL) {
+        id.address = (struct selkie_inet){0};
+        snprintf(id.host, sizeof id.host, "%s", record->host);
+    }
+    selkie_inet_set_port(&id.address, record->port);
+    return id;
+}
+
+enum record_status record_worst_status(const struct instance_record *record) {
+    enum record_status worst = RECORD_PASSING;
+    for (size_t i = 0; i < record->check_count; i++) {
+        worst = record->checks[i].status > worst ? record->checks[i].status : worst;
+    }
+    return worst;
+}
+
+uint32_t record_key_digest(const char *key) {
+    return (uint32_t)(fnv64_add(FNV64_INIT, key, strlen(key) + 1) >> 24);
+}
+
+/* ---- Encoding ---- */
+
+static void put_text(struct selkie_writer *writer, const char *text) {
+    text = text != NULL ? text : "";
+    selkie_put(writer, text, strlen(text) + 1);
+}
+
+static void put_count(struct selkie_writer *writer, size_t count) {
+    writer->failed = writer->failed || count > RECORD_ITEMS_MAX;
+    selkie_put_u8(writer, (uint8_t)count);
+}
+
+static void put_lists(struct selkie_writer *writer, const struct instance_record *record) {
+    for (size_t i = 0; i < record->tag_count; i++) {
+        put_text(writer, record->tags[i]);
+    }
+    for (size_t i = 0; i < record->meta_count; i++) {
+        put_text(writer, record->meta[i].key);
+        put_text(writer, record->meta[i].value);
+    }
+    for (size_t i = 0; i < record->tagged_address_count; i++) {
+        put_text(writer, record->tagged_addresses[i].tag);
+        put_text(writer, record->tagged_addresses[i].host);
+        selkie_put_u16(writer, record->tagged_addresses[i].port);
+    }
+    for (size_t i = 0; i < record->check_count; i++) {
+        put_text(writer, record->checks[i].id);
+        put_text(writer, record->checks[i].name);
+        put_text(writer, record->checks[i].type);
+        selkie_put_u8(writer, (uint8_t)record->checks[i].status);
+    }
+}
+
+size_t record_encode(const struct instance_record *record, unsigned char bytes[SELKIE_KV_VALUE_MAX]) {
+    struct selkie_writer writer = {bytes, SELKIE_KV_VALUE_MAX, false};
+    unsigned flags = record->is_strict ? IS_STRICT : 0;
+    flags |= record->has_tag_override ? HAS_TAG_OVERRIDE : 0;
+    flags |= record->is_draining ? IS_DRAINING : 0;
+    selkie_put_u8(&writer, RECORD_VERSION);
+    put_count(&writer, record->tag_count);
+    put_count(&writer, record->meta_count);
+    put_count(&writer, record->tagged_address_count);
+    put_count(&writer, record->check_count);
+    selkie_put_u8(&writer, (uint8_t)flags);
+    selkie_put_u16(&writer, record->port);
+    selkie_put_u16(&writer, record->weight);
+    selkie_put_u16(&writer, record->warning_weight);
+    put_text(&writer, record->id);
+    put_text(&writer, record->service);
+    put_text(&writer, record->host);
+    put_text(&writer, record->drain_reason);
+    put_lists(&writer, record);
+    return writer.failed ? 0 : SELKIE_KV_VALUE_MAX - writer.left;
+}
+
+/* ---- Decoding. After a failure, the functions return harmless values ---- */
+
+static uint8_t get_byte(struct selkie_reader *reader) {
+    uint8_t byte = 0;
+    selkie_get_u8(reader, &byte);
+    return byte;
+}
+
+static uint16_t get_number(struct selkie_reader *reader) {
+    uint16_t number = 0;
+    selkie_get_u16(reader, &number);
+    return number;
+}
+
+static const char *get_text(struct selkie_reader *reader) {
+    const char *text = (const char *)reader->next;
+    while (!reader->failed && reader->left > 0 && *reader->next != '\0') {
+        uint32_t character;
+        const size_t size = utf8_take(reader->next, reader->left, &character);
+        reader->failed = size == 0;
+        reader->next += size;
+        reader->left -= size;
+    }
+    (void)get_byte(reader);
+    return reader->failed ? "" : text;
+}
+
+static size_t size_of_lists(const struct instance_record *record) {
+    return record->tag_count * sizeof *record->tags + record->meta_count * sizeof *record->meta +
+           record->tagged_address_count * sizeof *record->tagged_addresses +
+           record->check_count * sizeof *record->checks;
+}
+
+/* The arrays follow the record in its allocation. */
+static void get_lists(struct selkie_reader *reader, struct instance_record *record) {
+    const char **tags = (const char **)(record + 1);
+    struct record_meta *meta = (struct record_meta *)(tags + record->tag_count);
+    struct record_address *addresses = (struct record_address *)(meta + record->meta_count);
+    struct record_check *checks = (struct record_check *)(addresses + record->tagged_address_count);
+    for (size_t i = 0; i < record->tag_count; i++) {
+        tags[i] = get_text(reader);
+    }
+    for (size_t i = 0; i < record->meta_count; i++) {
+        meta[i].key = get_text(reader);
+        meta[i].value = get_text(reader);
+    }
+    for (size_t i = 0; i < record->tagged_address_count; i++) {
+        addresses[i].tag = get_text(reader);
+        addresses[i].host = get_text(reader);
+        addresses[i].port = get_number(reader);
+    }
+    for (size_t i = 0; i < record->check_count; i++) {
+        checks[i].id = get_text(reader);
+        checks[i].name = get_text(reader);
+        checks[i].type = get_text(reader);
+        const uint8_t status = get_byte(reader);
+        checks[i].status = status < RECORD_CRITICAL ? (enum record_status)status : RECORD_CRITICAL;
+    }
+    record->tags = tags;
+    record->meta = meta;
+    record->tagged_addresses = addresses;
+    record->checks = checks;
+}
+
+static void get_fields(struct selkie_reader *reader, struct instance_record *record) {
+    const uint8_t flags = get_byte(reader);
+    record->is_strict = (flags & IS_STRICT) != 0;
+    record->has_tag_override = (flags & HAS_TAG_OVERRIDE) != 0;
+    record->is_draining = (flags & IS_DRAINING) != 0;
+    record->port = get_number(reader);
+    record->weight = get_number(reader);
+    record->weight = record->weight != 0 ? record->weight : 1;
+    record->warning_weight = get_number(reader);
+    record->id = get_text(reader);
+    record->service = get_text(reader);
+    record->host = get_text(reader);
+    record->drain_reason = get_text(reader);
+}
+
+static bool consists_of(const char *text, const char *characters, size_t max_size) {
+    return strlen(text) <= max_size && text[strspn(text, characters)] == '\0';
+}
+
+bool record_is_service_name(const char *name) {
+    return name[0] != '\0' && consists_of(name, NAME_CHARACTERS, SERVICE_NAME_SIZE - 1);
+}
+
+/* The right to write a key is that to the service in the key, so the record must have the same service. */
+static bool is_valid_record(const struct instance_record *record, const char *key) {
+    char expected[RECORD_KEY_SIZE];
+    return record->id[0] != '\0' && strlen(record->id) <= RECORD_ID_MAX && utf8_is_text(record->id) &&
+           record_is_service_name(record->service) && consists_of(record->host, NAME_CHARACTERS ":", RECORD_HOST_MAX) &&
+           strcmp(record_key(record->service, record->id, expected), key) == 0;
+}
+
+/* Bytes after the lists are for later versions. */
+struct instance_record *record_decode(const char *key, const void *bytes, size_t size) {
+    struct selkie_reader reader = {bytes, size, false};
+    struct instance_record counts = {0};
+    const uint8_t version = get_byte(&reader);
+    counts.tag_count = get_byte(&reader);
+    counts.meta_count = get_byte(&reader);
+    counts.tagged_address_count = get_byte(&reader);
+    counts.check_count = get_byte(&reader);
+    if (reader.failed || version != RECORD_VERSION) {
+        return NULL;
+    }
+    struct instance_record *record = memory_resize(NULL, sizeof counts + size_of_lists(&counts) + reader.left, 1);
+    *record = counts;
+    reader.next = memcpy((char *)(record + 1) + size_of_lists(record), reader.next, reader.left);
+    get_fields(&reader, record);
+    get_lists(&reader, record);
+    if (reader.failed || !is_valid_record(record, key)) {
+        free(record);
+        return NULL;
+    }
+    return record;
+}
+
+size_t record_cost(const struct instance_record *record, size_t size) {
+    enum { ITEM_COST = 32, CHECK_COST = 256 };
+    return size + ITEM_COST * (record->tag_count + record->meta_count + record->tagged_address_count) +
+           CHECK_COST * record->check_count;
+}

@@ -1,0 +1,117 @@
+/* Instance records: the description of an instance for which member data is not enough. A record is an ephemeral entry
+ * of the store, under selkie/services/NAME/HASH. NAME is in lower case, and HASH is that of the ID. A record does not
+ * name its member: it belongs to the owner of the entry. docs/protocol.md has the format.
+ *
+ * If the instance is also in member data, set selkie_node_instance.has_record there. Publish the record first, and
+ * withdraw it last. */
+#ifndef SELKIE_AGENT_INSTANCES_RECORD_H
+#define SELKIE_AGENT_INSTANCES_RECORD_H
+
+#include "agent/instances/instance.h"
+#include "cli/error.h"
+#include "cli/json.h"
+#include "selkie/node.h"
+
+#define RECORD_PREFIX SELKIE_KV_RESERVED_PREFIX "services/"
+
+enum {
+    RECORD_ID_MAX = 255, /* bytes of the ID of an instance */
+    RECORD_HOST_MAX = INSTANCE_HOST_SIZE - 1,
+    RECORD_ITEMS_MAX = 255,            /* in each list of a record */
+    RECORD_KEY_SIZE = 128,             /* of a key in the store */
+    MEMBER_RECORDS_MAX = 4096,         /* records of one member. Readers ignore what exceeds these two limits */
+    MEMBER_RECORD_BYTES_MAX = 2 << 20, /* of their record_cost */
+};
+
+/* From best to worst. A starting check has no result yet, and counts as critical. */
+enum record_status { RECORD_PASSING, RECORD_WARNING, RECORD_STARTING, RECORD_CRITICAL };
+
+struct record_check {
+    const char *id, *name;
+    const char *type; /* "tcp", "http", "ttl" or "program"; "": not known */
+    enum record_status status;
+};
+
+struct record_meta {
+    const char *key, *value;
+};
+
+struct record_address {
+    const char *tag, *host;
+    uint16_t port;
+};
+
+/* All text is UTF-8. For encoding, NULL means "". After decoding, no text is NULL. */
+struct instance_record {
+    const char *id; /* never empty: without an ID of its own, that of instance_id_format */
+    const char *service;
+    const char *host;                /* an IP address without brackets, or a host name; "": the member's address */
+    uint16_t port;                   /* 0: none */
+    uint16_t weight, warning_weight; /* a `weight` of 0 is decoded as 1 */
+    bool is_strict, has_tag_override;
+    bool is_draining;
+    const char *drain_reason;
+    const char *const *tags;
+    const struct record_meta *meta;
+    const struct record_address *tagged_addresses;
+    const struct record_check *checks;
+    size_t tag_count, meta_count, tagged_address_count, check_count;
+};
+
+/* ---- The format ---- */
+
+/* Returns "passing", "warning", "starting" or "critical". */
+const char *record_status_name(enum record_status status);
+
+/* Writes the key of a record, and returns `key`. */
+const char *record_key(const char *service, const char *id, char key[RECORD_KEY_SIZE]);
+
+bool record_is_entry(const struct selkie_kv_entry *entry);
+
+/* Returns true for a name that a record can have: a DNS label may also have `_` and `.` there. */
+bool record_is_service_name(const char *name);
+
+/* Returns the size of the encoding, or 0 if the record is too large. The size depends neither on the status of a check
+ * nor on `is_draining`. */
+size_t record_encode(const struct instance_record *record, unsigned char bytes[SELKIE_KV_VALUE_MAX]);
+
+/* Returns one allocation, which the caller frees; or NULL if the bytes are invalid or do not belong under this key. */
+struct instance_record *record_decode(const char *key, const void *bytes, size_t size);
+
+/* Estimates what a record of `size` bytes costs its readers: short items are much larger in memory and as JSON. */
+size_t record_cost(const struct instance_record *record, size_t size);
+
+/* Returns the identity of the instance. It always has a given ID, which may be the default one. */
+struct instance_id record_identity(const struct instance_record *record);
+
+/* Returns the worst status of the checks. */
+enum record_status record_worst_status(const struct instance_record *record);
+
+/* Returns what a key adds to the digest of its member's records (selkie_node_record_digest). */
+uint32_t record_key_digest(const char *key);
+
+/* ---- The records of this member ---- */
+
+struct agent;
+
+/* All zeros at the start. */
+struct own_records {
+    void *by_key; /* a tree with the ID and the cost of each */
+    size_t count, cost;
+    uint32_t digest;
+};
+
+/* Adds or replaces the record with this service and ID. An unchanged record is not written again, and a change of
+ * status succeeds even if the reserved space is full. The reason for draining is left out if it does not fit.
+ *
+ * Returns 0, or changes nothing and describes one of these errors of the node: INVALID, KV_TOO_LARGE, KV_FULL (also at
+ * the limits of one member), NO_KV, NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */
+int record_publish(struct agent *agent, const struct instance_record *record, struct error *error);
+
+/* Does nothing if there is no such record. */
+void record_withdraw(struct agent *agent, const char *service, const char *id);
+
+/* Withdraws nothing. */
+void own_records_free(struct own_records *own);
+
+#endif

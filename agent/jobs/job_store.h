@@ -1,0 +1,71 @@
+/* The jobs of the whole cluster, as this agent's store has them (record.h). With the store off there are none, and
+ * writes have no effect. */
+#ifndef SELKIE_AGENT_JOBS_JOB_STORE_H
+#define SELKIE_AGENT_JOBS_JOB_STORE_H
+
+#include "agent/jobs/record.h"
+#include "selkie/kv.h"
+
+struct agent;
+
+enum { JOBS_MAX = 1000 };
+
+/* Others drop a claim after this time unless it is renewed, so an outdated store cannot block a job for long. */
+enum { JOB_CLAIM_TTL_MS = 60000 };
+
+struct job {
+    char *name;
+    uint64_t first_seen_ms, interval_s;
+    uint64_t latest_start_ms;              /* of all its runs; 0: there is none */
+    uint64_t success_end_ms;               /* 0: no run has succeeded */
+    bool is_unrecorded, may_be_unrecorded; /* as in struct job_definition */
+    bool is_only_seen;                     /* its definition has the key `seen` */
+    struct job_run last;                   /* RUNNING only while it is going on. NEVER_RAN: there is none */
+    struct job_run success;                /* likewise NEVER_RAN, or SUCCEEDED */
+    size_t claim_count;                    /* of runs that are going on */
+};
+
+/* Start with all fields zero. */
+struct job_list {
+    struct job *jobs; /* sorted by name, when the list is complete */
+    size_t count, capacity;
+    char last_key[SELKIE_KV_KEY_MAX + 1]; /* of the last definition that was read */
+};
+
+enum job_list_state { JOB_LIST_PARTIAL, JOB_LIST_COMPLETE, JOB_LIST_NO_MEMORY };
+
+/* Adds a few more jobs, up to JOBS_MAX, and corrects their times that are in the future. Reading all at once would hold
+ * the loop for too long. The store may change between two calls. */
+enum job_list_state catalog_continue_list(struct agent *agent, struct job_list *list);
+void job_list_free(struct job_list *list);
+
+/* Returns false if the job is not known. job->name is not set. */
+bool catalog_find(const struct agent *agent, const char *name, struct job *job);
+
+enum job_state job_get_state(const struct job *job);
+
+/* Returns true if the last run that has ended did not succeed. */
+bool job_is_failing(const struct job *job);
+
+/* Returns true if the job never ran, or has not started or succeeded as often as it should. The alert SelkieJobMissed
+ * has the same rules. */
+bool job_is_overdue(const struct job *job, uint64_t now_ms);
+
+/* Iterates over the claims of a job. Start with a cursor of zeros, and do not write meanwhile. */
+bool catalog_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
+                        struct job_run *run);
+
+/* Adds the job or updates it, if necessary. Ignores first_seen_ms. */
+bool catalog_define(struct agent *agent, const struct job_definition *wanted, struct error *error);
+
+/* Records the start or the end of a run. */
+bool catalog_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error);
+
+bool catalog_claim(struct agent *agent, const char *name, const struct job_run *run, struct error *error);
+void catalog_release(struct agent *agent, const char *name, const struct job_run *run);
+
+bool catalog_forget(struct agent *agent, const char *name, struct error *error);
+
+void catalog_stop(struct agent *agent);
+
+#endif

@@ -1,0 +1,224 @@
+#include "agent/member.h"
+
+#include "agent/base/address_text.h"
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
+#include "agent/notify.h"
+#include "cli/memory.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { SPARE = 16 * SELKIE_DATA_MAX };
+
+/* ---- Tags ---- */
+
+void member_get_tags(const struct agent *agent, struct tag_list *tags) {
+    *tags = agent->tags;
+}
+
+static void get_published_tags(const struct agent *agent, struct tag_list *tags) {
+    struct selkie_node_member self = own_member(agent->member.node);
+    struct error ignored;
+    *tags = (struct tag_list){""};
+    for (const char *tag = self.tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        (void)tag_list_set(tags, tag, &ignored); /* the list holds all tags that a member can have */
+    }
+}
+
+/* `value`: NULL to remove the tag. */
+static bool set_tag(struct agent *agent, const char *tag, const char *value, struct error *error) {
+    char *key = memory_copy_part(tag, strcspn(tag, "="));
+    int failed;
+    do {
+        failed = selkie_node_set_tag(agent->member.node, key, value);
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && services_make_room(agent));
+    if (failed != 0) {
+        error_set(error, "the tag %s: %s", key, agent_strerror(agent, failed));
+    }
+    struct error warning;
+    if (failed == 0 && value != NULL && !tag_list_check_weight(tag, &warning)) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING, "%s", warning.text);
+    }
+    free(key);
+    return failed == 0;
+}
+
+/* Returns true if the list lacks this tag, or has another value for it. */
+static bool is_new(const char *tag, const struct tag_list *list) {
+    size_t key_length = strcspn(tag, "=");
+    const char *old = tag_list_find(list, tag, key_length);
+    return old == NULL || strcmp(old, tag + key_length + 1) != 0;
+}
+
+static bool change_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
+                        struct error *error) {
+    bool good = true;
+    for (const char *tag = NULL; good && (tag = tag_list_next(before, tag)) != NULL;) {
+        bool stays = tag_list_find(after, tag, strcspn(tag, "=")) != NULL;
+        good = stays || set_tag(agent, tag, NULL, error);
+    }
+    for (const char *tag = NULL; good && (tag = tag_list_next(after, tag)) != NULL;) {
+        good = !is_new(tag, before) || set_tag(agent, tag, strchr(tag, '=') + 1, error);
+    }
+    return good;
+}
+
+/* Applies the differences between `before` and `after` to another list. */
+static bool merge(struct tag_list *tags, const struct tag_list *before, const struct tag_list *after,
+                  struct error *error) {
+    bool good = true;
+    for (const char *tag = NULL; (tag = tag_list_next(before, tag)) != NULL;) {
+        if (tag_list_find(after, tag, strcspn(tag, "=")) == NULL) {
+            tag_list_remove(tags, tag);
+        }
+    }
+    for (const char *tag = NULL; good && (tag = tag_list_next(after, tag)) != NULL;) {
+        good = !is_new(tag, before) || tag_list_set(tags, tag, error);
+    }
+    return good;
+}
+
+/* Section 31 of docs/protocol.md has the format. */
+static bool check_size(const struct agent *agent, const struct tag_list *tags, struct error *error) {
+    struct selkie_node_member self = own_member(agent->member.node);
+    size_t tags_size = tag_list_size(tags) + 1;
+    size_t services = selkie_node_services_size(&self);
+    size_t size = 1 + strlen(self.name) + 1 + tags_size;
+    if (services <= 1) { /* there are none: the end of their list, and the flags before it, can be missing */
+        return size <= SELKIE_DATA_MAX ||
+               error_set(error, "these tags and the member name have %zu bytes: " TAG_LIST_LIMIT, size);
+    }
+    size += 1 + services;
+    return size <= SELKIE_DATA_MAX ||
+           error_set(error, "the name, tags and services of this member have %zu bytes: the limit is 1,000", size);
+}
+
+/* The rollback needs memory, even if running out of it was the error. */
+static bool publish_tags(struct agent *agent, const struct tag_list *tags, struct error *error) {
+    struct tag_list old, new = *tags, reached;
+    struct error ignored, problem;
+    get_published_tags(agent, &old);
+    const struct selkie_node_member self = own_member(agent->member.node);
+    bool is_in_maintenance = selkie_node_maintenance(&self) != NULL;
+    if (is_in_maintenance && !tag_list_set(&new, "weight=0", error)) {
+        return false;
+    }
+    while (!check_size(agent, &new, &problem)) {
+        if (!services_make_room(agent)) {
+            *error = problem;
+            return false;
+        }
+    }
+    void *spare = memory_try_malloc(SPARE);
+    bool good = spare != NULL ? change_tags(agent, &old, &new, error) : error_set(error, "out of memory");
+    free(spare);
+    if (!good) {
+        get_published_tags(agent, &reached);
+        (void)change_tags(agent, &reached, &old, &ignored);
+    }
+    notify_own_data(agent);
+    return good;
+}
+
+bool member_set_tags(struct agent *agent, const struct tag_list *before, const struct tag_list *after,
+                     struct error *error) {
+    struct tag_list tags = agent->tags;
+    if (!merge(&tags, before, after, error) || !publish_tags(agent, &tags, error)) {
+        return false;
+    }
+    agent->tags = tags;
+    return true;
+}
+
+bool member_publish_tags(struct agent *agent, struct error *error) {
+    return publish_tags(agent, &agent->tags, error);
+}
+
+/* ---- Seeds ---- */
+
+bool member_set_seeds(struct agent *agent, const char *seeds, struct error *error) {
+    int failed = selkie_node_join(agent->member.node, seeds);
+    if (failed == SELKIE_NODE_E_TOO_MANY) {
+        return error_set(error, "too many seeds: there are %u, and the limit is %u", address_text_count(seeds),
+                         SELKIE_NODE_SEEDS_MAX);
+    }
+    if (failed != 0) {
+        return (failed != SELKIE_NODE_E_BAD_SEED || address_text_check_seeds(seeds, error)) &&
+               error_set(error, "%s", selkie_node_strerror(failed));
+    }
+    snprintf(agent->seeds, sizeof agent->seeds, "%s", seeds);
+    return true;
+}
+
+/* ---- Encryption keys ---- */
+
+bool member_read_keys(const struct agent_options *options, struct cluster_keys *keys, struct error *error) {
+    *keys = (struct cluster_keys){.count = 0};
+    if (options->key[0] == '\0') {
+        return true;
+    }
+    if (key_file_may_be_key(options->key)) {
+        return error_set(error, "--key takes a file, not the key itself, and there is no such file: create one with "
+                                "`selkie keygen >cluster.key`");
+    }
+    if (access(options->key, F_OK) != 0) {
+        return error_set(error, "--key takes a file: %s: %s", options->key, strerror(errno));
+    }
+    if (key_file_is_public(options->key)) {
+        log_write(&options->log, SELKIE_LOG_WARNING,
+                  "all users of this machine can read %s: restrict it with chmod 600", options->key);
+    }
+    if (!key_file_read(options->key, keys, error)) {
+        error_prefix(error, "--key: ");
+        return false;
+    }
+    return true;
+}
+
+static bool has_key(const struct cluster_keys *keys, const unsigned char *key) {
+    for (size_t i = 0; i < keys->count; i++) {
+        if (memcmp(keys->bytes + i * SELKIE_KEY_SIZE, key, SELKIE_KEY_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The node must always have a primary key, so the old primary key is removed only after the new one is installed. */
+static int change_first_key(selkie_node *node, const struct cluster_keys *before, const struct cluster_keys *after) {
+    bool is_over = before->count > 0 && !has_key(after, before->bytes);
+    int failed = selkie_node_add_key(node, after->bytes);
+    failed = failed == 0 ? selkie_node_use_key(node, after->bytes) : failed;
+    return failed == 0 && is_over ? selkie_node_remove_key(node, before->bytes) : failed;
+}
+
+/* Old keys are removed before new keys are added, because the node has a limit. Adding an installed key changes
+ * nothing. */
+static int change_keys(selkie_node *node, const struct cluster_keys *before, const struct cluster_keys *after) {
+    int failed = 0;
+    for (size_t i = 1; i < before->count && failed == 0; i++) {
+        const unsigned char *key = before->bytes + i * SELKIE_KEY_SIZE;
+        failed = has_key(after, key) ? 0 : selkie_node_remove_key(node, key);
+    }
+    if (failed == 0 && after->count > 0) {
+        failed = change_first_key(node, before, after);
+    } else if (failed == 0 && before->count > 0) {
+        failed = selkie_node_remove_key(node, before->bytes);
+    }
+    for (size_t i = 1; i < after->count && failed == 0; i++) {
+        failed = selkie_node_add_key(node, after->bytes + i * SELKIE_KEY_SIZE);
+    }
+    return failed;
+}
+
+bool member_set_keys(struct agent *agent, const struct cluster_keys *keys, struct error *error) {
+    int failed = change_keys(agent->member.node, &agent->keys, keys);
+    if (failed == 0) {
+        agent->keys = *keys;
+    }
+    return failed == 0 || error_set(error, "--key: %s", selkie_node_strerror(failed));
+}

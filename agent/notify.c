@@ -1,0 +1,168 @@
+#include "agent/notify.h"
+
+#include "agent/agent_state.h"
+#include "agent/api/api.h"
+#include "agent/base/own_member.h"
+#include "agent/catalog/catalog.h"
+#include "agent/discovery/lost.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+unsigned notify_event(struct agent *agent, const struct agent_event *event) {
+    api_publish_event(agent, event);
+    return handlers_run(agent, event);
+}
+
+static void log_change(const struct agent *agent, enum selkie_node_change change,
+                       const struct selkie_node_member *member) {
+    char address[SELKIE_INET_TEXT_SIZE], accuser[SELKIE_INET_TEXT_SIZE];
+    bool is_accused = change == SELKIE_NODE_SUSPECTED && member->has_accuser;
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s %s%s%s", member->name,
+                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
+                    selkie_node_change_name(change), is_accused ? " by " : "",
+                    is_accused ? selkie_inet_format(&member->accuser, accuser) : "");
+}
+
+static void log_service(const struct agent *agent, const struct agent_event *event) {
+    const struct selkie_node_member *member = &event->member;
+    const struct instance_id id = instance_id_of(&event->instance);
+    char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s service %s %s", member->name,
+                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
+                    instance_id_format(&id, instance), agent_event_service_state(event));
+}
+
+static void log_and_deliver(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
+                            const struct service_change *service_change) {
+    struct agent *agent = context;
+    struct agent_event event;
+    if (service_change != NULL) {
+        event = agent_event_from_service(member, service_change);
+        log_service(agent, &event);
+        (void)notify_event(agent, &event);
+        lost_follow_service(agent, member, service_change);
+        return;
+    }
+    if (change != SELKIE_NODE_MOVED) { /* the join has already been logged */
+        log_change(agent, change, member);
+    }
+    if (agent_event_from_change(&event, change, member)) {
+        if (change == SELKIE_NODE_FAILED) {
+            event.accusers = accusers_of(&agent->accused, &member->address);
+        }
+        (void)notify_event(agent, &event);
+    }
+}
+
+void notify_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member) {
+    roster_follow(&agent->handlers.roster, change, member, log_and_deliver, agent);
+}
+
+void notify_own_data(struct agent *agent) {
+    struct selkie_node_member self = own_member(agent->member.node);
+    service_catalog_follow(agent, &self.address);
+    notify_change(agent, SELKIE_NODE_UPDATED, &self);
+    lost_delete_obsolete(agent);
+}
+
+/* ---- Custom events ---- */
+
+enum {
+    REPLAY_MS = 10000, /* how long a node asks for old events */
+    HOLD_MS = 2000,    /* the sender may have left long ago, or have no name */
+    TICK_MS = 20
+};
+
+struct held_event {
+    struct list_link link;
+    uint64_t due_ms;
+    struct selkie_node_event event;
+    char certified_name[NAME_SIZE];
+    char bytes[]; /* the name and the payload, each followed by a NUL */
+};
+
+void notify_log_custom(const struct agent *agent, const struct agent_event *event) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    const bool is_signed = event->certified_name != NULL;
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s %s from %s%s%s", event->kind, event->name,
+                    selkie_inet_format(&event->member.address, address), is_signed ? ", signed by " : "",
+                    is_signed ? event->certified_name : "");
+}
+
+static void deliver(struct agent *agent, const struct selkie_node_event *custom) {
+    struct agent_event event = agent_event_from_custom(agent->member.node, custom);
+    notify_log_custom(agent, &event);
+    (void)notify_event(agent, &event);
+}
+
+static bool has_sender_name(const struct agent *agent, const struct selkie_node_event *event) {
+    return agent_event_from_custom(agent->member.node, event).member.name[0] != '\0';
+}
+
+static void free_timer(uv_handle_t *timer) {
+    free(timer);
+}
+
+static void release_events(struct agent *agent, uint64_t now_ms) {
+    struct custom_events *events = &agent->custom_events;
+    for (struct held_event *held; (held = LIST_FRONT(&events->held, struct held_event, link)) != NULL;) {
+        if (held->due_ms > now_ms && !has_sender_name(agent, &held->event)) {
+            return;
+        }
+        list_remove(&events->held, &held->link);
+        deliver(agent, &held->event);
+        free(held);
+    }
+    if (events->timer != NULL) {
+        uv_close((uv_handle_t *)events->timer, free_timer);
+        events->timer = NULL;
+    }
+}
+
+static void on_tick(uv_timer_t *timer) {
+    release_events(timer->data, uv_now(timer->loop));
+}
+
+static void hold_event(struct agent *agent, const struct selkie_node_event *event) {
+    struct custom_events *events = &agent->custom_events;
+    size_t name_size = strlen(event->name) + 1;
+    struct held_event *held = memory_zeroed(1, sizeof *held + name_size + event->payload_size + 1);
+    held->due_ms = uv_now(&agent->loop) + HOLD_MS;
+    held->event = *event;
+    held->event.name = memcpy(held->bytes, event->name, name_size);
+    held->event.payload = memcpy(held->bytes + name_size, event->payload, event->payload_size);
+    if (event->certified_name != NULL) {
+        snprintf(held->certified_name, sizeof held->certified_name, "%s", event->certified_name);
+        held->event.certified_name = held->certified_name;
+    }
+    list_append(&events->held, &held->link);
+    if (events->timer == NULL) {
+        events->timer = memory_zeroed(1, sizeof *events->timer);
+        (void)uv_timer_init(&agent->loop, events->timer);
+        events->timer->data = agent;
+        (void)uv_timer_start(events->timer, on_tick, TICK_MS, TICK_MS);
+    }
+}
+
+void custom_events_receive(struct agent *agent, const struct selkie_node_event *event) {
+    struct custom_events *events = &agent->custom_events;
+    uint64_t now_ms = uv_now(&agent->loop);
+    bool is_own = agent_event_from_custom(agent->member.node, event).member.is_self;
+    if (events->replay_ends_ms == 0 && !is_own) {
+        events->replay_ends_ms = now_ms + REPLAY_MS;
+    }
+    if (now_ms >= events->replay_ends_ms || !agent->options.replay) {
+        custom_events_flush(agent);
+        deliver(agent, event);
+    } else if (list_is_empty(&events->held) && has_sender_name(agent, event)) {
+        deliver(agent, event);
+    } else {
+        hold_event(agent, event);
+    }
+}
+
+void custom_events_flush(struct agent *agent) {
+    release_events(agent, UINT64_MAX);
+}

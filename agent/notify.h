@@ -1,0 +1,40 @@
+/* Delivers cluster events to handlers and monitors. */
+#ifndef SELKIE_AGENT_NOTIFY_H
+#define SELKIE_AGENT_NOTIFY_H
+
+#include "agent/events/event.h"
+#include "base/list.h"
+#include "selkie/uv.h"
+
+struct agent;
+
+/* Returns the number of handlers that match the event. */
+unsigned notify_event(struct agent *agent, const struct agent_event *event);
+
+/* Logs a custom event or a query, with its sender. */
+void notify_log_custom(const struct agent *agent, const struct agent_event *event);
+
+/* Logs and delivers the events that follow from this membership change (events/roster.h). */
+void notify_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member);
+
+/* The tags or services of this member may have changed. The first call, at startup, delivers nothing. */
+void notify_own_data(struct agent *agent);
+
+/* ---- Custom events ----
+ *
+ * With --replay, old events arrive right after the join, often before the names and tags of their senders. Such an event
+ * is held for a moment, and so are those after it, to keep their order. */
+
+/* Starts zeroed. */
+struct custom_events {
+    struct list held;
+    uv_timer_t *timer;       /* NULL while no event is held */
+    uint64_t replay_ends_ms; /* in loop time; 0: no event of another member has arrived yet */
+};
+
+void custom_events_receive(struct agent *agent, const struct selkie_node_event *event);
+
+/* Delivers all held events, because the agent is about to stop. */
+void custom_events_flush(struct agent *agent);
+
+#endif

@@ -1,0 +1,43 @@
+#include "agent/settings/dns.h"
+
+#include "agent/dns/names.h"
+#include "cli/setting.h"
+
+#include <ctype.h>
+#include <string.h>
+
+static struct dns_settings *settings_in(void *values, const struct setting *setting) {
+    return (struct dns_settings *)((char *)values + setting->offset);
+}
+
+/* People write `consul.` as Consul does, or `.consul`. */
+bool dns_settings_read_domain(void *values, const struct setting *setting, const char *text, struct error *error) {
+    char domain[DNS_DOMAIN_MAX + 1];
+    const char *start = text + (text[0] == '.');
+    size_t length = strlen(start);
+    length -= length > 0 && start[length - 1] == '.';
+    if (length > DNS_DOMAIN_MAX) {
+        return error_set(error, "a domain has at most %d characters", DNS_DOMAIN_MAX);
+    }
+    for (size_t i = 0; i < length; i++) {
+        domain[i] = (char)tolower((unsigned char)start[i]);
+    }
+    domain[length] = '\0';
+    if (!names_is_host(domain)) {
+        return error_set(error, "\"%s\" is not a domain: expected one such as consul or cluster.example.com", text);
+    }
+    memcpy(settings_in(values, setting)->domain, domain, length + 1);
+    return true;
+}
+
+bool dns_settings_read_ttl(void *values, const struct setting *setting, const char *text, struct error *error) {
+    uint64_t us;
+    if (!parse_duration(text, &us, error)) {
+        return false;
+    }
+    if (us % SELKIE_S(1) != 0 || us > SELKIE_S(DNS_TTL_MAX_S)) {
+        return error_set(error, "%s is not a TTL: expected whole seconds, from 0 to 24h", text);
+    }
+    settings_in(values, setting)->ttl_s = (uint32_t)(us / SELKIE_S(1));
+    return true;
+}

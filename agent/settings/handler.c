@@ -1,0 +1,291 @@
+#include "agent/settings/handler.h"
+
+#include "agent/base/redact.h"
+#include "agent/base/text_list.h"
+#include "agent/instances/instance.h"
+#include "agent/programs/invocation.h"
+#include "agent/settings/elections.h"
+#include "cli/memory.h"
+#include "cli/suggestion.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* One of the events in a handler's text: `event:deploy`. */
+struct item {
+    const char *kind;
+    size_t kind_length;
+    const char *filter; /* the name of an event, query or service, or a tag of members; NULL: there is none */
+    size_t filter_length;
+};
+
+static const char *const kind_names[] = {
+#define X(change, kind, serf_kind) kind, serf_kind,
+    MEMBER_EVENT_TYPES(X)
+#undef X
+#define X(kind) kind,
+        SERVICE_EVENT_TYPES(X)
+#undef X
+            "service",
+    "leader",
+    "event",
+    "user",
+    "query",
+    "kv",
+    "*"};
+
+enum { KIND_NAMES = sizeof kind_names / sizeof *kind_names };
+
+static bool is_text(const char *text, size_t length, const char *wanted) {
+    return wanted != NULL && strlen(wanted) == length && strncmp(text, wanted, length) == 0;
+}
+
+static bool is_of_services(const struct item *item) {
+    return strncmp(item->kind, "service", strlen("service")) == 0;
+}
+
+static bool is_of_leader(const struct item *item) {
+    return is_text(item->kind, item->kind_length, "leader");
+}
+
+static bool is_of_store(const struct item *item) {
+    return is_text(item->kind, item->kind_length, "kv");
+}
+
+/* Returns true for custom events, queries, services, leaders and the store, whose filter is a name or a prefix. */
+static bool has_name(const struct item *item) {
+    return is_text(item->kind, item->kind_length, "event") || is_text(item->kind, item->kind_length, "user") ||
+           is_text(item->kind, item->kind_length, "query") || is_of_services(item) || is_of_leader(item) ||
+           is_of_store(item);
+}
+
+/* Parses an item, and returns what follows it: a comma or an = if the text is valid. */
+static const char *read_item(const char *text, struct item *item) {
+    *item = (struct item){.kind = text, .kind_length = strcspn(text, ",:=")};
+    text += item->kind_length;
+    if (*text == ':') {
+        item->filter = ++text;
+        text += strcspn(text, has_name(item) ? ",=" : "=");
+        if (!has_name(item) && *text == '=') { /* a tag has an = of its own */
+            text += 1 + strcspn(text + 1, "=");
+        }
+        item->filter_length = (size_t)(text - item->filter);
+    }
+    return text;
+}
+
+const char *handler_program(const char *text) {
+    struct item item;
+    do {
+        text = read_item(text, &item);
+    } while (*text++ == ',');
+    return text[-1] == '=' ? text : NULL;
+}
+
+bool handler_kv_prefix(const char *text, char prefix[KV_KEY_SIZE]) {
+    struct item item;
+    (void)read_item(text, &item);
+    snprintf(prefix, KV_KEY_SIZE, "%.*s", (int)item.filter_length, item.filter != NULL ? item.filter : "");
+    return is_of_store(&item);
+}
+
+/* ---- Reading ---- */
+
+/* Copies the text without the spaces and quotes around the separators of its events. */
+static char *copy_tidy(const char *text) {
+    static const char signs[] = ",:=", soft[] = " \t\"'";
+    char *copy = memory_copy(text);
+    size_t length = 0;
+    for (; *text != '\0'; text++) {
+        char next = text[strspn(text, soft)];
+        bool is_beside = length == 0 || strchr(signs, copy[length - 1]) != NULL || strchr(signs, next) != NULL;
+        if (strchr(soft, *text) == NULL || !is_beside) {
+            copy[length++] = *text;
+        }
+    }
+    copy[length] = '\0';
+    return copy;
+}
+
+char *handler_tidy(const char *text) {
+    char *tidy = copy_tidy(text);
+    const char *program = handler_program(tidy);
+    if (program == NULL) {
+        return tidy;
+    }
+    size_t length = (size_t)(program - tidy);
+    for (size_t i = 0; i < length; i++) {
+        text = tidy[i] == '=' ? strchr(text, '=') + 1 : text;
+    }
+    text += strspn(text, " \t");
+    memcpy(tidy + length, text, strlen(text) + 1); /* as it was written */
+    return tidy;
+}
+
+/* `leader:role=db=./program` would otherwise run the program `db=./program` for the election `role`. */
+static bool check_election(const struct item *item, struct error *error) {
+    const char *rest = item->filter + item->filter_length;
+    if (*rest == '=' && rest[1 + strcspn(rest + 1, " /=")] == '=') {
+        return error_set(error, "leader takes no tag filter: its handlers must see every change of leader");
+    }
+    return is_text(item->filter, item->filter_length, "*") ||
+           election_name_check(item->filter, item->filter_length, error);
+}
+
+static bool check_kind(const struct item *item, struct error *error) {
+    char *name = memory_copy_part(item->kind, item->kind_length);
+    struct suggestion suggestion = suggestion_for(name);
+    bool is_known = false;
+    for (size_t i = 0; i < KIND_NAMES; i++) {
+        if (kind_names[i] != NULL) {
+            is_known = is_known || strcmp(name, kind_names[i]) == 0;
+            suggestion_add(&suggestion, kind_names[i]);
+        }
+    }
+    if (!is_known) {
+        error_set(error, "unknown event \"%.*s\"", redact_length(name), name);
+        suggestion_complete(&suggestion, "", "see `selkie help agent`", error);
+    } else if (is_of_leader(item) && item->filter != NULL) {
+        is_known = check_election(item, error);
+    }
+    free(name);
+    return is_known;
+}
+
+/* A handler of the store has another kind of input, so it cannot share its queue with events. */
+static bool check_store(const struct item *item, bool is_alone, struct error *error) {
+    if (!is_alone) {
+        return error_set(error, "kv takes one prefix, and cannot be combined with other events: repeat --on");
+    }
+    char *prefix = memory_copy_part(item->filter != NULL ? item->filter : "", item->filter_length);
+    bool is_pattern = item->filter_length > 0 && prefix[item->filter_length - 1] == '*';
+    bool good = is_pattern ? error_set(error, "kv takes a prefix, not a pattern: leave out the *")
+                           : kv_prefix_check(prefix, error);
+    free(prefix);
+    return good;
+}
+
+static bool check_kinds(const char *text, struct error *error) {
+    const char *first = text;
+    struct item item;
+    do {
+        text = read_item(text, &item);
+        bool is_alone = item.kind == first && *text != ',';
+        if (!check_kind(&item, error) || (is_of_store(&item) && !check_store(&item, is_alone, error))) {
+            return false;
+        }
+    } while (*text++ == ',');
+    return true;
+}
+
+static bool check(const char *text, struct error *error) {
+    const char *program = handler_program(text);
+    if (strchr(text, '=') != NULL && !check_kinds(text, error)) {
+        return false;
+    }
+    return (program != NULL && program[strspn(program, " ")] != '\0') ||
+           error_set(error, "\"%.*s\" is not a handler: EVENT=PROGRAM is expected, as in member-join=./program",
+                     redact_length(text), text);
+}
+
+bool handler_list_add(struct handler_list *list, const char *text, struct error *error) {
+    return check(text, error) &&
+           (text_list_append(list->texts, sizeof list->texts, text) ||
+            error_set(error, "the handlers exceed the limit of %d characters in total", HANDLERS_SIZE - 2));
+}
+
+bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error) {
+    for (const char *text = list->texts; *text != '\0' && !for_serf; text += strlen(text) + 1) {
+        size_t count = invocation_argument_count(handler_program(text));
+        if (count > ARGUMENTS_MAX) {
+            char *program = memory_copy_part(text, strcspn(text, " "));
+            error_set(error, "--on %s: the program has %zu arguments, and the limit is %d", program, count,
+                      ARGUMENTS_MAX);
+            free(program);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool handler_find_other_election(const char *text, const struct election_settings *known,
+                                 char name[ELECTION_NAME_SIZE]) {
+    struct item item;
+    do {
+        text = read_item(text, &item);
+        if (is_of_leader(&item) && item.filter != NULL && !is_text(item.filter, item.filter_length, "*")) {
+            snprintf(name, ELECTION_NAME_SIZE, "%.*s", (int)item.filter_length, item.filter);
+            if (election_settings_find(known, name) == NULL) {
+                return true;
+            }
+        }
+    } while (*text++ == ',');
+    return false;
+}
+
+/* ---- Matching ---- */
+
+/* `*` excludes service and leader events, so that handlers and monitors written for version 0.1 get no unknown
+ * types. For the same reason, `service` excludes service-starting. */
+static bool has_kind(const struct item *item, const struct agent_event *event) {
+    if (strcmp(event->kind, "service-starting") == 0) {
+        return is_text(item->kind, item->kind_length, event->kind);
+    }
+    const char *all = event->is_about_leader ? "leader" : "*";
+    if (event->instance.service != NULL) {
+        all = "service";
+    }
+    return is_text(item->kind, item->kind_length, event->kind) ||
+           is_text(item->kind, item->kind_length, event->serf_kind) || is_text(item->kind, item->kind_length, all);
+}
+
+/* The filter of a service event is NAME, NAME:PORT or NAME:ADDRESS:PORT. */
+static bool selects_instance(const struct item *item, const struct selkie_node_instance *instance) {
+    char *text = memory_copy_part(item->filter, item->filter_length);
+    struct instance_id selector, id = instance_id_of(instance);
+    struct error ignored;
+    id.address = instance->address;
+    bool selects = instance_id_read(&selector, text, &ignored) && instance_id_selects(&selector, &id);
+    free(text);
+    return selects;
+}
+
+static bool is_named(const struct item *item, const struct agent_event *event) {
+    return event->instance.service != NULL ? selects_instance(item, &event->instance)
+                                           : is_text(item->filter, item->filter_length, event->name);
+}
+
+/* Without a filter, `leader` means only the unnamed election. */
+static bool has_election(const struct item *item, const struct agent_event *event) {
+    return is_text(item->filter, item->filter_length, "*") ||
+           (strlen(event->election) == item->filter_length &&
+            (item->filter == NULL || strncasecmp(event->election, item->filter, item->filter_length) == 0));
+}
+
+static bool has_tag(const struct selkie_node_member *member, const struct item *item) {
+    const char *tag = member->tags;
+    while (*tag != '\0' && !is_text(item->filter, item->filter_length, tag)) {
+        tag += strlen(tag) + 1;
+    }
+    return *tag != '\0';
+}
+
+/* A tag is the last filter. It does not apply to leader events, because those handlers must see every change of
+ * leader. */
+const char *handler_match(const char *text, const struct agent_event *event) {
+    struct item item;
+    bool matches = false;
+    for (;; text++) {
+        text = read_item(text, &item);
+        bool needs_name = has_name(&item) && item.filter != NULL;
+        matches =
+            matches || (has_kind(&item, event) &&
+                        (event->is_about_leader ? has_election(&item, event) : !needs_name || is_named(&item, event)));
+        if (*text != ',') {
+            break;
+        }
+    }
+    bool has_tag_filter = item.filter != NULL && !has_name(&item) && event->name == NULL && !event->is_about_leader;
+    return matches && (!has_tag_filter || has_tag(&event->member, &item)) ? text + 1 : NULL;
+}

@@ -1,0 +1,40 @@
+/* One handler, as --on describes it: `member-failed,member-left:role=web=./program`. */
+#ifndef SELKIE_AGENT_SETTINGS_HANDLER_H
+#define SELKIE_AGENT_SETTINGS_HANDLER_H
+
+#include "agent/base/kv_entry.h"
+#include "agent/events/event.h"
+#include "cli/error.h"
+
+enum { HANDLERS_SIZE = 16384 };
+
+/* The values of --on, as a text list (base/text_list.h). */
+struct handler_list {
+    char texts[HANDLERS_SIZE];
+};
+
+/* Normalizes `event:deploy = ./program` to `event:deploy=./program`. The program is unchanged. The caller frees the
+ * text. */
+char *handler_tidy(const char *text);
+
+/* Returns the program of a handler, with its arguments, or NULL if no = follows its events. */
+const char *handler_program(const char *text);
+
+/* Returns true for a handler of the store, `kv:ban/=./program`, and writes its prefix. It matches no event. */
+bool handler_kv_prefix(const char *text, char prefix[KV_KEY_SIZE]);
+
+/* Validates and appends a handler. */
+bool handler_list_add(struct handler_list *list, const char *text, struct error *error);
+
+/* Validates what depends on other settings: a shell takes any number of arguments. */
+bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error);
+
+/* Finds the first election that the handler names and that is not in `known`. Returns false if there is none. */
+struct election_settings;
+bool handler_find_other_election(const char *text, const struct election_settings *known,
+                                 char name[ELECTION_NAME_SIZE]);
+
+/* Returns the program of a handler, with its arguments, if the handler matches this event. Otherwise NULL. */
+const char *handler_match(const char *text, const struct agent_event *event);
+
+#endif

@@ -1,0 +1,123 @@
+/* The life cycle of the agent, and its signals. */
+#include "agent/agent_state.h"
+#include "agent/banner.h"
+#include "agent/base/line_queue.h"
+#include "agent/base/reserve.h"
+#include "agent/base/systemd.h"
+#include "agent/leave.h"
+#include "agent/reload.h"
+#include "agent/serve.h"
+#include "agent/start.h"
+#include "cli/help.h"
+#include "cli/memory.h"
+#include "commands/commands.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* ---- Signals ---- */
+
+/* A second signal stops the agent immediately, and the other members will see a failure. */
+static void on_end(uv_signal_t *handle, int number) {
+    struct agent *agent = handle->data;
+    if (agent->is_leaving) {
+        (void)unlink(agent->options.socket);
+        serve_close_client_sockets(agent);
+        _exit(128 + number);
+    }
+    agent_leave(agent);
+}
+
+static void on_reload(uv_signal_t *handle, int number) {
+    struct agent *agent = handle->data;
+    (void)number;
+    if (!agent->is_leaving) {
+        reload_all(agent);
+    }
+}
+
+static void watch_signals(struct agent *agent) {
+    static const struct {
+        int number;
+        uv_signal_cb callback;
+    } signals[SIGNAL_COUNT] = {{SIGTERM, on_end}, {SIGINT, on_end}, {SIGHUP, on_reload}};
+    for (size_t i = 0; i < SIGNAL_COUNT; i++) {
+        (void)uv_signal_init(&agent->loop, &agent->signals[i]);
+        agent->signals[i].data = agent;
+        (void)uv_signal_start(&agent->signals[i], signals[i].callback, signals[i].number);
+    }
+}
+
+/* ---- Fatal errors. A stalled log must not keep a broken agent from exiting. ---- */
+
+static void print_last_line(const char *line) {
+    log_print("%s", line);
+}
+
+void selkie_panic(const char *what) {
+    log_print("selkie: panic: %s\n", what);
+    line_queue_flush_all();
+    abort();
+}
+
+/* ---- The command ---- */
+
+static int run(struct agent *agent, struct origins *origins, struct error *error) {
+    int failed = uv_loop_init(&agent->loop);
+    if (failed != 0 || (failed = selkie_uv_init(&agent->loop, &agent->member)) != 0) {
+        error_set(error, "cannot start: %s", uv_strerror(failed));
+        return EXIT_FAILURE;
+    }
+    agent->member.data = agent;
+    origins_log_notices(origins, &agent->options.log);
+    if (!start_agent(agent, &agent_host, error)) {
+        origins_locate(origins, error);
+        return EXIT_FAILURE;
+    }
+    origins_free(origins);
+    watch_signals(agent);
+    banner_print(agent);
+    handlers_use_settings(agent);
+    services_use_settings(agent);
+    agent->watchdog = watchdog_start(&agent->loop);
+    systemd_notify("READY=1");
+    (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
+    (void)uv_loop_close(&agent->loop);
+    json_decref(agent->kv.owner_names);
+    (void)unlink(agent->options.socket);
+    systemd_remove_stale_link();
+    return EXIT_SUCCESS;
+}
+
+static struct agent the_agent; /* too large for the stack */
+
+static int agent_main(const struct command *command, int argc, char **argv) {
+    struct error error = {""};
+    struct origins origins = {.count = 0};
+    int code = EXIT_USAGE;
+    memory_set_printer(print_last_line);
+    reserve_init();
+    the_agent.argc = argc;
+    the_agent.argv = argv;
+    if (agent_options_read(&the_agent.options, argc, argv, &origins, &error)) {
+        if (the_agent.options.help) {
+            help_print_command(stdout, command, &agent_settings);
+        }
+        code = the_agent.options.help ? EXIT_SUCCESS : run(&the_agent, &origins, &error);
+    }
+    origins_free(&origins);
+    if (error.text[0] != '\0') {
+        log_print("%sselkie agent: %s\n", log_priority(SELKIE_LOG_ERROR), error.text);
+    }
+    return code;
+}
+
+const struct command agent_command = {
+    .name = "agent",
+    .summary = "run a member of a cluster",
+    .main = agent_main,
+    .description =
+        "Runs a member of a cluster until SIGTERM, Ctrl-C or `selkie leave` stops it. Each flag can also be set\n"
+        "as an environment variable, such as SELKIE_LOG_LEVEL=error.\n",
+    .options = &the_agent.options};

@@ -1,0 +1,176 @@
+#include "commands/authority/authority.h"
+
+#include "agent/settings/key_file.h"
+#include "cli/output_file.h"
+#include "cli/plain_text.h"
+#include "cli/text_file.h"
+#include "commands/authority/ledger.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <uv.h>
+
+#define HEX_DIGITS "0123456789abcdefABCDEF"
+#define HEADING                                                                                                        \
+    "# The authority of a selkie cluster. Whoever has this file controls the cluster: keep it off the members.\n"
+
+enum { DIGITS = 2 * SELKIE_AUTHORITY_SIZE, KEY_DIGITS = 2 * SELKIE_KEY_SIZE };
+
+/* ---- Paths ---- */
+
+static bool contains_key(const char *text) {
+    while (*text != '\0' && strspn(text, HEX_DIGITS) < KEY_DIGITS) {
+        text++;
+    }
+    return *text != '\0';
+}
+
+bool secret_file_check_path(const char *path, struct error *error) {
+    return !contains_key(path) || access(path, F_OK) == 0 ||
+           error_set(error, "there is no such file. The path of a file is expected, not its contents");
+}
+
+char *secret_file_read(const char *path, struct error *error) {
+    return secret_file_check_path(path, error) ? text_file_read(path, error) : NULL;
+}
+
+const char *authority_path(const char *given, struct error *error) {
+    const char *path = given[0] != '\0' ? given : getenv("SELKIE_AUTHORITY");
+    if (path == NULL || path[0] == '\0') {
+        error_set(error, "the authority's file is expected: set SELKIE_AUTHORITY, or see `selkie help authority`");
+        return NULL;
+    }
+    return secret_file_check_path(path, error) ? path : NULL;
+}
+
+/* ---- Reading ---- */
+
+static bool derive_public_parts(struct authority_file *authority, struct error *error) {
+    struct selkie_credential_info info;
+    const char *failure = selkie_authority_public(authority->line, authority->secret);
+    if (failure != NULL || (failure = selkie_credential_read(&info, authority->line, NULL)) != NULL) {
+        return error_set(error, "%s", failure);
+    }
+    memcpy(authority->fingerprint, info.trusted[0], sizeof authority->fingerprint);
+    return true;
+}
+
+static bool read_secret(unsigned char *secret, const char *line) {
+    if (strncmp(line, AUTHORITY_KEYWORD, strlen(AUTHORITY_KEYWORD)) != 0) {
+        return false;
+    }
+    const char *digits = line + strlen(AUTHORITY_KEYWORD);
+    digits += plain_blanks(digits);
+    if (strlen(digits) != DIGITS || strspn(digits, HEX_DIGITS) != DIGITS) {
+        return false;
+    }
+    for (size_t i = 0; i < SELKIE_AUTHORITY_SIZE; i++) {
+        const char pair[] = {digits[2 * i], digits[2 * i + 1], '\0'};
+        secret[i] = (unsigned char)strtoul(pair, NULL, 16);
+    }
+    return true;
+}
+
+bool authority_parse(struct authority_file *authority, const char *text, struct error *error) {
+    struct selkie_credential_info info;
+    bool has_secret = false;
+    if (selkie_credential_read(&info, text, NULL) == NULL) {
+        return error_set(error, "%s: this is a member's credential: the file from `selkie authority new` is expected",
+                         authority->path);
+    }
+    for (unsigned number = 1; *text != '\0'; number++) {
+        const size_t length = strcspn(text, "\n");
+        char *line = plain_trimmed(text, length);
+        const bool is_comment = line[0] == '\0' || line[0] == '#';
+        const bool is_secret = !is_comment && !has_secret && read_secret(authority->secret, line);
+        free(line);
+        if (!is_comment && !is_secret) {
+            return error_set(error,
+                             "%s:%u: a single line with " AUTHORITY_KEYWORD " and %d hexadecimal digits is expected, "
+                             "as `selkie authority new` writes it",
+                             authority->path, number, DIGITS);
+        }
+        has_secret |= is_secret;
+        text += length + (text[length] == '\n');
+    }
+    if (!has_secret) {
+        return error_set(error, "%s: the file has no authority: `selkie authority new` creates one", authority->path);
+    }
+    return derive_public_parts(authority, error);
+}
+
+bool authority_open(struct authority_file *authority, const char *given, struct error *error) {
+    authority->path = authority_path(given, error);
+    char *text = authority->path != NULL ? text_file_read(authority->path, error) : NULL;
+    const bool good = text != NULL && authority_parse(authority, text, error);
+    free(text);
+    if (good && key_file_is_public(authority->path)) {
+        fprintf(stderr, "selkie: warning: other users can read %s: run `chmod 600` on it\n", authority->path);
+    }
+    return good;
+}
+
+/* ---- Creating ---- */
+
+static bool write_secret(int file, const unsigned char *secret) {
+    char digits[DIGITS + 1], text[sizeof HEADING + sizeof AUTHORITY_KEYWORD + sizeof digits];
+    key_format(digits, secret);
+    key_format(digits + KEY_DIGITS, secret + SELKIE_KEY_SIZE);
+    snprintf(text, sizeof text, HEADING AUTHORITY_KEYWORD " %s\n", digits);
+    return write_fully(file, text, strlen(text)) && fsync(file) == 0;
+}
+
+bool authority_create(struct authority_file *authority, const char *path, struct error *error) {
+    authority->path = path;
+    if (uv_random(NULL, NULL, authority->secret, sizeof authority->secret, 0, NULL) != 0) {
+        return error_set(error, "cannot get random numbers from the operating system");
+    }
+    const int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (file < 0) {
+        return error_set(error, "%s: %s", path,
+                         errno == EEXIST ? "the file exists, and an authority is never overwritten" : strerror(errno));
+    }
+    bool good = write_secret(file, authority->secret) || error_set(error, "%s: %s", path, strerror(errno));
+    close(file);
+    good = good && derive_public_parts(authority, error) && ledger_create(path, error);
+    if (!good) {
+        (void)unlink(path);
+    }
+    return good;
+}
+
+/* ---- Names ---- */
+
+/* The library checks a name only when it signs. */
+static bool is_certified_name(const char *name) {
+    static const unsigned char nobody[SELKIE_AUTHORITY_SIZE];
+    char text[SELKIE_CREDENTIAL_SIZE];
+    return selkie_revocation_issue(text, nobody, name, 0) == NULL;
+}
+
+bool authority_choose_name(char certified[AUTHORITY_NAME_SIZE], const char *name, const char *group,
+                           struct error *error) {
+    const bool is_group = group[0] != '\0';
+    if (is_group == (name[0] != '\0')) {
+        return error_set(error, "either NAME or --group GROUP is expected");
+    }
+    const int length = snprintf(certified, AUTHORITY_NAME_SIZE, "%s%s", is_group ? "*." : "", is_group ? group : name);
+    if (length >= AUTHORITY_NAME_SIZE) {
+        return error_set(error, "the name is too long: at most %d bytes are expected", AUTHORITY_NAME_SIZE - 1);
+    }
+    if (is_certified_name(certified)) {
+        return true;
+    }
+    if (is_group) {
+        return error_set(error, "--group %s: lower-case letters, digits and hyphens are expected", group);
+    }
+    const char *dot = strchr(name, '.');
+    if (dot != NULL && dot[1] != '\0' && strchr(dot + 1, '.') == NULL) {
+        return error_set(error, "\"%s\" has exactly one dot, so it belongs to a group: use --group %s", name, dot + 1);
+    }
+    return error_set(error, "\"%s\" is not a lower-case host name, such as db-1 or db-1.example.com", name);
+}

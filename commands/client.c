@@ -1,0 +1,535 @@
+#include "commands/client.h"
+
+#include "agent/http/parser.h"
+#include "cli/help.h"
+#include "cli/memory.h"
+#include "selkie/basics.h"
+#include "selkie/schedule.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+#include <uv.h>
+
+enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60, PROBE_SECONDS = 2 };
+
+#define OLDER_AGENT "the agent is older than this command"
+#define RESTART_ADVICE "restart the agent after an upgrade (`selkie info` shows its version)"
+
+#define FIELD(field, kind) SETTING_FIELD(struct client_options, field, kind, 0, 1)
+
+static const struct setting common_settings[] = {{"json", NULL, "print JSON", FIELD(json, SETTING_SWITCH)},
+                                                 {"socket", "PATH",
+                                                  "the socket of the agent (this user's socket, or else the system's)",
+                                                  FIELD(socket, SETTING_TEXT)},
+                                                 {"help", NULL, "print this help", FIELD(help, SETTING_SWITCH)},
+                                                 SETTING_END};
+
+/* A command that runs a program has no --json. A command that needs no agent has only --help. */
+static const struct setting *settings_of(const struct command *command) {
+    if (command->options == NULL) {
+        return &common_settings[2];
+    }
+    return &common_settings[command->runs_program ? 1 : 0];
+}
+
+/* ---- The command ---- */
+
+static const char *command_name = "";
+
+static bool use_environment(struct client_options *options, struct error *error) {
+    const char *socket = getenv("SELKIE_SOCKET");
+    return socket == NULL ||
+           snprintf(options->socket, sizeof options->socket, "%s", socket) < (int)sizeof options->socket ||
+           error_set(error, "SELKIE_SOCKET: the path is too long");
+}
+
+static bool parse(const struct command *command, const struct setting_groups *settings, int argc, char **argv,
+                  struct arguments *arguments, struct error *error) {
+    return command->runs_program ? arguments_parse_before_program(arguments, settings, argc, argv, error)
+                                 : arguments_parse(arguments, settings, argc, argv, error);
+}
+
+static bool check_words(const struct command *command, const struct arguments *arguments, struct error *error) {
+    if (arguments->word_count > command->most_words) {
+        return error_set(error, "unexpected \"%s\": see `selkie help %s`", arguments->words[command->most_words].text,
+                         command->name);
+    }
+    return arguments->word_count >= command->least_words || error_set(error, "%s is expected", command->words);
+}
+
+/* jansson's parser reports a failed allocation as invalid JSON. */
+static void *allocate_or_exit(size_t size) {
+    return memory_resize(NULL, size, 1);
+}
+
+int client_main(const struct command *command, int argc, char **argv) {
+    struct client_options none = {0}, *options = command->options != NULL ? command->options : &none;
+    const struct setting_group groups[] = {command->flags, {.title = "Flags", .settings = settings_of(command)}};
+    bool has_own = command->flags.settings != NULL;
+    const struct setting_groups settings = {command->name, has_own ? groups : groups + 1, has_own ? 2 : 1};
+    struct arguments arguments;
+    struct error error = {""};
+    int code = EXIT_USAGE;
+    command_name = command->name;
+    json_set_alloc_funcs(allocate_or_exit, free);
+    if (command->options != NULL) {
+        signal(SIGPIPE, SIG_DFL); /* `selkie members | head -1` exits silently, as other tools do */
+    }
+    if (parse(command, &settings, argc, argv, &arguments, &error) && use_environment(options, &error) &&
+        arguments_read_flags(&arguments, options, &error)) {
+        if (options->help) {
+            help_print_command(stdout, command, &settings);
+            code = EXIT_SUCCESS;
+        } else if (check_words(command, &arguments, &error)) {
+            arguments_warn_of_overrides(&arguments, command->name);
+            code = command->run(command->options, &arguments, &error);
+        }
+    } else if (arguments.has_unknown_flag && command->explain_unknown_flag != NULL) {
+        command->explain_unknown_flag(&arguments, &error);
+    }
+    arguments_free(&arguments);
+    if (error.text[0] != '\0') {
+        fprintf(stderr, "selkie %s: %s\n", command->name, error.text);
+    }
+    return code;
+}
+
+bool client_pause_before(uint64_t deadline_us, unsigned pause_ms) {
+    if (selkie_clock_us() >= deadline_us) {
+        return false;
+    }
+    uv_sleep(pause_ms);
+    return true;
+}
+
+void client_print_line(const json_t *object) {
+    char *line = json_line(json_incref((json_t *)object));
+    printf("%s\n", line);
+    free(line);
+}
+
+/* ---- The connection ---- */
+
+static bool has_seen_revocation;
+
+bool client_has_seen_revocation(void) {
+    return has_seen_revocation;
+}
+
+/* Call it for a response with the header Warning, which only a revoked agent sends. Status 403 has its own reason. */
+static void warn_of_revocation(unsigned status) {
+    if (!has_seen_revocation && status != 403) {
+        has_seen_revocation = true;
+        fprintf(stderr, "selkie %s: warning: the agent is revoked, so its data may be out of date\n", command_name);
+    }
+}
+
+/* An agent that exits must not kill the command with SIGPIPE. */
+static bool send_fully(int file, const char *bytes, size_t size) {
+    while (size > 0) {
+        ssize_t sent = send(file, bytes, size, MSG_NOSIGNAL);
+        if (sent < 0 && errno != EINTR) {
+            return false;
+        }
+        bytes += sent > 0 ? sent : 0;
+        size -= sent > 0 ? (size_t)sent : 0;
+    }
+    return true;
+}
+
+static bool send_request(int file, const char *method, const char *target, const json_t *body) {
+    char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : memory_copy("");
+    size_t size = text != NULL ? strlen(text) : 0, head_size = strlen(target) + 200;
+    char *head = memory_zeroed(head_size, 1);
+    int length = snprintf(head, head_size, "%s %s HTTP/1.1\r\nHost: selkie\r\nContent-Length: %zu\r\n\r\n", method,
+                          target, size);
+    bool good = send_fully(file, head, (size_t)length) && send_fully(file, text, size);
+    free(head);
+    free(text);
+    return good;
+}
+
+/* `why` is an errno, or 0 if the connection was closed. */
+static bool set_no_response_error(int why, struct error *error) {
+    const char *reason = why == EAGAIN || why == EWOULDBLOCK ? "is it stopped?" : strerror(why);
+    return error_set(error, "the agent does not respond: %s", why == 0 ? "it has exited" : reason);
+}
+
+static bool read_response(int file, struct http_message *message, struct error *error) {
+    char bytes[16384];
+    enum http_progress progress = HTTP_INCOMPLETE;
+    while (progress == HTTP_INCOMPLETE) {
+        ssize_t size = read(file, bytes, sizeof bytes);
+        if (size < 0 && errno == EINTR) {
+            continue;
+        }
+        if (size <= 0) {
+            return set_no_response_error(size == 0 ? 0 : errno, error);
+        }
+        progress = http_message_read(message, bytes, (size_t)size);
+    }
+    if (progress == HTTP_COMPLETE && *http_message_field(message, HTTP_WARNING) != '\0') {
+        warn_of_revocation(http_message_status(message));
+    }
+    return progress == HTTP_COMPLETE || error_set(error, "the response is not valid: is this the socket of an agent?");
+}
+
+/* Sets the timeout for each response; 0: none. */
+static void limit_wait(int file, unsigned seconds) {
+    struct timeval wait = {.tv_sec = seconds};
+    (void)setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
+}
+
+/* Returns a file that is connected to the agent, or -1 after an error. */
+static int connect_to_agent(const struct client_options *options, int *code, struct error *error) {
+    bool no_agent;
+    int file = control_socket_connect(options->socket, &no_agent, error);
+    *code = no_agent ? EXIT_NO_AGENT : EXIT_FAILURE;
+    if (file >= 0) {
+        (void)fcntl(file, F_SETFD, FD_CLOEXEC);
+        limit_wait(file, options->wait_s != 0 ? options->wait_s : WAIT_SECONDS);
+    }
+    return file;
+}
+
+/* Send a request and read the response. NULL after an error. */
+static struct http_message *exchange(const struct client_options *options, const char *method, const char *target,
+                                     json_t *body, int *code, struct error *error) {
+    int file = connect_to_agent(options, code, error);
+    if (file < 0) {
+        return NULL;
+    }
+    struct http_message *message = http_message_new(HTTP_IS_RESPONSE, RESPONSE_MAX);
+    if (message == NULL) {
+        memory_exhausted();
+    }
+    if (options->takes_long) {
+        limit_wait(file, LONG_WAIT_SECONDS);
+    }
+    bool good = send_request(file, method, target, body) || set_no_response_error(errno, error);
+    if (!good || !read_response(file, message, error)) {
+        http_message_free(message);
+        message = NULL;
+    }
+    close(file);
+    return message;
+}
+
+/* Sends a quick request first, so that nobody waits a minute for an agent that is stopped. */
+static bool is_responsive(const struct client_options *options, int *code, struct error *error) {
+    struct client_options quick = *options;
+    quick.takes_long = false;
+    struct http_message *message = exchange(&quick, "GET", "/v1/agent", NULL, code, error);
+    http_message_free(message);
+    return message != NULL;
+}
+
+/* ---- Refusals ---- */
+
+/* Status 404 can also mean that a key or a member is missing. But a path that exists has status 405 for OPTIONS. */
+static bool lacks_path(const struct client_options *options, const char *target) {
+    struct error ignored;
+    int code;
+    struct http_message *message = exchange(options, "OPTIONS", target, NULL, &code, &ignored);
+    const bool is_missing = message != NULL && http_message_status(message) == 404;
+    http_message_free(message);
+    return is_missing;
+}
+
+static json_t *load_body(const struct http_message *message, json_error_t *invalid) {
+    size_t size;
+    const char *text = http_message_body(message, &size);
+    return json_loadb(text, size, 0, invalid);
+}
+
+static bool is_agent_older(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    unsigned major, minor;
+    struct http_message *message = exchange(options, "GET", "/v1/agent", NULL, &code, &ignored);
+    json_t *agent = message != NULL ? load_body(message, NULL) : NULL;
+    const char *version = json_string_value(json_object_get(agent, "version"));
+    const bool is_older = version != NULL && sscanf(version, "%u.%u", &major, &minor) == 2 &&
+                          1000 * major + minor < 1000 * SELKIE_VERSION_MAJOR + SELKIE_VERSION_MINOR;
+    json_decref(agent);
+    http_message_free(message);
+    return is_older;
+}
+
+/* An older agent refuses a new path with status 404, and a new field or parameter with status 400. */
+static void explain_older_agent(const struct client_options *options, const char *target, unsigned status,
+                                struct error *error) {
+    const struct error refusal = *error;
+    if (status == 404 && lacks_path(options, target)) {
+        error_set(error, OLDER_AGENT ", and does not support it: " RESTART_ADVICE);
+    } else if (status == 400 && is_agent_older(options)) {
+        error_set(error, "%s; " OLDER_AGENT ", and may not support it: " RESTART_ADVICE, refusal.text);
+    }
+}
+
+static void note_if_forbidden(const struct client_options *options, unsigned status) {
+    if (status == 403 && options->was_forbidden != NULL) {
+        *options->was_forbidden = true;
+    }
+}
+
+static bool set_refusal_error(const json_t *answer, struct error *error) {
+    const char *refusal = json_string_value(json_object_get(answer, "error"));
+    return error_set(error, "%s", refusal != NULL ? refusal : "the agent refused the request");
+}
+
+/* ---- Requests ---- */
+
+/* Frees the message. */
+static json_t *parse_response(struct http_message *message, struct error *error) {
+    json_error_t invalid;
+    json_t *object = load_body(message, &invalid);
+    if (object == NULL) {
+        error_set(error, "the response is not valid: %s", invalid.text);
+    } else if (http_message_status(message) >= 300) {
+        set_refusal_error(object, error);
+        json_decref(object);
+        object = NULL;
+    }
+    http_message_free(message);
+    return object;
+}
+
+json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error) {
+    bool is_there = !options->takes_long || is_responsive(options, code, error);
+    struct http_message *message = is_there ? exchange(options, method, target, body, code, error) : NULL;
+    json_decref(body);
+    if (message == NULL) {
+        return NULL;
+    }
+    const unsigned status = http_message_status(message);
+    json_t *answer = parse_response(message, error);
+    note_if_forbidden(options, status);
+    explain_older_agent(options, target, status, error);
+    return answer;
+}
+
+int client_post(const struct client_options *options, const char *target, json_t *body, struct error *error) {
+    int code;
+    json_t *answer = client_request(options, "POST", target, body, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    json_decref(answer);
+    return EXIT_SUCCESS;
+}
+
+int client_show(const struct client_options *options, const char *method, const char *target,
+                void (*print)(const json_t *response), struct error *error) {
+    int code;
+    json_t *answer = client_request(options, method, target, NULL, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (options->json) {
+        json_print(stdout, answer);
+    } else {
+        print(answer);
+        json_decref(answer);
+    }
+    return EXIT_SUCCESS;
+}
+
+json_t *client_try_agent_info(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    return client_request(options, "GET", "/v1/agent", NULL, &code, &ignored);
+}
+
+int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,
+                        int *code, struct error *error) {
+    int file = connect_to_agent(options, code, error);
+    if (file >= 0 && !send_request(file, method, target, body)) {
+        set_no_response_error(errno, error);
+        close(file);
+        file = -1;
+    }
+    json_decref(body);
+    return file;
+}
+
+json_t *client_request_receive(int file, struct error *error) {
+    struct http_message *message = http_message_new(HTTP_IS_RESPONSE, RESPONSE_MAX);
+    if (message == NULL) {
+        memory_exhausted();
+    }
+    bool good = read_response(file, message, error);
+    close(file);
+    if (!good) {
+        http_message_free(message);
+        return NULL;
+    }
+    return parse_response(message, error);
+}
+
+/* ---- Streaming responses ---- */
+
+/* Reads up to and including `last`, or to the end of the response if `last` is EOF. It reads no further, so nothing is
+ * left in a buffer. Returns NULL if the text is incomplete; errno is then 0 if the connection was closed. */
+static char *read_until(int file, int last) {
+    char *text = NULL;
+    size_t length = 0, capacity = 0;
+    for (;;) {
+        unsigned char byte = 0;
+        ssize_t size = read(file, &byte, 1);
+        if (size < 0 && errno == EINTR) {
+            continue;
+        }
+        if (size < 0 || (size == 0 && last != EOF)) {
+            int why = size == 0 ? 0 : errno;
+            free(text);
+            errno = why;
+            return NULL;
+        }
+        text = memory_for_one_more(text, length + 1, &capacity, 1);
+        text[length++] = (char)byte;
+        text[length] = '\0';
+        if (size == 0 || byte == last) {
+            return text;
+        }
+    }
+}
+
+static json_t *read_json_until(int file, int last) {
+    json_error_t invalid;
+    char *text = read_until(file, last);
+    json_t *object = text != NULL ? json_loads(text, 0, &invalid) : NULL;
+    free(text);
+    return object;
+}
+
+/* Returns the status; 0: there is no answer. */
+static unsigned read_head(int file) {
+    unsigned status = 0;
+    char *line;
+    while ((line = read_until(file, '\n')) != NULL) {
+        bool is_last = strcmp(line, "\r\n") == 0 || (status == 0 && sscanf(line, "HTTP/1.1 %u", &status) != 1);
+        if (strncmp(line, "Warning:", strlen("Warning:")) == 0) {
+            warn_of_revocation(status);
+        }
+        free(line);
+        if (is_last) {
+            errno = 0;
+            return status;
+        }
+    }
+    return 0;
+}
+
+/* Returns the status, as read_head does. Any status but 200 sets the error. */
+static unsigned begin_stream(int file, const char *method, const char *target, const json_t *body,
+                             struct error *error) {
+    unsigned status = send_request(file, method, target, body) ? read_head(file) : 0;
+    if (status == 0) {
+        set_no_response_error(errno, error);
+    } else if (status != 200) {
+        json_t *answer = read_json_until(file, EOF);
+        set_refusal_error(answer, error);
+        json_decref(answer);
+    }
+    return status;
+}
+
+int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error) {
+    int file = connect_to_agent(options, code, error);
+    unsigned status = file >= 0 ? begin_stream(file, method, target, body, error) : 0;
+    json_decref(body);
+    if (file < 0 || status == 200) {
+        return file;
+    }
+    if (options->will_retry && (status == 0 || status == 503)) {
+        *code = EXIT_NO_AGENT;
+    }
+    close(file);
+    note_if_forbidden(options, status);
+    explain_older_agent(options, target, status, error);
+    return -1;
+}
+
+json_t *client_stream_read(int file) {
+    return read_json_until(file, '\n');
+}
+
+/* The stream of a revoked agent just goes idle, and only a new response has the header Warning. Returns at the start
+ * of the next line, at the end of the stream, or after the warning. */
+static void probe_while_idle(const struct client_options *options, FILE *stream) {
+    struct client_options quick = {.wait_s = 1};
+    struct error ignored;
+    int code, first = EOF;
+    memcpy(quick.socket, options->socket, sizeof quick.socket);
+    limit_wait(fileno(stream), PROBE_SECONDS);
+    while (!has_seen_revocation && (first = getc(stream)) == EOF && ferror(stream) &&
+           (errno == EAGAIN || errno == EINTR)) {
+        clearerr(stream);
+        http_message_free(exchange(&quick, "GET", options->probe, NULL, &code, &ignored));
+    }
+    (void)ungetc(first, stream); /* does nothing for EOF */
+    limit_wait(fileno(stream), 0);
+}
+
+static bool read_line(const struct client_options *options, FILE *stream, char **text, size_t *capacity) {
+    if (options->probe != NULL) {
+        probe_while_idle(options, stream);
+    }
+    return getline(text, capacity, stream) > 0;
+}
+
+/* Unlike client_stream_read, this reads through a buffer, since a monitor must keep up with bursts. */
+bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
+                          client_on_line *on_line, void *context, int *code, struct error *error) {
+    char *text = NULL;
+    size_t capacity = 0;
+    int file = client_stream_open(options, method, target, body, code, error);
+    if (file < 0) {
+        return false;
+    }
+    limit_wait(file, 0);
+    FILE *response = fdopen(file, "r");
+    if (response == NULL) {
+        memory_exhausted();
+    }
+    for (bool goes_on = true; goes_on && read_line(options, response, &text, &capacity);) {
+        json_error_t invalid;
+        json_t *line = json_loads(text, 0, &invalid);
+        goes_on = line != NULL && on_line(context, line);
+        json_decref(line);
+    }
+    free(text);
+    (void)fclose(response);
+    return true;
+}
+
+char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error) {
+    json_error_t invalid;
+    size_t size;
+    struct http_message *message = exchange(options, "GET", target, NULL, code, error);
+    if (message == NULL) {
+        return NULL;
+    }
+    const char *body = http_message_body(message, &size);
+    char *text = NULL;
+    if (http_message_status(message) < 300) {
+        text = memory_copy(body);
+    } else {
+        json_t *answer = json_loadb(body, size, 0, &invalid);
+        set_refusal_error(answer, error);
+        json_decref(answer);
+        explain_older_agent(options, target, http_message_status(message), error);
+    }
+    http_message_free(message);
+    return text;
+}

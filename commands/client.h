@@ -1,0 +1,74 @@
+/* Shared code of the client commands: flags, requests to the agent, help and errors. */
+#ifndef SELKIE_COMMANDS_CLIENT_H
+#define SELKIE_COMMANDS_CLIENT_H
+
+#include "agent/http/control_socket.h"
+#include "cli/command.h"
+#include "cli/json.h"
+
+/* The first member of the options of each command. */
+struct client_options {
+    char socket[SOCKET_PATH_SIZE]; /* "": find the local agent */
+    bool json;
+    bool help;
+    bool takes_long;     /* the response may take up to a minute */
+    unsigned wait_s;     /* the timeout for any other response; 0: the default */
+    bool will_retry;     /* for streams: an agent that is busy, leaving or silent also gives EXIT_NO_AGENT */
+    bool *was_forbidden; /* unless NULL, status 403 sets it: this is a client socket, and a retry cannot succeed */
+    const char *probe; /* unless NULL, client_request_lines GETs this target while it is idle, to warn of revocation */
+};
+
+/* The `main` of all client commands. Parses the command line into the command's options, and calls its `run`, which
+ * returns the exit status. If `run` sets an error, it is printed. */
+int client_main(const struct command *command, int argc, char **argv);
+
+/* Sends a request to the agent. `body` may be NULL, and is freed. Returns the response, which the caller frees. On
+ * error, it returns NULL and sets *code to the exit status. */
+json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error);
+
+/* The same for a caller that needs no response. Returns the exit status. */
+int client_post(const struct client_options *options, const char *target, json_t *body, struct error *error);
+
+/* Sends a request without a body, and prints the response with `print`, or as it is for --json. Returns the exit
+ * status. */
+int client_show(const struct client_options *options, const char *method, const char *target,
+                void (*print)(const json_t *response), struct error *error);
+
+/* Returns the response to GET /v1/agent, or NULL. It is for hints, so it reports no error. */
+json_t *client_try_agent_info(const struct client_options *options);
+
+/* Returns true if this command has warned that its agent is revoked. */
+bool client_has_seen_revocation(void);
+
+/* client_request in two steps, for a caller that must not block. The first returns a file, or -1 after an error. Call the
+ * second when that file is readable: it closes the file. */
+int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,
+                        int *code, struct error *error);
+json_t *client_request_receive(int file, struct error *error);
+
+/* Sends a request whose response consists of JSON lines. Each line is passed to `on_line` as it arrives, and then
+ * freed; returning false stops reading. On error, it returns false and sets *code to the exit status. */
+typedef bool client_on_line(void *context, const json_t *line);
+bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
+                          client_on_line *on_line, void *context, int *code, struct error *error);
+
+/* The same for a caller that polls. Returns a file from which the lines can be read; the caller closes it, and programs
+ * do not inherit it. On error, it returns -1 and sets *code to the exit status. */
+int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error);
+
+/* Reads exactly one line, so poll() shows whether there is another. NULL means that the stream has ended. */
+json_t *client_stream_read(int file);
+
+/* GETs a response that is not JSON. The caller frees the text. */
+char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error);
+
+/* Sleeps between two polls, and returns true. Returns false at once if `deadline_us`, a time of selkie_clock_us, has
+ * passed. */
+bool client_pause_before(uint64_t deadline_us, unsigned pause_ms);
+
+/* Prints the object as one line of JSON. */
+void client_print_line(const json_t *object);
+
+#endif

@@ -1,0 +1,93 @@
+#include "commands/credential_view.h"
+
+#include "agent/isolation.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+
+enum { QUICK_WAIT_S = 2 };
+
+json_t *credential_view_get(const struct client_options *options, int *code, struct error *error) {
+    json_t *view = client_request(options, "GET", "/v1/credentials", NULL, code, error);
+    json_t *more = view != NULL ? client_request(options, "GET", "/v1/revocations", NULL, code, error) : NULL;
+    if (more == NULL) {
+        json_decref(view);
+        return NULL;
+    }
+    (void)json_object_update(view, more);
+    json_decref(more);
+    return view;
+}
+
+json_t *credential_view_try(const struct client_options *options) {
+    struct client_options quick = *options;
+    struct error ignored;
+    int code;
+    quick.wait_s = QUICK_WAIT_S;
+    return credential_view_get(&quick, &code, &ignored);
+}
+
+bool credential_view_check_joined(const struct client_options *options, struct error *error) {
+    int code;
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, error);
+    const bool good = agent != NULL && (!json_flag_of(agent, "isolated") || error_set(error, ISOLATED_TEXT));
+    json_decref(agent);
+    return good;
+}
+
+bool credential_view_trusts(const json_t *view, const char *fingerprint) {
+    size_t i;
+    const json_t *trusted;
+    json_array_foreach(json_object_get(view, "trusted"), i, trusted) {
+        if (json_is_string(trusted) && strcmp(json_string_value(trusted), fingerprint) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const json_t *credential_view_self(const json_t *view) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        if (json_flag_of(member, "self")) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+const json_t *credential_view_own(const json_t *view) {
+    return json_object_get(credential_view_self(view), "certificate");
+}
+
+bool view_member_is_live(const json_t *member) {
+    const char *status = json_text_of(member, "status");
+    return strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0;
+}
+
+const char *view_member_title(const json_t *member) {
+    const char *name = json_text_of(member, "name");
+    return name[0] != '\0' ? name : json_text_of(member, "address");
+}
+
+const char *credential_answer_find(const char *answer, const char *start) {
+    while (strncmp(answer, start, strlen(start)) != 0) {
+        answer = strchr(answer, '\n');
+        if (answer == NULL) {
+            return NULL;
+        }
+        answer++;
+    }
+    return answer + strlen(start);
+}
+
+const char *serial_format(char text[SERIAL_TEXT_SIZE], uint64_t serial) {
+    const time_t seconds = (time_t)(serial / 1000000);
+    struct tm parts;
+    if (gmtime_r(&seconds, &parts) == NULL || strftime(text, SERIAL_TEXT_SIZE, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0) {
+        snprintf(text, SERIAL_TEXT_SIZE, "%" PRIu64, serial);
+    }
+    return text;
+}

@@ -1,0 +1,246 @@
+/* `selkie credentials --check`: what blocks the next pass of a migration from a shared key or an old authority.
+ *
+ * In pass 1 all members trust the new authority, in pass 2 they get its credentials, and in pass 3 they stop trusting
+ * anything else. A pass is the next one as soon as one member has finished the previous pass. */
+#include "cli/printable.h"
+#include "commands/authority/authority.h"
+#include "commands/credential_view.h"
+#include "commands/member_list.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    SIGNATURE_SECTION_SIZE = 213, /* at most: what a signature adds to member data, without the name and the rights */
+    RIGHTS_MIN = 3,               /* "all" */
+    RIGHTS_MAX = 400,
+    QUERY_ATTEMPTS = 3
+};
+
+struct migration {
+    const char *authority; /* the fingerprint of the new authority; "": the agent trusts none yet */
+    json_t *answers;       /* to CREDENTIAL_QUERY, by address */
+    unsigned pass;         /* the next one */
+    bool is_complete;
+    json_t *blockers, *notes;
+};
+
+static void add_line(json_t *lines, const json_t *member, const char *text) {
+    struct error line;
+    error_set(&line, "%s %s", view_member_title(member), text);
+    json_append(lines, json_text(line.text));
+}
+
+/* ---- Answers ---- */
+
+static bool has_fact(const char *answer, const char *fact, const char *fingerprint) {
+    char start[64];
+    snprintf(start, sizeof start, "%s %s", fact, fingerprint);
+    return credential_answer_find(answer, start) != NULL;
+}
+
+static bool trusts_more(const char *answer) {
+    const char *first = credential_answer_find(answer, "authority ");
+    return credential_answer_find(answer, "key yes") != NULL ||
+           (first != NULL && credential_answer_find(first, "authority ") != NULL);
+}
+
+/* Asks again while a member is silent, since one lost datagram should not block a migration. */
+static bool collect_answers(struct migration *migration, const struct client_options *options, int *code,
+                            struct error *error) {
+    const struct member_query query = {.name = CREDENTIAL_QUERY};
+    bool has_silent = true;
+    for (unsigned attempt = 0; has_silent && attempt < QUERY_ATTEMPTS; attempt++) {
+        const char *address;
+        json_t *answers = member_query_send(options, &query, code, error), *answer;
+        if (answers == NULL) {
+            return false;
+        }
+        has_silent = false;
+        json_object_foreach(answers, address, answer) {
+            if (json_text_of(migration->answers, address)[0] == '\0') {
+                json_put(migration->answers, address, json_incref(answer));
+                has_silent |= json_string_length(answer) == 0;
+            }
+        }
+        json_decref(answers);
+    }
+    return true;
+}
+
+static void find_next_pass(struct migration *migration) {
+    const char *address;
+    json_t *value;
+    migration->pass = 1;
+    json_object_foreach(migration->answers, address, value) {
+        const char *answer = json_string_value(value);
+        if (has_fact(answer, "certificate", migration->authority)) {
+            migration->pass = 3;
+        } else if (has_fact(answer, "authority", migration->authority) && migration->pass == 1) {
+            migration->pass = 2;
+        }
+    }
+}
+
+/* ---- Checks ---- */
+
+static void check_name(struct migration *migration, const json_t *member) {
+    const char *name = json_text_of(member, "name"), *dot = strchr(name, '.');
+    char certified[AUTHORITY_NAME_SIZE], dotless[AUTHORITY_NAME_SIZE];
+    struct error text;
+    if (name[0] != '*' && authority_choose_name(certified, name, "", &text)) {
+        return;
+    }
+    snprintf(dotless, sizeof dotless, "%.*s", dot != NULL ? (int)(dot - name) : 0, name);
+    if (dot != NULL && strlen(name) < AUTHORITY_NAME_SIZE && authority_choose_name(certified, dotless, "", &text) &&
+        authority_choose_name(certified, "", dot + 1, &text)) {
+        error_set(&text, "keeps its name only with a credential for --group %s", dot + 1);
+        add_line(migration->notes, member, text.text);
+    } else {
+        add_line(migration->blockers, member,
+                 "will change its name: rename it to a lower-case host name of up to 64 bytes first");
+    }
+}
+
+static void check_size(struct migration *migration, const json_t *member) {
+    const uint64_t free_bytes = json_count_of(member, "free_bytes");
+    const uint64_t needed = SIGNATURE_SECTION_SIZE + strlen(json_text_of(member, "name"));
+    struct error text;
+    if (!json_is_integer(json_object_get(member, "free_bytes")) || free_bytes >= needed + RIGHTS_MAX) {
+        return;
+    }
+    if (free_bytes < needed + RIGHTS_MIN) {
+        error_set(&text,
+                  "has too much member data for a certificate: remove at least %" PRIu64 " bytes of tags or services",
+                  needed + RIGHTS_MIN - free_bytes);
+        add_line(migration->blockers, member, text.text);
+    } else {
+        error_set(&text, "has space for only %" PRIu64 " bytes of rights in its member data", free_bytes - needed);
+        add_line(migration->notes, member, text.text);
+    }
+}
+
+static void check_live_member(struct migration *migration, const json_t *member) {
+    const json_t *value = json_object_get(migration->answers, json_text_of(member, "address"));
+    const char *answer = json_text_of(migration->answers, json_text_of(member, "address"));
+    if (answer[0] == '\0') {
+        add_line(migration->blockers, member,
+                 value != NULL ? "does not answer: is it stopped, or of an older version?"
+                               : "runs a version of selkie without credentials: upgrade it");
+    } else if (migration->pass >= 2 && !has_fact(answer, "authority", migration->authority)) {
+        add_line(migration->blockers, member, "does not trust the new authority");
+    } else if (migration->pass == 3 && !has_fact(answer, "certificate", migration->authority)) {
+        add_line(migration->blockers, member, "has no credential from the new authority");
+    } else if (migration->pass == 3 && trusts_more(answer)) {
+        add_line(migration->notes, member, "still trusts the shared key or another authority");
+    }
+    if (!json_is_object(json_object_get(member, "certificate"))) {
+        check_name(migration, member);
+        check_size(migration, member);
+    }
+}
+
+static void check_member(struct migration *migration, const json_t *member) {
+    const char *issuer = json_text_of(json_object_get(member, "certificate"), "authority");
+    const bool is_migrated = issuer[0] != '\0' && strcmp(issuer, migration->authority) == 0;
+    const bool has_failed = strcmp(json_text_of(member, "status"), "failed") == 0;
+    if (view_member_is_live(member)) {
+        check_live_member(migration, member);
+    } else if (has_failed && !is_migrated) {
+        add_line(migration->blockers, member, "has failed: wait for it to return, or run `selkie force-leave`");
+    } else if (has_failed) {
+        add_line(migration->notes, member, "has failed, so it is not known whether it has finished pass 3");
+    }
+}
+
+static void check_records(struct migration *migration, const json_t *view) {
+    const uint64_t count = json_count_of(view, "unendorsed_records");
+    struct error line;
+    if (count > 0) {
+        error_set(&line,
+                  "records in the store that are unsigned or from another authority: %" PRIu64
+                  ": run `selkie kv endorse` on a member with store:*",
+                  count);
+        json_append(migration->blockers, json_text(line.text));
+    }
+    if (json_is_null(json_object_get(view, "unendorsed_records")) && json_array_size(migration->notes) > 0) {
+        json_append(migration->notes, json_string("this agent has no store, so it cannot check the records"));
+    }
+}
+
+/* ---- The report ---- */
+
+static void print_lines(const char *prefix, const json_t *lines) {
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        printable_print(prefix, json_string_value(json_array_get(lines, i)));
+        printf("\n");
+    }
+}
+
+static void print_report(const struct migration *migration) {
+    static const char *const passes[] = {"trust the new authority", "install the new credentials",
+                                         "remove the shared key or the old authority"};
+    if (migration->is_complete) {
+        printf("the migration is complete: all members trust only the authority %s\n", migration->authority);
+        return;
+    }
+    if (migration->authority[0] != '\0') {
+        printf("the new authority is %s\n", migration->authority);
+    }
+    printf("%s pass %u: %s\n", json_array_size(migration->blockers) == 0 ? "ready for" : "not ready for",
+           migration->pass, passes[migration->pass - 1]);
+    print_lines("  ", migration->blockers);
+    print_lines("  note: ", migration->notes);
+}
+
+static json_t *describe_report(const struct migration *migration) {
+    json_t *report = json_object();
+    json_put(report, "authority", json_text_or_null(migration->authority[0] != '\0' ? migration->authority : NULL));
+    json_put(report, "next_pass", migration->is_complete ? json_null() : json_count(migration->pass));
+    json_put(report, "blockers", json_incref(migration->blockers));
+    json_put(report, "notes", json_incref(migration->notes));
+    return report;
+}
+
+static void check_cluster(struct migration *migration, const json_t *view) {
+    size_t i;
+    const json_t *member;
+    find_next_pass(migration);
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        check_member(migration, member);
+    }
+    if (migration->pass == 3) {
+        check_records(migration, view);
+    }
+    migration->is_complete =
+        migration->pass == 3 && json_array_size(migration->blockers) + json_array_size(migration->notes) == 0;
+}
+
+/* The new authority is the last one in the agent's file, because `selkie credential install` appends. */
+int credentials_check(const struct client_options *options, const json_t *view, struct error *error) {
+    const json_t *trusted = json_object_get(view, "trusted");
+    const char *last = json_string_value(json_array_get(trusted, json_array_size(trusted) - 1));
+    struct migration migration = {.authority = last != NULL ? last : "",
+                                  .answers = json_object(),
+                                  .blockers = json_array(),
+                                  .notes = json_array()};
+    struct error isolation;
+    int code;
+    if (!credential_view_check_joined(options, &isolation)) {
+        json_append(migration.blockers, json_text(isolation.text));
+    }
+    if (collect_answers(&migration, options, &code, error)) {
+        check_cluster(&migration, view);
+        if (options->json) {
+            json_print(stdout, describe_report(&migration));
+        } else {
+            print_report(&migration);
+        }
+        code = json_array_size(migration.blockers) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    }
+    json_decref(migration.answers);
+    json_decref(migration.blockers);
+    json_decref(migration.notes);
+    return code;
+}

@@ -1,0 +1,79 @@
+/* `selkie force-leave`: marks failed members as left. */
+#include "commands/commands.h"
+#include "commands/member_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool has_status(const json_t *member, const char *status) {
+    return strcmp(json_text_of(member, "status"), status) == 0;
+}
+
+/* After a restart at another address, two members can have one name: one failed, and one is alive. */
+static bool check_name(const json_t *members, const char *name, struct error *error) {
+    size_t i;
+    const json_t *member, *alive = NULL;
+    json_array_foreach(members, i, member) {
+        if (member_is(member, name)) {
+            if (!has_status(member, "alive")) {
+                return true;
+            }
+            alive = member;
+        }
+    }
+    return alive != NULL ? error_set(error, "%s is alive: run `selkie leave` on its machine instead",
+                                     json_text_of(alive, "address"))
+                         : error_set(error, "there is no member \"%s\": `selkie members` lists them", name);
+}
+
+static int force_one(const struct client_options *options, const json_t *member, struct error *error) {
+    json_t *body = json_object();
+    json_put(body, "address", json_incref(json_object_get(member, "address")));
+    return client_post(options, "/v1/force-leave", body, error);
+}
+
+static int force_all(const struct client_options *options, const json_t *members, const struct arguments *arguments,
+                     struct error *error) {
+    int code = EXIT_SUCCESS;
+    for (size_t i = 0; i < arguments->word_count; i++) {
+        if (!check_name(members, arguments->words[i].text, error)) {
+            return EXIT_FAILURE;
+        }
+    }
+    for (size_t i = 0; i < arguments->word_count; i++) {
+        size_t at;
+        const json_t *member;
+        json_array_foreach(members, at, member) {
+            bool is_meant = member_is(member, arguments->words[i].text) && !has_status(member, "alive");
+            if (code == EXIT_SUCCESS && is_meant) {
+                code = force_one(options, member, error);
+            }
+        }
+    }
+    return code;
+}
+
+static int force_leave(void *options, const struct arguments *arguments, struct error *error) {
+    int code;
+    json_t *members = member_list_get(options, &code, error);
+    if (members != NULL) {
+        code = force_all(options, members, arguments, error);
+        json_decref(members);
+    }
+    return code;
+}
+
+/* ---- The command ---- */
+
+const struct command force_leave_command = {
+    .name = "force-leave",
+    .summary = "mark a failed member as left",
+    .main = client_main,
+    .words = "MEMBER...",
+    .description =
+        "Marks failed members as left, on all members. Use it for machines that are gone for good. MEMBER is a name\n"
+        "or an address. A member that is still running rejoins.\n",
+    .least_words = 1,
+    .most_words = 10000,
+    .options = &(struct client_options){.json = false},
+    .run = force_leave};

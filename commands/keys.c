@@ -1,0 +1,523 @@
+/* `selkie keys`: list or change the keys of all members. Each change is checked first: no member may be locked out. */
+#include "agent/settings/key_file.h"
+#include "cli/memory.h"
+#include "cli/printable.h"
+#include "cli/suggestion.h"
+#include "cli/table.h"
+#include "commands/client.h"
+#include "commands/commands.h"
+#include "commands/member_list.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct keys_options {
+    struct client_options common;
+    bool force;
+};
+
+/* ---- Members and their keys ----
+ *
+ * The members of the cluster with their keys, for `selkie keys`: live members, and members that left within the last
+ * day and may rejoin. */
+
+#define KEY_QUERY "selkie:keys" /* src/node/queries/builtin/key_query.h describes the query and its answer */
+
+/* Returns the name of a member, or its address if it has none. */
+static const char *key_member_name(const json_t *member) {
+    const char *name = json_text_of(member, "name");
+    return *name != '\0' ? name : json_text_of(member, "address");
+}
+
+/* Returns the index of a key at a member: 0 if the member encrypts with it, -1 if the member does not have it. */
+static int key_member_index(const json_t *member, const char *fingerprint) {
+    size_t i;
+    const json_t *key;
+    json_array_foreach(json_object_get(member, "keys"), i, key) {
+        if (strcmp(json_string_value(key) != NULL ? json_string_value(key) : "", fingerprint) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+static bool key_member_is_away(const json_t *member) {
+    return json_object_get(member, "away_s") != NULL;
+}
+
+/* ---- Members and their keys: answers ---- */
+
+/* Add the answer of a member to the list: its "keys" or an "error". */
+static bool on_reply(void *context, const json_t *line) {
+    json_error_t invalid;
+    json_t *members = context, *answer, *member;
+    const char *reply = json_text_of(line, "reply");
+    if (strcmp(reply, "end") == 0) {
+        return true;
+    }
+    member = json_object();
+    json_put(member, "name", json_string(json_text_of(line, "name")));
+    json_put(member, "address", json_string(json_text_of(line, "address")));
+    if (strcmp(reply, "answer") == 0) {
+        answer = json_loads(json_text_of(line, "answer"), 0, &invalid);
+        (void)json_object_update(member, answer);
+        json_decref(answer);
+    }
+    if (json_object_get(member, "keys") == NULL && json_object_get(member, "error") == NULL) {
+        json_put(member, "error",
+                 json_string(strcmp(reply, "silent") == 0 ? "no answer" : "its version of selkie has no keys command"));
+    }
+    json_append(members, member);
+    return true;
+}
+
+/* ---- Members and their keys: members that are away ---- */
+
+static json_t *find(const json_t *members, const char *address) {
+    size_t i;
+    json_t *member;
+    json_array_foreach(members, i, member) {
+        if (strcmp(json_text_of(member, "address"), address) == 0) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+/* The keys of an absent member, which its witness reports as indexes into its own keys. */
+static json_t *keys_of(const json_t *away, const json_t *witness) {
+    size_t i;
+    const json_t *number;
+    json_t *keys = json_array();
+    json_array_foreach(json_object_get(away, "keys"), i, number) {
+        json_t *key = json_array_get(json_object_get(witness, "keys"), (size_t)json_integer_value(number));
+        if (json_is_integer(number) && json_is_string(key)) {
+            json_append(keys, json_incref(key));
+        }
+    }
+    return keys;
+}
+
+/* Witnesses can disagree, for example if one got a key before the others. Only the keys that all of them report are
+ * certain. */
+static void keep_common(json_t *known, json_t *keys) {
+    json_t *all = json_object_get(known, "keys");
+    for (size_t i = json_array_size(all); i-- > 0;) {
+        const json_t *key = json_array_get(all, i);
+        size_t j = 0;
+        while (j < json_array_size(keys) && !json_equal(key, json_array_get(keys, j))) {
+            j++;
+        }
+        if (j == json_array_size(keys)) {
+            (void)json_array_remove(all, i);
+        }
+    }
+    json_decref(keys);
+}
+
+static void add_away(json_t *members, const json_t *away, const json_t *witness) {
+    json_t *known = find(members, json_text_of(away, "address")), *keys = keys_of(away, witness);
+    if (known != NULL && key_member_is_away(known)) {
+        if (*json_text_of(known, "name") == '\0') { /* it left before that witness had its name */
+            json_put(known, "name", json_string(json_text_of(away, "name")));
+        }
+        keep_common(known, keys);
+    } else if (known != NULL) {
+        json_decref(keys); /* it is back */
+    } else {
+        json_t *member = json_object();
+        json_put(member, "name", json_string(json_text_of(away, "name")));
+        json_put(member, "address", json_string(json_text_of(away, "address")));
+        json_put(member, "away_s", json_integer(json_integer_value(json_object_get(away, "for_s"))));
+        json_put(member, "keys", keys);
+        json_append(members, member);
+    }
+}
+
+static void add_all_away(json_t *members) {
+    size_t count = json_array_size(members), j;
+    const json_t *away;
+    for (size_t i = 0; i < count; i++) {
+        json_t *witness = json_array_get(members, i);
+        json_array_foreach(json_object_get(witness, "away"), j, away) {
+            add_away(members, away, witness);
+        }
+        (void)json_object_del(witness, "away");
+        (void)json_object_del(witness, "away_count");
+    }
+}
+
+/* ---- Members and their keys: asking ---- */
+
+/* Sends an action to all members: "list", "install", "use" or "remove"; `key` may be NULL. Returns a list, which the
+ * caller frees, or NULL on error. Each member has a name, an address, and "keys" or an "error". A member that is away
+ * also has "away_s", the duration of its absence. */
+static json_t *key_members_query(const struct client_options *options, const char *what, const char *key, int *code,
+                                 struct error *error) {
+    json_t *body = json_object(), *payload = json_object(), *members = json_array();
+    json_put(payload, "do", json_string(what));
+    if (key != NULL) {
+        json_put(payload, "key", json_string(key));
+    }
+    char *text = json_line(payload);
+    json_put(body, "name", json_string(KEY_QUERY));
+    json_put(body, "payload", json_string(text));
+    free(text);
+    if (client_request_lines(options, "POST", "/v1/query", body, on_reply, members, code, error)) {
+        add_all_away(members);
+        return members;
+    }
+    json_decref(members);
+    return NULL;
+}
+
+/* ---- Listing ---- */
+
+/* Returns all fingerprints, as an object whose fields they are. */
+static json_t *all_keys(const json_t *members) {
+    size_t i, j;
+    const json_t *member, *key;
+    json_t *all = json_object();
+    json_array_foreach(members, i, member) {
+        json_array_foreach(json_object_get(member, "keys"), j, key) {
+            if (json_string_value(key) != NULL) {
+                json_put(all, json_string_value(key), json_true());
+            }
+        }
+    }
+    return all;
+}
+
+/* Returns what the list says about a member besides its name. */
+static const char *mark_of(const json_t *member) {
+    bool is_unknown = json_object_get(member, "keys") == NULL;
+    if (key_member_is_away(member)) {
+        return " (away)";
+    }
+    return is_unknown ? " (unknown)" : "";
+}
+
+static void add_row(struct table *table, const json_t *members, const char *fingerprint) {
+    size_t i, all = 0, having = 0, encrypting = 0;
+    const json_t *member;
+    char text[60], *missing = memory_copy("");
+    json_array_foreach(members, i, member) {
+        int index = key_member_index(member, fingerprint);
+        bool is_there = !key_member_is_away(member);
+        all += is_there;
+        having += is_there && index >= 0;
+        encrypting += is_there && index == 0;
+        if (index < 0) {
+            memory_append(&missing, ", ", key_member_name(member));
+            memory_append(&missing, "", mark_of(member));
+        }
+    }
+    table_add(table, fingerprint);
+    snprintf(text, sizeof text, "%zu of %zu", having, all);
+    table_add(table, text);
+    snprintf(text, sizeof text, "%zu", encrypting);
+    table_add(table, text);
+    table_add(table, missing);
+    free(missing);
+}
+
+/* Returns for how long a member has been away. */
+static const char *absence(const json_t *member, char text[HUMAN_TEXT_SIZE]) {
+    return human_duration(text, (double)json_integer_value(json_object_get(member, "away_s")) * 1e6);
+}
+
+static void print_away(const json_t *members) {
+    size_t i;
+    const json_t *member;
+    char text[HUMAN_TEXT_SIZE];
+    json_array_foreach(members, i, member) {
+        if (key_member_is_away(member)) {
+            char *name = printable_copy(key_member_name(member));
+            printf("%s left %s ago, and may rejoin with the keys that it had then\n", name, absence(member, text));
+            free(name);
+        }
+    }
+}
+
+/* Members that failed are not asked. */
+static void print_failed(const struct keys_options *options) {
+    size_t i;
+    int code;
+    struct error ignored;
+    const json_t *member;
+    json_t *members = member_list_get(&options->common, &code, &ignored);
+    json_array_foreach(members, i, member) {
+        if (strcmp(json_text_of(member, "status"), "failed") == 0) {
+            char *name = printable_copy(key_member_name(member));
+            printf("%s failed, and may rejoin with the keys that it had then\n", name);
+            free(name);
+        }
+    }
+    json_decref(members);
+}
+
+static void print_table(const json_t *members) {
+    static const char *const titles[] = {"KEY", "MEMBERS", "ENCRYPT", "MISSING AT"};
+    struct table table;
+    const char *fingerprint;
+    json_t *ignored, *all = all_keys(members);
+    table_begin(&table, 4, 4);
+    for (size_t i = 0; i < 4 && json_object_size(all) > 0; i++) {
+        table_add(&table, titles[i]);
+    }
+    json_object_foreach(all, fingerprint, ignored) {
+        add_row(&table, members, fingerprint);
+    }
+    table_end(&table, stdout);
+    json_decref(all);
+    print_away(members);
+}
+
+/* Set an error that names the first member without an answer. Returns whether there is none. */
+static bool all_answered(const json_t *members, struct error *error) {
+    size_t i, failed = 0;
+    const json_t *member, *first = NULL;
+    json_array_foreach(members, i, member) {
+        if (json_object_get(member, "error") != NULL) {
+            first = first != NULL ? first : member;
+            failed++;
+        }
+    }
+    if (failed == 0) {
+        return true;
+    }
+    char more[40] = "";
+    if (failed > 1) {
+        snprintf(more, sizeof more, " (and %zu more)", failed - 1);
+    }
+    return error_set(error, "%s: %s%s", key_member_name(first), json_text_of(first, "error"), more);
+}
+
+static int finish(const struct keys_options *options, json_t *members, struct error *error) {
+    if (options->common.json) {
+        json_print(stdout, json_incref(members));
+    } else {
+        print_table(members);
+        print_failed(options);
+    }
+    int code = all_answered(members, error) ? EXIT_SUCCESS : EXIT_FAILURE;
+    json_decref(members);
+    return code;
+}
+
+static int list(const struct keys_options *options, const char *word, struct error *error) {
+    int code;
+    (void)word;
+    json_t *members = key_members_query(&options->common, "list", NULL, &code, error);
+    return members != NULL ? finish(options, members, error) : code;
+}
+
+/* ---- Changing ---- */
+
+static int change(const struct keys_options *options, const char *what, const char *key, struct error *error) {
+    int code;
+    json_t *members = key_members_query(&options->common, what, key, &code, error);
+    if (members == NULL || options->common.json || all_answered(members, error)) {
+        return members != NULL ? finish(options, members, error) : code;
+    }
+    struct error ignored;
+    json_decref(members);
+    (void)list(options, NULL, &ignored); /* members that refuse a change do not say which keys they have */
+    return EXIT_FAILURE;
+}
+
+static int install(const struct keys_options *options, const char *path, struct error *error) {
+    struct cluster_keys keys;
+    char digits[2 * SELKIE_KEY_SIZE + 1];
+    if (!key_file_read(path, &keys, error)) {
+        return EXIT_USAGE;
+    }
+    if (keys.count != 1) {
+        error_set(error, "%s: one key is expected", path);
+        return EXIT_USAGE;
+    }
+    key_format(digits, keys.bytes);
+    int code = change(options, "install", digits, error);
+    cluster_keys_wipe(&keys);
+    return code;
+}
+
+/* A failed member does not get the change, and may return. */
+static bool none_failed(const struct keys_options *options, int *code, struct error *error) {
+    size_t i;
+    const json_t *member;
+    json_t *members = member_list_get(&options->common, code, error);
+    bool good = members != NULL;
+    json_array_foreach(members, i, member) {
+        if (good && strcmp(json_text_of(member, "status"), "failed") == 0) {
+            good = error_set(error,
+                             "%s failed, and could be locked out when it rejoins: wait for it, or run `selkie "
+                             "force-leave %s` if it is gone for good",
+                             key_member_name(member), key_member_name(member));
+        }
+    }
+    json_decref(members);
+    return good;
+}
+
+/* Find the key that begins with these digits. */
+static const char *find_key(const json_t *members, const char *digits, char fingerprint[SELKIE_FINGERPRINT_SIZE],
+                            struct error *error) {
+    const char *name, *found = NULL;
+    json_t *ignored, *all = all_keys(members);
+    unsigned count = 0;
+    json_object_foreach(all, name, ignored) {
+        if (*digits != '\0' && strncmp(name, digits, strlen(digits)) == 0) {
+            found = name;
+            count++;
+        }
+    }
+    if (count == 1) {
+        snprintf(fingerprint, SELKIE_FINGERPRINT_SIZE, "%s", found);
+    } else {
+        error_set(error,
+                  count == 0 ? "no member has the key \"%s\": `selkie keys` lists them"
+                             : "several keys begin with \"%s\": more digits are expected",
+                  digits);
+    }
+    json_decref(all);
+    return count == 1 ? fingerprint : NULL;
+}
+
+/* Explains what to do about a member that would be locked out when it rejoins. */
+static bool refuse_for_away(const json_t *member, const char *reason, struct error *error) {
+    char text[HUMAN_TEXT_SIZE];
+    return error_set(error,
+                     "%s left %s ago, and %s: wait until it is back, copy the key file of another member to it and use "
+                     "--force, or use --force if it is gone for good",
+                     key_member_name(member), absence(member, text), reason);
+}
+
+/* Every member must have a key before any member encrypts with it. */
+static bool may_use(const json_t *members, const char *key, struct error *error) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(members, i, member) {
+        if (key_member_index(member, key) >= 0) {
+            continue;
+        }
+        return key_member_is_away(member)
+                   ? refuse_for_away(member, "does not have this key", error)
+                   : error_set(error, "%s does not have this key: run `selkie keys install FILE` first",
+                               key_member_name(member));
+    }
+    return true;
+}
+
+/* Returns a member that encrypts with a key that this member does not have, or NULL. */
+static const json_t *find_undecryptable(const json_t *members, const json_t *member) {
+    size_t i;
+    const json_t *other;
+    json_array_foreach(members, i, other) {
+        const char *used = json_string_value(json_array_get(json_object_get(other, "keys"), 0));
+        if (used != NULL && !key_member_is_away(other) && key_member_index(member, used) < 0) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* No member may still encrypt with the key, and every member must still be able to decrypt all others. */
+static bool may_remove(const json_t *members, const char *key, struct error *error) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(members, i, member) {
+        bool is_used = key_member_index(member, key) == 0;
+        const json_t *undecryptable = find_undecryptable(members, member);
+        if (key_member_is_away(member) && (is_used || undecryptable != NULL)) {
+            return refuse_for_away(member, is_used ? "encrypts with this key" : "needs this key", error);
+        }
+        if (is_used) {
+            return error_set(error, "%s encrypts with this key: switch to another key with `selkie keys use` first",
+                             key_member_name(member));
+        }
+        if (undecryptable != NULL) {
+            return error_set(error, "%s needs this key: it does not have the key that %s encrypts with",
+                             key_member_name(member), key_member_name(undecryptable));
+        }
+    }
+    return true;
+}
+
+static int change_if(const struct keys_options *options, const char *what, const char *digits,
+                     bool (*may)(const json_t *members, const char *key, struct error *error), struct error *error) {
+    char fingerprint[SELKIE_FINGERPRINT_SIZE];
+    int code;
+    json_t *members = key_members_query(&options->common, "list", NULL, &code, error);
+    if (members == NULL) {
+        return code;
+    }
+    code = EXIT_FAILURE;
+    bool good = find_key(members, digits, fingerprint, error) != NULL &&
+                (options->force || (all_answered(members, error) && may(members, fingerprint, error) &&
+                                    none_failed(options, &code, error)));
+    json_decref(members);
+    return good ? change(options, what, fingerprint, error) : code;
+}
+
+static int use(const struct keys_options *options, const char *digits, struct error *error) {
+    return change_if(options, "use", digits, may_use, error);
+}
+
+static int remove_key(const struct keys_options *options, const char *digits, struct error *error) {
+    return change_if(options, "remove", digits, may_remove, error);
+}
+
+/* ---- The command ---- */
+
+static const struct action {
+    const char *name, *word; /* what has to follow; NULL: nothing */
+    int (*run)(const struct keys_options *options, const char *word, struct error *error);
+} actions[] = {{"list", NULL, list}, {"install", "FILE", install}, {"use", "KEY", use}, {"remove", "KEY", remove_key}};
+
+static int run(void *options, const struct arguments *arguments, struct error *error) {
+    if (arguments->word_count == 0) {
+        return list(options, NULL, error);
+    }
+    const char *name = arguments->words[0].text;
+    struct suggestion suggestion = suggestion_for(name);
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
+        const struct action *action = &actions[i];
+        suggestion_add(&suggestion, action->name);
+        if (strcmp(action->name, name) == 0) {
+            if (arguments->word_count == (action->word != NULL ? 2 : 1)) {
+                return action->run(options, action->word != NULL ? arguments->words[1].text : NULL, error);
+            }
+            error_set(error, "%s is expected after \"%s\"", action->word != NULL ? action->word : "nothing", name);
+            return EXIT_USAGE;
+        }
+    }
+    error_set(error, "unknown action \"%s\"", name);
+    suggestion_complete(&suggestion, "", "list, install, use or remove is expected", error);
+    return EXIT_USAGE;
+}
+
+static const struct setting changes[] = {{"force", NULL,
+                                          "change keys even if a member has left, has failed, does not answer or needs "
+                                          "the key; that member may be locked out",
+                                          SETTING_FIELD(struct keys_options, force, SETTING_SWITCH, 0, 1)},
+                                         SETTING_END};
+
+const struct command keys_command = {
+    .name = "keys",
+    .summary = "list or rotate the encryption keys of all members",
+    .main = client_main,
+    .words = "[ACTION]",
+    .description =
+        "Lists or changes the encryption keys of all members. KEY is the fingerprint of a key, or a prefix of it.\n"
+        "For a key rotation, install the new key, use it, and then remove the old key.\n\n"
+        "Actions\n"
+        "  list                        list the installed keys (the default)\n"
+        "  install FILE                install the key in this file, from `selkie keygen`, on all members\n"
+        "  use KEY                     make all members encrypt with this key\n"
+        "  remove KEY                  remove a key that no member needs\n",
+    .flags = {.title = "Changes", .settings = changes},
+    .most_words = 2,
+    .options = &(struct keys_options){.force = false},
+    .run = run};

@@ -1,0 +1,343 @@
+/* `selkie leader`: shows the leaders of elections, hands over, and raises terms. */
+#include "commands/leader.h"
+
+#include "agent/base/rights.h"
+#include "agent/http/target.h"
+#include "agent/settings/elections.h"
+#include "cli/memory.h"
+#include "cli/table.h"
+#include "commands/commands.h"
+#include "commands/member_list.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum { WAIT_S = 45 /* 30 for the old leader's work to stop, and then an election */, POLL_MS = 50 };
+
+struct leader_options {
+    struct client_options common;
+    bool all;
+    const char *successor; /* of --transfer; "": any candidate. NULL: not asked for */
+    uint64_t raise_term;   /* 0: not asked for */
+    const char *election;  /* "": the unnamed election */
+};
+
+static bool read_successor(void *values, const struct setting *setting, const char *text, struct error *error) {
+    (void)setting, (void)error;
+    ((struct leader_options *)values)->successor = text;
+    return true;
+}
+
+static const struct setting leader_settings[] = {
+    {"all", NULL, "list all elections, with the state of this member in each",
+     SETTING_FIELD(struct leader_options, all, SETTING_SWITCH, 0, 1)},
+    {"transfer", "[MEMBER]", "hand over to this member, or to the best other candidate, and wait until it leads",
+     SETTING_READ(SETTING_TEXT_FUNCTION, read_successor, 0)},
+    {"raise-term", "TERM", "make all future terms higher than this one, and wait for a leader with such a term",
+     SETTING_FIELD(struct leader_options, raise_term, SETTING_COUNT, 1, SELKIE_NODE_RAISED_TERM_MAX)},
+    SETTING_END};
+
+static const json_t *leader_of(const json_t *election) {
+    const json_t *leader = json_object_get(election, "leader");
+    return json_is_object(leader) ? leader : NULL;
+}
+
+/* Rounds up. */
+static uint64_t backoff_seconds(const json_t *election) {
+    return (uint64_t)(json_number_value(json_object_get(election, "backoff_s")) + 0.999);
+}
+
+/* Only the old leader's own agent knows how its work ended. */
+static bool check_stopped(const json_t *before, const json_t *after, struct error *error) {
+    const char *state = json_text_of(before, "state"), *name = json_text_of(before, "name");
+    const char *why = json_string_value(json_object_get(after, "stop_error"));
+    return (strcmp(state, "leader") != 0 && strcmp(state, "stopping") != 0) || why == NULL ||
+           error_set(error, "this member no longer leads%s%s, but its service may still run: %s",
+                     name[0] != '\0' ? " " : "", name, why);
+}
+
+bool leader_check_all_stopped(const struct client_options *options, const json_t *before, struct error *error) {
+    int code;
+    size_t i, k;
+    const json_t *earlier, *later;
+    json_t *after = client_request(options, "GET", "/v1/elections", NULL, &code, error);
+    bool good = after != NULL;
+    json_array_foreach(json_object_get(before, "elections"), i, earlier) {
+        json_array_foreach(json_object_get(after, "elections"), k, later) {
+            if (good && strcmp(json_text_of(earlier, "name"), json_text_of(later, "name")) == 0) {
+                good = check_stopped(earlier, later, error);
+            }
+        }
+    }
+    json_decref(after);
+    return good;
+}
+
+/* ---- Output ---- */
+
+/* Adds "-" for a missing number. */
+static void add_count(struct table *table, const json_t *object, const char *field) {
+    char text[24];
+    snprintf(text, sizeof text, "%" PRIu64, json_count_of(object, field));
+    table_add(table, json_is_integer(json_object_get(object, field)) ? text : "-");
+}
+
+static void add_leader(struct table *table, const json_t *leader) {
+    table_add(table, leader != NULL ? json_text_of(leader, "name") : "-");
+    table_add(table, leader != NULL ? json_text_of(leader, "address") : "-");
+    add_count(table, leader, "term");
+}
+
+static void add_state(struct table *table, const json_t *election) {
+    char text[64];
+    const char *state = json_text_of(election, "state");
+    snprintf(text, sizeof text, "%s (%s%" PRIu64 " s)", state, strcmp(state, "backoff") != 0 ? "backoff " : "",
+             backoff_seconds(election));
+    table_add(table, backoff_seconds(election) > 0 ? text : state);
+}
+
+static void print_leader(const json_t *leader) {
+    struct table table;
+    table_begin(&table, 3, 3);
+    add_leader(&table, leader);
+    table_end(&table, stdout);
+}
+
+static void print_elections(const json_t *response) {
+    static const char *const titles[] = {"ELECTION",   "LEADER", "ADDRESS", "TERM",
+                                         "CANDIDATES", "VOTERS", "QUORUM",  "THIS MEMBER"};
+    enum { COLUMNS = sizeof titles / sizeof *titles };
+    struct table table;
+    size_t i;
+    const json_t *election;
+    table_begin(&table, COLUMNS, COLUMNS);
+    for (i = 0; i < COLUMNS; i++) {
+        table_add(&table, titles[i]);
+    }
+    json_array_foreach(json_object_get(response, "elections"), i, election) {
+        const char *name = json_text_of(election, "name");
+        table_add(&table, name[0] != '\0' ? name : "(unnamed)");
+        add_leader(&table, leader_of(election));
+        add_count(&table, election, "can_lead");
+        add_count(&table, election, "voters");
+        add_count(&table, election, "quorum");
+        add_state(&table, election);
+    }
+    table_end(&table, stdout);
+}
+
+/* Only voters report a quorum. */
+static void explain(const json_t *election, struct error *error) {
+    uint64_t candidates = json_count_of(election, "can_lead"), quorum = json_count_of(election, "quorum");
+    uint64_t voters = json_count_of(election, "voters");
+    const char *are = candidates == 1 ? "candidate is" : "candidates are";
+    if (client_has_seen_revocation()) {
+        error_set(error, "no leader is known: " REVOKED_TEXT);
+    } else if (backoff_seconds(election) > 0) {
+        error_set(error,
+                  "there is no leader: %" PRIu64 " %s alive, and this member backs off for another %" PRIu64 " s",
+                  candidates, are, backoff_seconds(election));
+    } else if (candidates == 0 && voters > 0) {
+        error_set(error,
+                  "there is no leader: no voter is a live candidate; `selkie leader --all` on a voter shows its state");
+    } else if (candidates == 0) {
+        error_set(error, "there is no leader, and no candidate is alive: start agents with --election, or list the "
+                         "elections with --all");
+    } else if (candidates < quorum) {
+        error_set(error, "there is no leader: %" PRIu64 " %s alive, and the quorum is %" PRIu64, candidates, are,
+                  quorum);
+    } else {
+        error_set(error, "there is no leader yet: %" PRIu64 " %s alive%s", candidates, are,
+                  quorum == 0 ? ", which may be fewer than the candidates' quorum" : "");
+    }
+}
+
+/* ---- Requests. They return the election, or NULL after an error ---- */
+
+static json_t *get_election(const struct leader_options *options, int *code, struct error *error) {
+    char *target = memory_copy("/v1/leader");
+    if (options->election[0] != '\0') {
+        target = http_target_add(target, "election", options->election);
+    }
+    json_t *election = client_request(&options->common, "GET", target, NULL, code, error);
+    free(target);
+    return election;
+}
+
+/* `advice` completes the error after a timeout. */
+static json_t *wait_for_higher_term(const struct leader_options *options, uint64_t term, const char *advice, int *code,
+                                    struct error *error) {
+    uint64_t deadline = selkie_clock_us() + SELKIE_S(WAIT_S);
+    json_t *election;
+    while ((election = get_election(options, code, error)) != NULL &&
+           json_count_of(leader_of(election), "term") <= term) {
+        json_decref(election);
+        if (!client_pause_before(deadline, POLL_MS)) {
+            *code = EXIT_FAILURE;
+            error_set(error, "there is no leader with a higher term after %d s: %s", WAIT_S, advice);
+            return NULL;
+        }
+    }
+    return election;
+}
+
+static json_t *new_body(const struct leader_options *options) {
+    json_t *body = json_object();
+    if (options->election[0] != '\0') {
+        json_put(body, "election", json_string(options->election));
+    }
+    return body;
+}
+
+static json_t *raise_term(const struct leader_options *options, int *code, struct error *error) {
+    json_t *body = new_body(options);
+    json_put(body, "term", json_count(options->raise_term));
+    json_t *answer = client_request(&options->common, "POST", "/v1/raise-term", body, code, error);
+    if (answer == NULL) {
+        return NULL;
+    }
+    json_decref(answer);
+    return wait_for_higher_term(options, options->raise_term,
+                                "the term was raised on this agent, but a quorum may be missing", code, error);
+}
+
+/* `selkie leader --transfer db` is easily typed for `selkie leader db --transfer`. */
+static bool is_successor_an_election(const struct leader_options *options) {
+    const struct leader_options swapped = {.common = options->common, .election = options->successor};
+    struct error ignored;
+    int code;
+    json_t *election = options->election[0] == '\0' ? get_election(&swapped, &code, &ignored) : NULL;
+    bool is_election = election != NULL;
+    json_decref(election);
+    return is_election;
+}
+
+static bool add_successor(const struct leader_options *options, json_t *body, int *code, struct error *error) {
+    json_t *members = member_list_get(&options->common, code, error), *member;
+    size_t i, count = 0;
+    if (members == NULL) {
+        return false;
+    }
+    json_array_foreach(members, i, member) {
+        if (member_is(member, options->successor) && strcmp(json_text_of(member, "status"), "alive") == 0) {
+            json_put(body, "address", json_incref(json_object_get(member, "address")));
+            count++;
+        }
+    }
+    json_decref(members);
+    *code = EXIT_FAILURE;
+    if (count == 0 && is_successor_an_election(options)) {
+        return error_set(error, "%s is an election, not a member: use `selkie leader %s --transfer`",
+                         options->successor, options->successor);
+    }
+    return count == 1 || error_set(error,
+                                   count == 0 ? "there is no live member \"%s\": `selkie members` lists them"
+                                              : "several members match \"%s\": give an address with its port",
+                                   options->successor);
+}
+
+static bool has_successor(const struct leader_options *options, const json_t *election) {
+    return leader_of(election) != NULL && member_is(leader_of(election), options->successor);
+}
+
+static json_t *request_transfer(const struct leader_options *options, int *code, struct error *error) {
+    json_t *body = new_body(options);
+    if (options->successor[0] != '\0' && !add_successor(options, body, code, error)) {
+        json_decref(body);
+        return NULL;
+    }
+    json_t *answer = client_request(&options->common, "POST", "/v1/transfer", body, code, error);
+    if (answer == NULL) {
+        return NULL;
+    }
+    uint64_t term = json_count_of(answer, "term");
+    json_decref(answer);
+    json_t *election = get_election(options, code, error);
+    if (election == NULL || (options->successor[0] != '\0' && has_successor(options, election))) {
+        return election; /* it may have been the leader already */
+    }
+    json_decref(election);
+    return wait_for_higher_term(options, term, "the leader may be unreachable, or a quorum may be missing", code,
+                                error);
+}
+
+/* If the successor cannot take over, any candidate wins, including the old leader. */
+static json_t *transfer(const struct leader_options *options, int *code, struct error *error) {
+    json_t *before = get_election(options, code, error);
+    json_t *after = before != NULL ? request_transfer(options, code, error) : NULL;
+    const json_t *leader = leader_of(after);
+    bool has_failed = after != NULL &&
+                      (options->successor[0] != '\0' ? !has_successor(options, after)
+                                                     : member_is(leader, json_text_of(leader_of(before), "address")));
+    bool has_new_term = json_count_of(leader, "term") != json_count_of(leader_of(before), "term");
+    if (has_failed) {
+        error_set(error, "the handover failed: %s %s leads", json_text_of(leader, "name"),
+                  json_text_of(leader, "address"));
+    }
+    if ((has_new_term && !check_stopped(before, after, error)) || has_failed) {
+        *code = EXIT_FAILURE;
+        json_decref(after);
+        after = NULL;
+    }
+    json_decref(before);
+    return after;
+}
+
+/* ---- The command ---- */
+
+static int show_leader(const struct leader_options *options, struct error *error) {
+    int code;
+    json_t *election;
+    if (options->raise_term != 0) {
+        election = raise_term(options, &code, error);
+    } else if (options->successor != NULL) {
+        election = transfer(options, &code, error);
+    } else {
+        election = get_election(options, &code, error);
+    }
+    if (election == NULL) {
+        return code;
+    }
+    code = leader_of(election) != NULL ? EXIT_SUCCESS : EXIT_FAILURE;
+    if (code != EXIT_SUCCESS) {
+        explain(election, error);
+    } else if (!options->common.json) {
+        print_leader(leader_of(election));
+    }
+    if (options->common.json) {
+        json_print(stdout, election);
+    } else {
+        json_decref(election);
+    }
+    return code;
+}
+
+static int run(void *values, const struct arguments *arguments, struct error *error) {
+    struct leader_options *options = values;
+    bool has_name = arguments->word_count > 0;
+    options->election = has_name ? arguments->words[0].text : "";
+    if (options->all + (options->successor != NULL) + (options->raise_term != 0) > 1 || (options->all && has_name)) {
+        error_set(error, "use only one of --all, --transfer and --raise-term, and --all without a name");
+        return EXIT_USAGE;
+    }
+    if (has_name && !election_name_check(options->election, strlen(options->election), error)) {
+        return EXIT_USAGE;
+    }
+    return options->all ? client_show(&options->common, "GET", "/v1/elections", print_elections, error)
+                        : show_leader(options, error);
+}
+
+const struct command leader_command = {
+    .name = "leader",
+    .summary = "print the leader of an election, or hand over to another member",
+    .main = client_main,
+    .words = "[ELECTION]",
+    .description =
+        "Prints the name, the address and the term of the leader of an election. Each new leader has a higher term,\n"
+        "which serves as a fencing token. Without ELECTION, the command means the unnamed election, an older form.\n",
+    .flags = {.title = "Actions", .settings = leader_settings},
+    .most_words = 1,
+    .options = &(struct leader_options){.raise_term = 0},
+    .run = run};

@@ -1,0 +1,48 @@
+#include "commands/owner_request.h"
+
+#include "agent/http/target.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+
+static char *make_target(const struct owner_request *request, const char *key) {
+    char count[VALUE_TEXT_SIZE], service[sizeof "service=" + AMONG_SIZE];
+    char *target = http_target_add(memory_copy("/v1/owners"), "key", key);
+    snprintf(count, sizeof count, "%u", (unsigned)request->count);
+    target = http_target_add(target, "count", count);
+    if (request->is_job) {
+        target = http_target_add(target, "job", "true");
+    }
+    if (request->quorum != 0) {
+        snprintf(count, sizeof count, "%u", (unsigned)request->quorum);
+        target = http_target_add(target, "quorum", count);
+    }
+    if (request->service[0] != '\0') {
+        snprintf(service, sizeof service, "service=%s", request->service);
+        return http_target_add(target, "among", service);
+    }
+    return request->tag[0] != '\0' ? http_target_add(target, "among", request->tag) : target;
+}
+
+json_t *owner_request_send(const struct owner_request *request, const char *key, const struct client_options *options,
+                           int *code, struct error *error) {
+    if (request->service[0] != '\0' && request->tag[0] != '\0') {
+        error_set(error, "--service and --tag cannot be used together");
+        *code = EXIT_USAGE;
+        return NULL;
+    }
+    char *target = make_target(request, key);
+    json_t *answer = client_request(options, "GET", target, NULL, code, error);
+    free(target);
+    return answer;
+}
+
+const char *owner_request_explain_none(const struct owner_request *request) {
+    if (request->service[0] != '\0') {
+        return "the service is passing on no live member, or only on members with weight=0: see `selkie services`";
+    }
+    if (request->tag[0] != '\0') {
+        return "all live members lack the tag, are in maintenance or have weight=0: see `selkie members`";
+    }
+    return "all live members are in maintenance or have weight=0: see `selkie members`";
+}

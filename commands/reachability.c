@@ -1,0 +1,220 @@
+/* `selkie reachability`: which members answer the agent, or who reaches whom. */
+#include "cli/printable.h"
+#include "cli/table.h"
+#include "commands/commands.h"
+#include "commands/member_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { NAMES_MAX = 3 }; /* unreachable members named per line */
+
+struct reachability_options {
+    struct client_options common;
+    bool all;
+};
+
+static const struct setting reachability_settings[] = {
+    {"all", NULL, "test from every member, not only from the local agent",
+     SETTING_FIELD(struct reachability_options, all, SETTING_SWITCH, 0, 1)},
+    SETTING_END};
+
+/* ---- From this member ---- */
+
+static void print_silent(const json_t *members) {
+    struct table table;
+    size_t i;
+    const json_t *member;
+    table_begin(&table, 3, 3);
+    json_array_foreach(members, i, member) {
+        if (!json_flag_of(member, "reachable")) {
+            table_add(&table, json_text_of(member, "name"));
+            table_add(&table, json_text_of(member, "address"));
+            table_add(&table, json_text_of(member, "status"));
+        }
+    }
+    table_end(&table, stdout);
+}
+
+static void print_reachable(const json_t *members, size_t reachable) {
+    size_t count = json_array_size(members);
+    printf("%zu of %zu other members answered%s\n", reachable, count, reachable < count ? ". These did not:" : "");
+    print_silent(members);
+}
+
+/* ---- From all members ---- */
+
+static void print_member(const json_t *member) {
+    printable_print("", json_text_of(member, "name"));
+    printf("%s%s ", *json_text_of(member, "name") != '\0' ? " " : "", json_text_of(member, "address"));
+}
+
+/* "does not reach web-1, web-2 and 7 others" */
+static void print_misses(const json_t *members, const json_t *misses) {
+    size_t count = json_array_size(misses), named = count > NAMES_MAX ? NAMES_MAX - 1 : count;
+    printf("does not reach ");
+    for (size_t i = 0; i < named; i++) {
+        const char *separator = i + 1 == count ? " and " : ", ";
+        printable_print(i > 0 ? separator : "", member_name_at(members, json_string_value(json_array_get(misses, i))));
+    }
+    if (named < count) {
+        printf(" and %zu others", count - named);
+    }
+}
+
+/* Prints a line for each member that does not reach all others, or did not report. */
+static void print_paths(const json_t *members, const json_t *failed) {
+    size_t i, reaching = 0;
+    const json_t *member;
+    json_array_foreach(members, i, member) {
+        const json_t *misses = json_object_get(member, "misses");
+        if (json_is_array(misses) && json_array_size(misses) == 0) {
+            reaching++;
+            continue;
+        }
+        print_member(member);
+        if (json_is_array(misses)) {
+            print_misses(members, misses);
+        } else if (json_flag_of(member, "answered")) {
+            printf("is unknown: it did not report which members it reaches");
+        } else {
+            printf("did not answer");
+        }
+        printf("\n");
+    }
+    json_array_foreach(failed, i, member) {
+        print_member(member);
+        printf("has failed\n");
+    }
+    if (json_array_size(failed) == 0) {
+        printf("%zu of %zu members reach all others\n", reaching, json_array_size(members));
+    } else {
+        printf("%zu of %zu members reach all live members, and %zu %s failed: down, or beyond a network partition\n",
+               reaching, json_array_size(members) + json_array_size(failed), json_array_size(failed),
+               json_array_size(failed) == 1 ? "has" : "have");
+    }
+}
+
+/* ---- Full-size packets ---- */
+
+/* Version 0.4 reports neither field. */
+static bool loses_full_size(const json_t *member) {
+    return (json_flag_of(member, "reachable") && json_is_false(json_object_get(member, "full_size"))) ||
+           json_array_size(json_object_get(member, "full_size_misses")) > 0;
+}
+
+static void print_full_size_losses(const json_t *members) {
+    size_t i;
+    const json_t *member;
+    printf("\nSmall packets arrive, but full-size packets are lost:\n");
+    json_array_foreach(members, i, member) {
+        const json_t *misses = json_object_get(member, "full_size_misses");
+        if (!loses_full_size(member)) {
+            continue;
+        }
+        print_member(member);
+        if (misses != NULL) {
+            print_misses(members, misses);
+        } else {
+            printf("answers only small pings");
+        }
+        printf("\n");
+    }
+    printf("Repair the MTU of these paths, or lower max-datagram-size on all members and restart them. The path's MTU\n"
+           "less 48 bytes fits; if you do not know the MTU, try 1000.\n");
+}
+
+/* ---- The command ---- */
+
+/* Returns false if the member did not answer, or does not reach another. */
+static bool is_fine(const json_t *member) {
+    bool has_answered = json_flag_of(member, "reachable") || json_flag_of(member, "answered");
+    return has_answered && json_array_size(json_object_get(member, "misses")) == 0;
+}
+
+static size_t count_members(const json_t *members, bool (*matches)(const json_t *member)) {
+    size_t i, count = 0;
+    const json_t *member;
+    json_array_foreach(members, i, member) {
+        count += matches(member);
+    }
+    return count;
+}
+
+/* The test leaves out failed members, so each side of a network partition would look complete. */
+static bool add_failed(const struct client_options *options, json_t *answer, int *code, struct error *error) {
+    json_t *members = member_list_get(options, code, error), *member;
+    size_t i;
+    if (members == NULL) {
+        return false;
+    }
+    json_t *failed = json_array();
+    json_array_foreach(members, i, member) {
+        if (strcmp(json_text_of(member, "status"), "failed") == 0) {
+            json_append(failed, json_incref(member));
+        }
+    }
+    json_put(answer, "failed", failed);
+    json_decref(members);
+    return true;
+}
+
+static bool is_isolated(const struct client_options *options) {
+    json_t *agent = client_try_agent_info(options);
+    const bool result = json_flag_of(agent, "isolated");
+    json_decref(agent);
+    return result;
+}
+
+static int check(void *values, const struct arguments *arguments, struct error *error) {
+    const struct reachability_options *options = values;
+    const char *target = options->all ? "/v1/reachability?from=all" : "/v1/reachability";
+    int code;
+    (void)arguments;
+    json_t *answer = client_request(&options->common, "GET", target, NULL, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (options->all && !add_failed(&options->common, answer, &code, error)) {
+        json_decref(answer);
+        return code;
+    }
+    const json_t *members = json_object_get(answer, "members"), *failed = json_object_get(answer, "failed");
+    size_t count = json_array_size(members) + json_array_size(failed), fine = count_members(members, is_fine);
+    const bool has_losses = count_members(members, loses_full_size) > 0;
+    code = fine == count && !has_losses ? EXIT_SUCCESS : EXIT_FAILURE;
+    if (count == (options->all ? 1 : 0) && is_isolated(&options->common)) {
+        error_set(error, "warning: the agent has not joined its cluster, or all other members have failed, so this "
+                         "result is incomplete");
+    }
+    if (options->common.json) {
+        json_print(stdout, answer);
+        return code;
+    }
+    if (options->all) {
+        print_paths(members, failed);
+    } else {
+        print_reachable(members, fine);
+    }
+    if (has_losses) {
+        print_full_size_losses(members);
+    }
+    json_decref(answer);
+    return code;
+}
+
+const struct command reachability_command = {
+    .name = "reachability",
+    .summary = "test the network connectivity between members",
+    .main = client_main,
+    .description =
+        "Pings all members that are alive or suspect, and lists the members that did not answer within 1.5 seconds.\n"
+        "A member can be alive and still not answer: other members reach it, but packets between it and this\n"
+        "machine are lost, often at a firewall. With --all, every member pings every other member, which takes a\n"
+        "few seconds. The exit status is 1 if a member did not answer or cannot reach another member. With\n"
+        "--all, it is also 1 if a member has failed, because it may be beyond a network partition.\n\n"
+        "Members that answer are then pinged with full-size packets, which a tunnel with a small MTU may drop. The\n"
+        "exit status is 1 if those are lost.\n",
+    .flags = {.title = "Scope", .settings = reachability_settings},
+    .options = &(struct reachability_options){.common = {.takes_long = true}},
+    .run = check};

@@ -1,0 +1,488 @@
+/* `selkie register` and `selkie deregister`: add and remove instances of this machine at run time. */
+#include "agent/base/log.h"
+#include "agent/consul/translate.h"
+#include "agent/registry/definition.h"
+#include "agent/supervisor/wrapper.h"
+#include "cli/memory.h"
+#include "cli/text_file.h"
+#include "commands/client.h"
+#include "commands/commands.h"
+#include "commands/rotation.h"
+#include "selkie/schedule.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define NOT_GIVEN UINT64_MAX
+#define DRAIN_DELAY_US 2000000
+
+enum { INSTANCES_AT_ONCE = 100 };
+
+struct register_options {
+    struct client_options common;
+    struct definition definition;
+    uint64_t drain_delay_us;
+};
+
+/* ---- With a command ----
+ *
+ * `selkie register -- COMMAND`: keeps an instance registered while a command runs.
+ *
+ * The registration is attached to a connection, so the agent removes it at once however the wrapper ends. The command
+ * does not depend on the agent: it starts and keeps running without one. */
+
+/* Requests block the wrapper, and supervisors such as Docker send SIGKILL 10 s after SIGTERM. So timeouts are short. */
+#define PROPAGATION_US 3000000
+#define RETRY_US 200000
+enum { RESPONSE_SECONDS = 2 };
+
+enum registration_state {
+    STATE_RETRYING,   /* not registered; tries again at `due_us` */
+    STATE_REGISTERED, /* the stream is open */
+    STATE_DRAINING,   /* forwards the stop request at `due_us` */
+    STATE_PASSIVE     /* the command is stopping, or the instance was deregistered: it is not registered again */
+};
+
+struct service_wrapper {
+    struct client_options options;
+    struct definition definition;
+    char id[sizeof "id=" + INSTANCE_ID_SIZE]; /* selects the instance */
+    uint64_t drain_delay_us;
+    struct wrapper command;
+    enum registration_state state;
+    int stream; /* -1: none */
+    bool was_asked_to_stop, was_deregistered;
+    uint64_t due_us;
+    struct error reported; /* why the instance is not registered, as last printed */
+};
+
+/* ---- With a command: registering ---- */
+
+/* Returns an exit status. */
+static int try_to_register(struct service_wrapper *wrapper, struct error *error) {
+    int code;
+    wrapper->stream = client_stream_open(&wrapper->options, "POST", "/v1/register",
+                                         definition_describe(&wrapper->definition), &code, error);
+    wrapper->state = wrapper->stream >= 0 ? STATE_REGISTERED : STATE_RETRYING;
+    wrapper->due_us = selkie_clock_us() + RETRY_US;
+    wrapper->definition.is_resumed |= wrapper->stream >= 0;
+    return wrapper->stream >= 0 ? EXIT_SUCCESS : code;
+}
+
+static void report_problem(struct service_wrapper *wrapper, const struct error *problem) {
+    if (strcmp(problem->text, wrapper->reported.text) != 0) {
+        log_print("selkie register: %s is not registered, retrying: %s\n", wrapper->id, problem->text);
+        wrapper->reported = *problem;
+    }
+}
+
+static void retry(struct service_wrapper *wrapper) {
+    struct error problem;
+    if (try_to_register(wrapper, &problem) != EXIT_SUCCESS) {
+        report_problem(wrapper, &problem);
+    } else if (wrapper->reported.text[0] != '\0') {
+        log_print("selkie register: %s is registered now\n", wrapper->id);
+        wrapper->reported.text[0] = '\0';
+    }
+}
+
+static void read_stream(struct service_wrapper *wrapper) {
+    json_t *line = client_stream_read(wrapper->stream);
+    if (line == NULL) {
+        close(wrapper->stream);
+        wrapper->stream = -1;
+    }
+    wrapper->was_deregistered |= strcmp(json_text_of(line, "event"), "deregistered") == 0;
+    if (wrapper->state == STATE_REGISTERED && line == NULL) {
+        wrapper->state = STATE_RETRYING;
+        wrapper->due_us = selkie_clock_us() + RETRY_US;
+    } else if (wrapper->state == STATE_REGISTERED && wrapper->was_deregistered) {
+        log_print("selkie register: %s was deregistered; the command keeps running\n", wrapper->id);
+        wrapper->state = STATE_PASSIVE;
+    }
+    json_decref(line);
+}
+
+/* ---- With a command: stopping ---- */
+
+/* Failures are only reported: the command must stop in any case. */
+static void drain(const struct service_wrapper *wrapper) {
+    struct error error;
+    int code;
+    json_t *body = json_object();
+    json_put(body, "service", json_text(wrapper->id));
+    json_t *answer = client_request(&wrapper->options, "POST", "/v1/drain", body, &code, &error);
+    const uint64_t deadline_us = selkie_clock_us() + PROPAGATION_US;
+    if (answer == NULL || rotation_wait_until_known(&wrapper->options, deadline_us, &error) != EXIT_SUCCESS ||
+        (json_flag_of(answer, "records") &&
+         rotation_wait_for_records(&wrapper->options, wrapper->id, deadline_us, &error) != EXIT_SUCCESS)) {
+        log_print("selkie register: warning: draining %s: %s\n", wrapper->id, error.text);
+    }
+    json_decref(answer);
+}
+
+static void forward_stop(struct service_wrapper *wrapper) {
+    wrapper->state = STATE_PASSIVE;
+    wrapper_forward_stop(&wrapper->command);
+}
+
+/* A second request skips the rest of the delay, or kills what the command has left behind. */
+static void handle_stop_request(struct service_wrapper *wrapper) {
+    wrapper->was_asked_to_stop = true;
+    if (wrapper->state == STATE_REGISTERED) {
+        drain(wrapper);
+        wrapper->state = STATE_DRAINING;
+        wrapper->due_us = selkie_clock_us() + wrapper->drain_delay_us;
+    } else if (wrapper->command.supervisor.state == SUPERVISOR_LINGERING) {
+        supervisor_kill(&wrapper->command.supervisor);
+    } else {
+        forward_stop(wrapper);
+    }
+}
+
+/* The agent takes a stream that just closes for a crash, so that it also reports a wrapper that was killed. Ctrl-C in a
+ * terminal can end the command before the wrapper has seen the signal. */
+static void close_stream(const struct service_wrapper *wrapper) {
+    const bool is_planned = wrapper->was_asked_to_stop || wrapper_exit_status(&wrapper->command) == EXIT_SUCCESS ||
+                            wrapper_fatal_signal(&wrapper->command) == SIGINT;
+    if (is_planned && !wrapper->was_deregistered) {
+        struct error ignored;
+        int code;
+        json_t *body = json_object();
+        json_put(body, "service", json_text(wrapper->id));
+        json_decref(client_request(&wrapper->options, "POST", "/v1/deregister", body, &code, &ignored));
+    }
+    close(wrapper->stream);
+}
+
+/* ---- With a command: the loop ---- */
+
+static int timeout_ms(const struct service_wrapper *wrapper) {
+    uint64_t now_us = selkie_clock_us();
+    if (wrapper->state != STATE_RETRYING && wrapper->state != STATE_DRAINING) {
+        return -1;
+    }
+    return wrapper->due_us > now_us ? (int)((wrapper->due_us - now_us + 999) / 1000) : 0;
+}
+
+static void handle_timeout(struct service_wrapper *wrapper) {
+    if (wrapper->state == STATE_DRAINING) {
+        forward_stop(wrapper);
+    } else {
+        retry(wrapper);
+    }
+}
+
+static void supervise(struct service_wrapper *wrapper) {
+    enum wrapper_event event;
+    while ((event = wrapper_wait(&wrapper->command, wrapper->stream, timeout_ms(wrapper))) != WRAPPER_EXITED) {
+        if (event == WRAPPER_STOP_REQUEST) {
+            handle_stop_request(wrapper);
+        } else if (event == WRAPPER_READABLE) {
+            read_stream(wrapper);
+        } else {
+            handle_timeout(wrapper);
+        }
+    }
+}
+
+/* Runs the words after `--`, and returns the exit status. */
+static int registered_command_run(const struct client_options *options, const struct definition *definition,
+                                  uint64_t drain_delay_us, const struct arguments *arguments, struct error *error) {
+    struct service_wrapper wrapper = {.options = *options, .definition = *definition, .drain_delay_us = drain_delay_us};
+    struct error problem;
+    wrapper.options.wait_s = RESPONSE_SECONDS;
+    wrapper.options.will_retry = true;
+    char id[INSTANCE_ID_SIZE];
+    snprintf(wrapper.id, sizeof wrapper.id, "%s%s", definition->spec.id.given[0] != '\0' ? "id=" : "",
+             instance_id_format(&definition->spec.id, id));
+    wrapper_init(&wrapper.command, WRAPPER_SERVICE, arguments, arguments->word_count - arguments->literal_count);
+    int code = try_to_register(&wrapper, &problem);
+    if (code == EXIT_NO_AGENT) {
+        report_problem(&wrapper, &problem);
+    } else if (code != EXIT_SUCCESS) { /* a refusal, which a retry would not change */
+        *error = problem;
+        wrapper_free(&wrapper.command);
+        return code;
+    }
+    if (wrapper_start(&wrapper.command, error)) {
+        supervise(&wrapper);
+    }
+    if (wrapper.stream >= 0) {
+        close_stream(&wrapper);
+    }
+    wrapper_free(&wrapper.command);
+    wrapper_die_like_command(&wrapper.command);
+    return wrapper_exit_status(&wrapper.command);
+}
+
+/* ---- Arguments ---- */
+
+/* Flags are named like the options of the setting `service`, except that --tag means a member's tag in all commands. */
+static bool read_option(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct instance_spec *spec = &((struct register_options *)values)->definition.spec;
+    return instance_spec_set(spec, strcmp(setting->name, "service-tag") == 0 ? "tag" : setting->name, text, error);
+}
+
+#define OPTION SETTING_READ(SETTING_TEXT_FUNCTION, read_option, 0)
+
+static const struct setting register_settings[] = {
+    {"id", "ID", "identifies the instance on this machine (NAME:[HOST:]PORT)", OPTION},
+    {"service-tag", "TAG", "a tag of the instance: any text, or a label for TAG.NAME.service.selkie; can be repeated",
+     OPTION},
+    {"meta", "KEY=VALUE", "metadata of the instance; can be repeated", OPTION},
+    {"weight", "N", "the weight in SRV records (1)", OPTION},
+    {"strict", NULL, "if all instances of the service fail, answer DNS queries with none of them",
+     SETTING_FIELD(struct register_options, definition.spec.is_strict, SETTING_SWITCH, 0, 1)},
+    {"check", "tcp", "check that the instance accepts connections", OPTION},
+    {"check-path", "PATH", "check the instance with an HTTP request for this path", OPTION},
+    {"check-https", NULL, "make that request with HTTPS",
+     SETTING_FIELD(struct register_options, definition.spec.uses_https, SETTING_SWITCH, 0, 1)},
+    {"check-verify-tls", "yes|no", "verify the certificate of the HTTPS check (yes)", OPTION},
+    {"check-port", "PORT", "the port to check (that of the instance)", OPTION},
+    {"check-host", "NAME", "the Host header of the HTTP check", OPTION},
+    {"check-status", "LIST", "the statuses that pass the HTTP check (200-299)", OPTION},
+    {"check-warning-status", "LIST", "the statuses that mean a warning", OPTION},
+    {"check-every", "TIME", "the interval of the check (the agent's setting)", OPTION},
+    {"check-timeout", "TIME", "the timeout of the check", OPTION},
+    {"check-failures", "N", "how many checks in a row must fail", OPTION},
+    {"check-successes", "N", "how many checks in a row must pass (1)", OPTION},
+    {"check-grace", "TIME", "how long failures do not count while the instance is starting", OPTION},
+    {"check-ttl", "TIME", "a check that fails unless `selkie report` renews it within this time", OPTION},
+    {"remove-after", "TIME", "deregister the instance when a check has been failing for this time", OPTION},
+    {"ttl", "TIME", "deregister after this time, unless the same command renews the registration",
+     SETTING_FIELD(struct register_options, definition.ttl_us, SETTING_DURATION, DEFINITION_TTL_MIN_US,
+                   DURATION_MAX_US)},
+    {"drain-delay", "TIME", "with a command: the time between draining and passing on a signal to stop (2s)",
+     SETTING_FIELD(struct register_options, drain_delay_us, SETTING_DURATION, 0, 3600000000)},
+    SETTING_END};
+
+/* Reads "tag=canary" or "strict", as in the setting `service`. */
+static bool read_option_word(struct instance_spec *spec, const char *word, struct error *error) {
+    size_t length = strcspn(word, "=");
+    if (word[length] == '\0' && strcmp(word, "strict") != 0 && strcmp(word, "check-https") != 0) {
+        return error_set(error, "unexpected \"%s\": one instance is expected, and -- before a command", word);
+    }
+    char *key = memory_copy_part(word, length);
+    bool good = instance_spec_set(spec, key, word[length] != '\0' ? word + length + 1 : NULL, error);
+    free(key);
+    return good;
+}
+
+/* Reads the words before `--` into the spec, which has the flags already. */
+static bool read_instance(struct instance_spec *spec, const struct arguments *arguments, struct error *error) {
+    size_t count = arguments->word_count - arguments->literal_count;
+    struct instance_spec named;
+    if (count == 0) {
+        return error_set(error, "NAME:[HOST:]PORT is expected before --");
+    }
+    bool good = instance_spec_init(&named, arguments->words[0].text, error);
+    memcpy(named.id.given, spec->id.given, sizeof named.id.given);
+    spec->id = named.id;
+    for (size_t i = 1; good && i < count; i++) {
+        good = read_option_word(spec, arguments->words[i].text, error);
+    }
+    return good && instance_spec_validate(spec, error);
+}
+
+static bool check_lifetime(const struct register_options *options, const struct arguments *arguments,
+                           struct error *error) {
+    if (!arguments->has_literals) {
+        return options->drain_delay_us == NOT_GIVEN || error_set(error, "--drain-delay needs -- COMMAND");
+    }
+    if (arguments->literal_count == 0) {
+        return error_set(error, "a command is expected after --");
+    }
+    if (options->common.json) {
+        return error_set(error, "--json cannot be used with a command, which has the standard output to itself");
+    }
+    return options->definition.ttl_us == 0 ||
+           error_set(error, "--ttl cannot be used with a command: the registration lasts as long as the command");
+}
+
+/* ---- The commands ---- */
+
+/* Takes ownership of the definition. */
+static int register_once(const struct register_options *options, json_t *definition, struct error *error) {
+    int code;
+    json_t *answer = client_request(&options->common, "POST", "/v1/register", definition, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (*json_text_of(answer, "warning") != '\0' && !json_flag_of(answer, "renewed")) {
+        fprintf(stderr, "selkie register: warning: %s is registered, but may not survive a restart of the agent: %s\n",
+                json_text_of(answer, "id"), json_text_of(answer, "warning"));
+    }
+    if (options->common.json) {
+        json_print(stdout, json_incref(answer));
+    }
+    json_decref(answer);
+    return EXIT_SUCCESS;
+}
+
+/* An instance has a colon. A word without one that is neither a file nor like a path is an instance that lacks its port. */
+static bool is_file(const char *word) {
+    const bool exists = strcmp(word, "-") == 0 || access(word, F_OK) == 0;
+    return strchr(word, ':') != NULL ? exists && strchr(word, '/') != NULL : exists || strpbrk(word, "./") != NULL;
+}
+
+/* `owners` has the service ID for each check ID so far. */
+static bool claim_check_ids(json_t *owners, const json_t *definition, struct error *error) {
+    const json_t *checks = json_object_get(definition, "checks");
+    const char *service_id = json_text_of(definition, "id");
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        const char *id = json_text_of(json_array_get(checks, i), "id"), *owner = json_text_of(owners, id);
+        if (owner[0] != '\0' && strcmp(owner, service_id) != 0) {
+            return error_set(error, "%s and %s both have a check with the ID \"%s\"", owner, service_id, id);
+        }
+        json_put(owners, id, json_text(service_id));
+    }
+    return true;
+}
+
+static bool read_file(json_t *definitions, json_t *check_owners, const char *path, struct error *error) {
+    char *text = text_file_read(path, error);
+    json_t *list = text != NULL ? consul_translate_file(text, error) : NULL;
+    struct definition definition;
+    bool good = list != NULL;
+    for (size_t i = 0; good && i < json_array_size(list); i++) {
+        good = definition_read(&definition, json_array_get(list, i), error) &&
+               claim_check_ids(check_owners, json_array_get(list, i), error) &&
+               (instance_spec_fits_record(&definition.spec) ||
+                error_set(error, "%s is too large: an instance has at most 16 KiB, and 255 items in each list",
+                          definition.spec.id.given));
+        instance_spec_free(&definition.spec);
+    }
+    if (!good && text != NULL) {
+        consul_reword_error(error);
+        error_prefix(error, "%s: ", path);
+    }
+    (void)json_array_extend(definitions, list);
+    json_decref(list);
+    free(text);
+    return good;
+}
+
+/* Registers Consul's service definitions, once all of them are valid. */
+static int register_files(const struct register_options *options, const struct arguments *arguments,
+                          struct error *error) {
+    json_t *definitions = json_array(), *flags = definition_describe(&options->definition);
+    json_t *no_flags = definition_describe(&(struct definition){.ttl_us = 0}), *check_owners = json_object();
+    bool good = (json_equal(flags, no_flags) && !arguments->has_literals && options->drain_delay_us == NOT_GIVEN) ||
+                error_set(error, "a file describes its instances completely: it takes no options and no command");
+    for (size_t i = 0; good && i < arguments->word_count; i++) {
+        good = read_file(definitions, check_owners, arguments->words[i].text, error);
+    }
+    int code = good ? EXIT_SUCCESS : EXIT_USAGE;
+    for (size_t i = 0; code == EXIT_SUCCESS && i < json_array_size(definitions); i++) {
+        code = register_once(options, json_incref(json_array_get(definitions, i)), error);
+        if (code != EXIT_SUCCESS) {
+            error_prefix(error, "%s%s: ", i > 0 ? "the earlier services are registered, but not " : "",
+                         json_text_of(json_array_get(definitions, i), "id"));
+        }
+    }
+    json_decref(check_owners);
+    json_decref(no_flags);
+    json_decref(flags);
+    json_decref(definitions);
+    return code;
+}
+
+static int register_words(struct register_options *options, const struct arguments *arguments, struct error *error) {
+    if (!read_instance(&options->definition.spec, arguments, error) || !check_lifetime(options, arguments, error)) {
+        return EXIT_USAGE;
+    }
+    if (!arguments->has_literals) {
+        return register_once(options, definition_describe(&options->definition), error);
+    }
+    uint64_t delay_us = options->drain_delay_us != NOT_GIVEN ? options->drain_delay_us : DRAIN_DELAY_US;
+    options->definition.is_attached = true;
+    options->definition.reports_loss = true;
+    return registered_command_run(&options->common, &options->definition, delay_us, arguments, error);
+}
+
+static int register_instance(void *values, const struct arguments *arguments, struct error *error) {
+    struct register_options *options = values;
+    const bool has_files = arguments->word_count > arguments->literal_count && is_file(arguments->words[0].text);
+    const int code = has_files ? register_files(options, arguments, error) : register_words(options, arguments, error);
+    instance_spec_free(&options->definition.spec);
+    return code;
+}
+
+static int deregister_one(const struct client_options *options, const char *instances, json_t *removed,
+                          struct error *error) {
+    int code;
+    json_t *body = json_object();
+    json_put(body, "service", json_text(instances));
+    json_t *answer = client_request(options, "POST", "/v1/deregister", body, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    if (*json_text_of(answer, "warning") != '\0') {
+        fprintf(stderr,
+                "selkie deregister: warning: %s is deregistered, but may return after a restart of the agent: %s\n",
+                instances, json_text_of(answer, "warning"));
+    }
+    (void)json_array_extend(removed, json_object_get(answer, "removed"));
+    json_decref(answer);
+    return EXIT_SUCCESS;
+}
+
+static int deregister_instances(void *values, const struct arguments *arguments, struct error *error) {
+    const struct client_options *options = values;
+    struct instance_id id;
+    int code = EXIT_SUCCESS;
+    for (size_t i = 0; i < arguments->word_count; i++) {
+        if (!instance_id_read_selector(&id, arguments->words[i].text, error)) {
+            return EXIT_USAGE;
+        }
+    }
+    json_t *result = json_object(), *removed = json_array();
+    json_put(result, "removed", removed);
+    for (size_t i = 0; i < arguments->word_count && code == EXIT_SUCCESS; i++) {
+        code = deregister_one(options, arguments->words[i].text, removed, error);
+    }
+    for (size_t i = 0; i < json_array_size(removed) && code != EXIT_SUCCESS; i++) {
+        fprintf(stderr, "selkie deregister: %s is deregistered\n", json_string_value(json_array_get(removed, i)));
+    }
+    if (options->json && code == EXIT_SUCCESS) {
+        json_print(stdout, json_incref(result));
+    }
+    json_decref(result);
+    return code;
+}
+
+const struct command register_command = {
+    .name = "register",
+    .summary = "add an instance of a service to this machine",
+    .main = client_main,
+    .words = "NAME:[HOST:]PORT [-- COMMAND...] | FILE...",
+    .description =
+        "Registers an instance of a service with the local agent, or replaces its registration. The registration\n"
+        "lasts until `selkie deregister`, even across a restart if the agent has a snapshot.\n"
+        "\n"
+        "With a command, the instance is registered while the command runs. On SIGTERM, the instance is drained\n"
+        "before the command receives the signal. The exit status is that of the command.\n"
+        "\n"
+        "FILE has service definitions in Consul's JSON format; - is standard input.\n",
+    .flags = {.title = "The instance", .settings = register_settings},
+    .least_words = 1,
+    .most_words = SIZE_MAX,
+    .options = &(struct register_options){.drain_delay_us = NOT_GIVEN},
+    .run = register_instance};
+
+const struct command deregister_command = {
+    .name = "deregister",
+    .summary = "remove a registered instance of a service",
+    .main = client_main,
+    .words = "SERVICE...",
+    .description =
+        "Removes instances that `selkie register` added. SERVICE is a name for all its registered instances, or\n"
+        "NAME:PORT, NAME:HOST:PORT or id=ID for one. Instances of the agent's settings stay.\n"
+        "\n"
+        "It also forgets lost instances, which ends their alert. A name forgets those of all members.\n",
+    .least_words = 1,
+    .most_words = INSTANCES_AT_ONCE,
+    .options = &(struct client_options){.json = false},
+    .run = deregister_instances};

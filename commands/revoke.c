@@ -1,0 +1,530 @@
+/* `selkie revoke`: issues a revocation or imports some, and passes them to the agent. */
+#include "commands/revoke.h"
+
+#include "cli/memory.h"
+#include "cli/plain_text.h"
+#include "cli/printable.h"
+#include "commands/authority/ledger.h"
+#include "commands/commands.h"
+#include "selkie/basics.h"
+#include "selkie/schedule.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define KEEP_LATEST "latest"
+#define KEEP_COMMENT "# --keep: no live member is meant to be revoked by the next line\n"
+#define KEEP_WAIT_US SELKIE_S(3) /* for the data of members that have just installed the new credential */
+
+enum { KEEP_PAUSE_MS = 50, BATCH_LINES = 150 /* fit into the body of a request */, AWAY_SHOWN = 20 };
+
+struct revoke_options {
+    struct client_options common;
+    char group[256], keep[AUTHORITY_PATH_SIZE], authority[AUTHORITY_PATH_SIZE];
+    bool print, import, force;
+};
+
+/* ---- The agent ---- */
+
+static bool fetch_view(struct revoking *revoking, struct error *error) {
+    json_decref(revoking->view);
+    revoking->view = credential_view_get(revoking->options, &revoking->code, error);
+    if (revoking->view == NULL) {
+        return false;
+    }
+    return !json_flag_of(credential_view_own(revoking->view), "revoked") ||
+           error_set(error, "the local agent is revoked, so no member listens to it: run this on another member");
+}
+
+static bool post_lines(struct revoking *revoking, const char *text, struct error *error) {
+    json_t *body = json_object();
+    json_put(body, "text", json_text(text));
+    const int code = client_post(revoking->options, "/v1/revoke", body, error);
+    revoking->code = code == EXIT_NO_AGENT ? code : EXIT_FAILURE;
+    return code == EXIT_SUCCESS;
+}
+
+/* ---- The report ---- */
+
+static void print_keys(const char *heading, const json_t *keys) {
+    printf("%s", json_array_size(keys) > 0 ? heading : "");
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        printable_print("  ", json_string_value(json_array_get(keys, i)));
+        printf("\n");
+    }
+}
+
+static void print_unconfirmed(const json_t *members) {
+    size_t i, away = 0;
+    const json_t *member;
+    json_array_foreach(members, i, member) {
+        if (view_member_is_live(member) || ++away <= AWAY_SHOWN) {
+            printable_print("not confirmed by ", view_member_title(member));
+            printf(" (%s): %s\n", json_text_of(member, "status"), json_text_of(member, "reason"));
+        }
+    }
+    if (away > AWAY_SHOWN) {
+        printf("not confirmed by %zu more members that have failed or left: --json lists them\n", away - AWAY_SHOWN);
+    }
+}
+
+static void print_confirmations(const struct revoking *revoking) {
+    const json_t *report = revoking->report, *single = revocations_single(revoking->plan);
+    const size_t confirmed = (size_t)json_count_of(report, "confirmed");
+    if (single != NULL) {
+        printf("revoked %s%s", revoking->has_keep ? "the older credentials of " : "", json_text_of(single, "name"));
+    } else {
+        printf("imported %zu revocations", json_object_size(revoking->plan));
+    }
+    printf(": %zu %s confirmed\n", confirmed, confirmed == 1 ? "member has" : "members have");
+    print_unconfirmed(json_object_get(report, "unconfirmed"));
+    (void)fflush(stdout); /* endorsing may take a while */
+}
+
+static void print_records(const json_t *report) {
+    print_keys("These keys were last written by a revoked member, and are now endorsed. Review them:\n",
+               json_object_get(report, "endorsed"));
+    print_keys("These keys remain orphans. Run `selkie kv endorse` on a member with store:*, or set or "
+               "delete them there:\n",
+               json_object_get(report, "not_endorsed"));
+    if (json_array_size(json_object_get(report, "not_endorsed")) > 0) {
+        puts(REVOKE_RECOVERY_TEXT);
+    }
+}
+
+/* A clock that is behind, or an old line, can make a revocation miss the certificate that it was meant for. */
+static void warn_of_survivors(const struct revoking *revoking) {
+    const json_t *single = revocations_single(revoking->plan), *member;
+    size_t i;
+    json_array_foreach(single != NULL ? json_object_get(revoking->view, "members") : NULL, i, member) {
+        const json_t *certificate = json_object_get(member, "certificate");
+        const bool has_name = strcmp(json_text_of(certificate, "name"), json_text_of(single, "name")) == 0;
+        const bool is_kept = json_count_of(certificate, "serial") == json_count_of(single, "before");
+        if (has_name && !is_kept && view_member_is_live(member) && !revocations_cover(revoking->plan, member)) {
+            fprintf(stderr,
+                    "selkie revoke: warning: %s stays a member: its certificate is newer, or from another authority\n",
+                    view_member_title(member));
+        }
+    }
+}
+
+static bool is_key_trusted(const json_t *view) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        const json_t *certificate = json_object_get(member, "certificate");
+        if (view_member_is_live(member) && (json_is_null(certificate) || json_flag_of(certificate, "trusts_key"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* During a migration, a revocation closes only one of the ways into the cluster. */
+static void warn_of_other_trust(const json_t *view) {
+    if (is_key_trusted(view)) {
+        fprintf(stderr, "selkie revoke: warning: a revoked machine can return with the shared key: remove `key` from "
+                        "all members, as `selkie credentials --check` advises\n");
+    }
+    if (json_array_size(json_object_get(view, "trusted")) > 1) {
+        fprintf(stderr, "selkie revoke: warning: a revoked machine can return with a credential from another trusted "
+                        "authority: revoke it with each --authority, or remove the old authority from all members\n");
+    }
+}
+
+static bool is_confirmed(const struct revoking *revoking, struct error *error) {
+    size_t i;
+    const json_t *member;
+    if (!credential_view_check_joined(revoking->options, error)) {
+        error_prefix(error, "only this agent has the revocation, so repeat this on another member: ");
+        return false;
+    }
+    json_array_foreach(json_object_get(revoking->report, "unconfirmed"), i, member) {
+        if (view_member_is_live(member)) {
+            return error_set(error, "some live members have not confirmed the revocation");
+        }
+    }
+    return true;
+}
+
+/* Follows the agent's acceptance of the plan. Records are endorsed even if the members cannot be asked. */
+static bool finish(struct revoking *revoking, struct error *error) {
+    if (revocations_cover(revoking->plan, credential_view_self(revoking->view))) {
+        return error_set(error, "the local agent is now revoked, so it can neither collect confirmations nor endorse "
+                                "records: check `selkie credentials` on another member");
+    }
+    warn_of_survivors(revoking);
+    warn_of_other_trust(revoking->view);
+    const bool is_asked = revoke_confirm(revoking, error);
+    if (!revoking->options->json) {
+        print_confirmations(revoking);
+    }
+    const bool is_endorsed = revoke_endorse(revoking, error);
+    if (revoking->options->json) {
+        json_print(stdout, json_incref(revoking->report));
+    } else {
+        print_records(revoking->report);
+    }
+    return is_asked && is_endorsed && is_confirmed(revoking, error);
+}
+
+/* ---- Issuing ---- */
+
+struct issuing {
+    const struct revoke_options *options;
+    struct authority_file authority;
+    char name[AUTHORITY_NAME_SIZE];
+    struct selkie_credential_info kept; /* from --keep FILE */
+    char line[SELKIE_CREDENTIAL_SIZE];
+};
+
+static bool read_kept(struct issuing *issuing, struct error *error) {
+    const char *path = issuing->options->keep;
+    if (path[0] == '\0' || strcmp(path, KEEP_LATEST) == 0) {
+        return true;
+    }
+    char *text = secret_file_read(path, error);
+    if (text == NULL) {
+        error_prefix(error, "--keep: ");
+        return false;
+    }
+    const char *failure = selkie_credential_read(&issuing->kept, text, NULL);
+    free(text);
+    if (failure != NULL) {
+        return error_set(error, "--keep %s: %s", path, failure);
+    }
+    if (strcmp(issuing->kept.name, issuing->name) != 0) {
+        return error_set(error, "--keep %s: it is the credential of \"%s\", not of \"%s\"", path, issuing->kept.name,
+                         issuing->name);
+    }
+    return strcmp(issuing->kept.authority, issuing->authority.fingerprint) == 0 ||
+           error_set(error, "--keep %s: another authority has issued it", path);
+}
+
+static bool choose_before(const struct issuing *issuing, const struct name_history *history, uint64_t *before,
+                          struct error *error) {
+    const struct revoke_options *options = issuing->options;
+    if (options->keep[0] == '\0') {
+        *before = name_history_next_before(history);
+        return history->is_known || options->force ||
+               error_set(error, "neither the ledger nor the agent knows \"%s\": check the name, or add --force",
+                         history->name);
+    }
+    *before = issuing->kept.name[0] != '\0' ? issuing->kept.serial : history->serial;
+    if (issuing->kept.name[0] == '\0' && history->serial == 0) {
+        return error_set(error, "--keep: neither the ledger nor the agent knows a certificate of \"%s\"",
+                         history->name);
+    }
+    return *before >= history->before || error_set(error, "--keep: that credential is already revoked");
+}
+
+/* With --keep, the operator expects that no live member is affected. */
+static bool check_rolled(const struct revoking *revoking, const json_t *plan, struct error *error) {
+    size_t i;
+    const json_t *member;
+    if (!credential_view_check_joined(revoking->options, error)) {
+        error_prefix(error, "--keep cannot check the members, so use another member, or add --force: ");
+        return false;
+    }
+    json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
+        if (view_member_is_live(member) && revocations_cover(plan, member)) {
+            return error_set(error,
+                             "older credentials are still in use on %zu of the live members, such as %s at %s: "
+                             "install the new one there, or add --force",
+                             revocations_count_live(plan, revoking->view), view_member_title(member),
+                             json_text_of(member, "address"));
+        }
+    }
+    return true;
+}
+
+/* Fails only if the agent does not respond. */
+static bool wait_for_roll(struct revoking *revoking, const json_t *plan, struct error *error) {
+    const uint64_t deadline_us = selkie_clock_us() + KEEP_WAIT_US;
+    while (revocations_count_live(plan, revoking->view) > 0 && client_pause_before(deadline_us, KEEP_PAUSE_MS)) {
+        if (!fetch_view(revoking, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_issue(const struct revoke_options *options, struct revoking *revoking, struct error *error) {
+    if (options->keep[0] != '\0' &&
+        !(wait_for_roll(revoking, revoking->plan, error) && check_rolled(revoking, revoking->plan, error))) {
+        return false;
+    }
+    return revoke_check(revoking, false, error);
+}
+
+/* With --print, the check of --keep is left to the import, of the output or of the ledger. */
+static bool defers_keep(const struct revoke_options *options) {
+    return options->keep[0] != '\0' && options->print && !options->force;
+}
+
+/* Nothing reaches the ledger before all checks have passed, because importing the ledger would apply it. */
+static bool issue_into_ledger(struct issuing *issuing, struct revoking *revoking, struct ledger *ledger,
+                              struct error *error) {
+    const struct revoke_options *options = issuing->options;
+    const char *fingerprint = issuing->authority.fingerprint;
+    const struct name_history history = name_history_find(issuing->name, ledger, revoking->view, fingerprint);
+    uint64_t before;
+    char group[AUTHORITY_NAME_SIZE + sizeof "certificate *. "];
+    snprintf(group, sizeof group, "certificate *.%s ", issuing->name);
+    if (!history.is_known && !options->force && strstr(ledger->text, group) != NULL) {
+        return error_set(error, "\"%s\" is a group: use --group %s", issuing->name, issuing->name);
+    }
+    if (!choose_before(issuing, &history, &before, error)) {
+        return false;
+    }
+    revocations_add(revoking->plan, fingerprint, issuing->name, before);
+    if (!options->print && !options->force && !check_issue(options, revoking, error)) {
+        return false;
+    }
+    const char *failure = selkie_revocation_issue(issuing->line, issuing->authority.secret, issuing->name, before);
+    if (failure != NULL) {
+        return error_set(error, "%s", failure);
+    }
+    return (!defers_keep(options) || ledger_append(ledger, KEEP_COMMENT, error)) &&
+           ledger_append(ledger, issuing->line, error);
+}
+
+static bool find_agent(const struct issuing *issuing, struct revoking *revoking, struct error *error) {
+    if (issuing->options->print) {
+        revoking->view = credential_view_try(revoking->options);
+        return true;
+    }
+    if (!fetch_view(revoking, error)) {
+        if (revoking->code == EXIT_NO_AGENT) {
+            error_set(error, "no agent is running here: add --print, and pass the output to `selkie revoke --import` "
+                             "on a member");
+        }
+        return false;
+    }
+    return credential_view_trusts(revoking->view, issuing->authority.fingerprint) ||
+           error_set(error, "the local agent does not trust the authority %s: see `selkie credentials`",
+                     issuing->authority.fingerprint);
+}
+
+static bool revoke_name(const struct revoke_options *options, struct revoking *revoking, const char *name,
+                        struct error *error) {
+    struct issuing issuing = {.options = options};
+    struct ledger ledger = {0};
+    revoking->has_keep = options->keep[0] != '\0';
+    revoking->code = EXIT_USAGE;
+    if (!authority_choose_name(issuing.name, name, options->group, error) ||
+        !authority_open(&issuing.authority, options->authority, error) || !read_kept(&issuing, error)) {
+        return false;
+    }
+    revoking->code = EXIT_FAILURE;
+    const bool is_issued = find_agent(&issuing, revoking, error) &&
+                           ledger_open(&ledger, issuing.authority.path, error) &&
+                           issue_into_ledger(&issuing, revoking, &ledger, error);
+    ledger_close(&ledger);
+    if (is_issued && options->print) {
+        printf("%s%s", defers_keep(options) ? KEEP_COMMENT : "", issuing.line);
+        return true;
+    }
+    if (is_issued && !post_lines(revoking, issuing.line, error)) {
+        error_prefix(error, "the revocation is in the ledger, but the agent has not accepted it: ");
+        return false;
+    }
+    return is_issued && finish(revoking, error);
+}
+
+/* ---- Importing ---- */
+
+struct importing {
+    const char *title;
+    struct numbered_line {
+        struct ledger_line line;
+        unsigned number;
+        bool has_keep; /* it follows KEEP_COMMENT */
+    } * lines;         /* the revocations of trusted authorities */
+    size_t count, capacity, untrusted, skipped;
+    json_t *keeping; /* the part of the plan that was printed with --keep */
+};
+
+static void add_line(struct importing *importing, struct revoking *revoking, const struct numbered_line *next) {
+    if (next->line.kind == LEDGER_DAMAGED) {
+        fprintf(stderr, "selkie revoke: %s:%u: this line is damaged\n", importing->title, next->number);
+        importing->skipped++;
+    } else if (next->line.kind == LEDGER_REVOCATION && !credential_view_trusts(revoking->view, next->line.authority)) {
+        importing->untrusted++;
+    } else if (next->line.kind == LEDGER_REVOCATION) {
+        importing->lines = memory_for_one_more(importing->lines, importing->count, &importing->capacity, sizeof *next);
+        importing->lines[importing->count++] = *next;
+        revocations_add(revoking->plan, next->line.authority, next->line.name, next->line.number);
+        if (next->has_keep) {
+            revocations_add(importing->keeping, next->line.authority, next->line.name, next->line.number);
+        }
+    }
+}
+
+static bool read_lines(struct importing *importing, struct revoking *revoking, const char *text, struct error *error) {
+    for (struct numbered_line next = {.number = 1}; ledger_next_line(&text, &next.line); next.number++) {
+        add_line(importing, revoking, &next);
+        next.has_keep = strncmp(next.line.text, KEEP_COMMENT, strlen(KEEP_COMMENT) - 1) == 0;
+    }
+    if (importing->count == 0 && importing->untrusted > 0) {
+        return error_set(error,
+                         "the local agent does not trust the authority of these revocations: see `selkie credentials`");
+    }
+    if (importing->untrusted > 0) {
+        fprintf(stderr,
+                "selkie revoke: warning: skipped the revocations of authorities that the agent does not trust: %zu\n",
+                importing->untrusted);
+    }
+    return importing->count > 0 ||
+           error_set(error, "%s has no revocation: a ledger, or the output of `selkie revoke --print`, is expected",
+                     importing->title);
+}
+
+static bool post_batch(struct revoking *revoking, const struct numbered_line *lines, size_t count,
+                       struct error *error) {
+    char *text = memory_copy("");
+    for (size_t i = 0; i < count; i++) {
+        char *line = plain_trimmed(lines[i].line.text, lines[i].line.length);
+        memory_append(&text, "\n", line);
+        free(line);
+    }
+    const bool good = post_lines(revoking, text, error);
+    free(text);
+    return good;
+}
+
+static bool is_responsive(const struct revoking *revoking) {
+    json_t *agent = client_try_agent_info(revoking->options);
+    const bool has_responded = agent != NULL;
+    json_decref(agent);
+    return has_responded;
+}
+
+/* The agent refuses a batch as a whole. Its lines are then sent one by one, so that one bad line stops no other. */
+static bool post_all(struct importing *importing, struct revoking *revoking, struct error *error) {
+    (void)json_object_clear(revoking->plan); /* from now on it has only what the agent has accepted */
+    for (size_t at = 0, singles = 0; at < importing->count;) {
+        const struct numbered_line *first = &importing->lines[at];
+        const size_t left = importing->count - at, count = singles > 0 ? 1 : left < BATCH_LINES ? left : BATCH_LINES;
+        struct error refusal;
+        const bool is_accepted = post_batch(revoking, first, count, &refusal);
+        if (!is_accepted && !is_responsive(revoking)) {
+            return error_set(error, "%s", refusal.text);
+        }
+        if (!is_accepted && count > 1) {
+            singles = count;
+            continue;
+        }
+        if (!is_accepted) {
+            fprintf(stderr, "selkie revoke: %s:%u: %s\n", importing->title, first->number, refusal.text);
+            importing->skipped++;
+        }
+        for (size_t i = 0; is_accepted && i < count; i++) {
+            revocations_add(revoking->plan, first[i].line.authority, first[i].line.name, first[i].line.number);
+        }
+        at += count;
+        singles -= singles > 0;
+    }
+    return json_object_size(revoking->plan) > 0 || error_set(error, "nothing was imported");
+}
+
+static bool check_line_rolled(const struct revoking *revoking, const struct ledger_line *line, struct error *error) {
+    json_t *plan = json_object();
+    revocations_add(plan, line->authority, line->name, line->number);
+    const bool good = check_rolled(revoking, plan, error);
+    json_decref(plan);
+    return good;
+}
+
+/* A ledger keeps the line of a change of rights that was given up. That line must not hold up the others. */
+static void skip_premature_lines(struct importing *importing, struct revoking *revoking) {
+    const size_t count = importing->count;
+    importing->count = 0;
+    (void)json_object_clear(revoking->plan);
+    for (size_t i = 0; i < count; i++) {
+        const struct numbered_line next = importing->lines[i];
+        struct error refusal;
+        if (next.has_keep && !check_line_rolled(revoking, &next.line, &refusal)) {
+            fprintf(stderr, "selkie revoke: %s:%u: %s. If you have given up this change, delete it from the ledger\n",
+                    importing->title, next.number, refusal.text);
+            importing->skipped++;
+        } else {
+            importing->lines[importing->count++] = next;
+            revocations_add(revoking->plan, next.line.authority, next.line.name, next.line.number);
+        }
+    }
+}
+
+static bool check_import(struct importing *importing, struct revoking *revoking, struct error *error) {
+    if (!wait_for_roll(revoking, importing->keeping, error)) {
+        return false;
+    }
+    skip_premature_lines(importing, revoking);
+    return revoke_check(revoking, true, error);
+}
+
+static bool import_file(const struct revoke_options *options, struct revoking *revoking, const char *path,
+                        struct error *error) {
+    struct importing importing = {.title = strcmp(path, "-") == 0 ? "standard input" : path, .keeping = json_object()};
+    revoking->code = EXIT_USAGE;
+    char *text = secret_file_read(path, error);
+    const bool good = text != NULL && fetch_view(revoking, error) && read_lines(&importing, revoking, text, error) &&
+                      (options->force || check_import(&importing, revoking, error)) &&
+                      post_all(&importing, revoking, error) && finish(revoking, error) &&
+                      (importing.skipped == 0 || error_set(error, "some lines were not imported"));
+    json_decref(importing.keeping);
+    free(importing.lines);
+    free(text);
+    return good;
+}
+
+/* ---- The command ---- */
+
+static int run_revoke(void *values, const struct arguments *arguments, struct error *error) {
+    const struct revoke_options *options = values;
+    const char *word = arguments->word_count > 0 ? arguments->words[0].text : "";
+    if (arguments->word_count > 1) { /* not quoted, since the words may be the contents of a credential */
+        error_set(error, "too many arguments: one NAME is expected, or with --import one FILE");
+        return EXIT_USAGE;
+    }
+    if (options->import && (options->print || options->group[0] != '\0' || options->keep[0] != '\0')) {
+        error_set(error, "--print, --group and --keep do not apply to --import");
+        return EXIT_USAGE;
+    }
+    struct revoking revoking = {.options = &options->common, .plan = json_object(), .report = json_object()};
+    const bool good = options->import ? import_file(options, &revoking, word[0] != '\0' ? word : "-", error)
+                                      : revoke_name(options, &revoking, word, error);
+    json_decref(revoking.view);
+    json_decref(revoking.plan);
+    json_decref(revoking.report);
+    return good ? EXIT_SUCCESS : revoking.code;
+}
+
+#define FIELD(field, kind) SETTING_FIELD(struct revoke_options, field, kind, 0, 1)
+
+static const struct setting revoke_flags[] = {
+    {"group", "GROUP", "instead of NAME, revoke the credentials of this group", FIELD(group, SETTING_TEXT)},
+    {"keep", "FILE",
+     "revoke only what is older than this credential; `" KEEP_LATEST "` keeps the latest one that was issued",
+     FIELD(keep, SETTING_TEXT)},
+    {"print", NULL, "print the revocation instead of passing it to the local agent", FIELD(print, SETTING_SWITCH)},
+    {"import", NULL, "apply the revocations in FILE or standard input: the output of --print, or a ledger",
+     FIELD(import, SETTING_SWITCH)},
+    {"force", NULL, "revoke even an unknown name, several live members, or the local agent",
+     FIELD(force, SETTING_SWITCH)},
+    {"authority", "FILE", "the file from `selkie authority new` (SELKIE_AUTHORITY)", FIELD(authority, SETTING_TEXT)},
+    SETTING_END};
+
+const struct command revoke_command = {
+    .name = "revoke",
+    .summary = "revoke the credentials of a member or a group",
+    .main = client_main,
+    .words = "[NAME | FILE]",
+    .description =
+        "Revokes all credentials that were issued for NAME so far, and waits until all live members have stored the\n"
+        "revocation. It then endorses the records that the revoked members wrote to the store, and prints their "
+        "keys.\n",
+    .flags = {.title = "Flags of revocations", .settings = revoke_flags},
+    .most_words = SIZE_MAX,
+    .options = &(struct revoke_options){.force = false},
+    .run = run_revoke};

@@ -1,0 +1,44 @@
+/* The steps of `selkie revoke` at the agent. A function that fails sets revoking->code to the exit status. */
+#ifndef SELKIE_COMMANDS_REVOKE_H
+#define SELKIE_COMMANDS_REVOKE_H
+
+#include "agent/base/kv_entry.h"
+#include "commands/credential_view.h"
+
+struct revoking {
+    const struct client_options *options;
+    json_t *view; /* from before the revocations */
+    json_t *plan; /* the highest revocation by "AUTHORITY NAME", as in GET /v1/revocations */
+    json_t *report;
+    bool has_keep;
+    int code;
+};
+
+/* ---- revoke_checks.c ---- */
+
+void revocations_add(json_t *plan, const char *authority, const char *name, uint64_t before);
+
+/* Returns true if a revocation of the plan covers the certificate of this member of a view. */
+bool revocations_cover(const json_t *plan, const json_t *member);
+
+/* Returns how many live members the plan covers. */
+size_t revocations_count_live(const json_t *plan, const json_t *view);
+
+/* Returns the plan's only revocation, or NULL if it has several. */
+json_t *revocations_single(json_t *plan);
+
+/* Fails if the plan needs --force. `has_old_times`: the revocations may have been issued long ago. */
+bool revoke_check(struct revoking *revoking, bool has_old_times, struct error *error);
+
+/* Endorses the records of the revoked members, and adds `endorsed` and `not_endorsed` to the report. */
+bool revoke_endorse(struct revoking *revoking, struct error *error);
+
+/* ---- revoke_confirm.c ---- */
+
+/* Waits until all live members have stored the plan, and adds `confirmed` and `unconfirmed` to the report. */
+bool revoke_confirm(struct revoking *revoking, struct error *error);
+
+#define REVOKE_RECOVERY_TEXT                                                                                           \
+    "New members do not get orphans. To recover them from a member that has them: " KV_ORPHAN_RECOVERY_TEXT
+
+#endif

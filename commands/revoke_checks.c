@@ -1,0 +1,282 @@
+/* `selkie revoke`: which revocations need --force, and the records of revoked members. */
+#include "cli/human.h"
+#include "cli/memory.h"
+#include "commands/authority/ledger.h"
+#include "commands/kv_request.h"
+#include "commands/revoke.h"
+#include "selkie/schedule.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define CLOCK_TOLERANCE_US SELKIE_S(3600)
+
+enum { PLAN_KEY_SIZE = SELKIE_FINGERPRINT_SIZE + AUTHORITY_NAME_SIZE, REVOCATIONS_ADVISED_MAX = 16384 };
+
+/* ---- Plans ---- */
+
+static const char *format_key(char key[PLAN_KEY_SIZE], const char *authority, const char *name) {
+    snprintf(key, PLAN_KEY_SIZE, "%s %s", authority, name);
+    return key;
+}
+
+/* `item` is a certificate or a revocation. */
+static const json_t *find_revocation(const json_t *plan, const json_t *item) {
+    char key[PLAN_KEY_SIZE];
+    return json_object_get(plan, format_key(key, json_text_of(item, "authority"), json_text_of(item, "name")));
+}
+
+void revocations_add(json_t *plan, const char *authority, const char *name, uint64_t before) {
+    char key[PLAN_KEY_SIZE];
+    const json_t *known = json_object_get(plan, format_key(key, authority, name));
+    if (known == NULL || json_count_of(known, "before") < before) {
+        json_t *revocation = json_object();
+        json_put(revocation, "name", json_text(name));
+        json_put(revocation, "before", json_count(before));
+        json_put(revocation, "authority", json_text(authority));
+        json_put(plan, key, revocation);
+    }
+}
+
+bool revocations_cover(const json_t *plan, const json_t *member) {
+    const json_t *certificate = json_object_get(member, "certificate");
+    return json_count_of(certificate, "serial") < json_count_of(find_revocation(plan, certificate), "before");
+}
+
+size_t revocations_count_live(const json_t *plan, const json_t *view) {
+    size_t i, count = 0;
+    const json_t *member;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        count += view_member_is_live(member) && revocations_cover(plan, member);
+    }
+    return count;
+}
+
+json_t *revocations_single(json_t *plan) {
+    return json_object_size(plan) == 1 ? json_object_iter_value(json_object_iter(plan)) : NULL;
+}
+
+/* Returns the part of the plan that the agent lacks. */
+static json_t *select_new(const struct revoking *revoking) {
+    json_t *plan = json_copy(revoking->plan);
+    size_t i;
+    const json_t *held;
+    json_array_foreach(json_object_get(revoking->view, "revocations"), i, held) {
+        char key[PLAN_KEY_SIZE];
+        if (json_count_of(held, "before") >= json_count_of(find_revocation(plan, held), "before")) {
+            (void)json_object_del(plan, format_key(key, json_text_of(held, "authority"), json_text_of(held, "name")));
+        }
+    }
+    return plan;
+}
+
+/* ---- Records ---- */
+
+static bool has_store(const struct revoking *revoking) {
+    return json_is_integer(json_object_get(revoking->view, "unendorsed_records"));
+}
+
+/* Returns the records of one revocation, or with NULL all that need an endorsement. NULL after an error. */
+static json_t *request_records(struct revoking *revoking, const json_t *revocation, bool is_dry_run,
+                               struct error *error) {
+    json_t *body = json_object();
+    json_put(body, "dry_run", json_boolean(is_dry_run));
+    if (revocation != NULL) {
+        json_put(body, "signer", json_text(json_text_of(revocation, "name")));
+        json_put(body, "before", json_count(json_count_of(revocation, "before")));
+    }
+    struct client_options patient = *revoking->options;
+    patient.takes_long = !is_dry_run;
+    return kv_request_endorsement(&patient, body, &revoking->code, error);
+}
+
+/* Returns the keys of the records that the agent may, or may not, endorse. */
+static json_t *select_keys(const json_t *records, bool is_allowed) {
+    json_t *keys = json_array();
+    size_t i;
+    const json_t *record;
+    json_array_foreach(records, i, record) {
+        if (json_flag_of(record, "allowed") == is_allowed) {
+            json_append(keys, json_text(json_text_of(record, "key")));
+        }
+    }
+    return keys;
+}
+
+static bool may_write(const char *rights) {
+    char *list = memory_copy(",");
+    memory_append(&list, "", rights);
+    const bool may =
+        selkie_rights_allow(rights, "store:*") || strstr(list, ",store:") != NULL || strstr(list, ",job:") != NULL;
+    free(list);
+    return may;
+}
+
+/* Returns true if the agent has seen the revoked certificates, and none of them may write to the store. */
+static bool has_only_readers(const struct revoking *revoking, const json_t *plan) {
+    size_t i, readers = 0;
+    const json_t *member;
+    json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
+        if (revocations_cover(plan, member) &&
+            may_write(json_text_of(json_object_get(member, "certificate"), "rights"))) {
+            return false;
+        }
+        readers += revocations_cover(plan, member);
+    }
+    return readers >= json_object_size(plan);
+}
+
+/* The recovery has a line of its own, because it does not fit into an error beside a long key. */
+static void print_recovery(void) {
+    fputs("selkie revoke: with --force, the records become orphans. " REVOKE_RECOVERY_TEXT "\n", stderr);
+}
+
+/* An agent that may hold the store, but has it off, is taken as a sign that the cluster has none. */
+static bool check_records(struct revoking *revoking, json_t *plan, struct error *error) {
+    const char *rights = json_text_of(credential_view_own(revoking->view), "rights"), *key;
+    const json_t *revocation;
+    if (!has_store(revoking)) {
+        if (rights[0] == '\0' || selkie_rights_allow(rights, "store-read") || has_only_readers(revoking, plan)) {
+            return true;
+        }
+        print_recovery();
+        return error_set(error, "this agent lacks store-read, so it cannot endorse the records of the revoked members: "
+                                "run this on a member with store:*, or add --force");
+    }
+    json_object_foreach(selkie_rights_allow(rights, "store:*") ? NULL : plan, key, revocation) {
+        json_t *records = request_records(revoking, revocation, true, error), *keys = select_keys(records, false);
+        const bool good = records != NULL && json_array_size(keys) == 0;
+        if (json_array_size(keys) > 0) {
+            print_recovery();
+            error_set(error,
+                      "this agent cannot endorse %zu of the records of %s, because it lacks rights such as "
+                      "store:%s: run this on a member with store:*, or add --force",
+                      json_array_size(keys), json_text_of(revocation, "name"),
+                      json_string_value(json_array_get(keys, 0)));
+        }
+        json_decref(records);
+        json_decref(keys);
+        if (!good) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* An agent that is not synced may lack records of the revoked members, and accepts them no longer. */
+static void warn_if_unsynced(const struct revoking *revoking) {
+    json_t *agent = client_try_agent_info(revoking->options);
+    const bool is_alone = json_array_size(json_object_get(revoking->view, "members")) <= 1;
+    if (json_is_false(json_object_get(json_object_get(agent, "kv"), "synced")) && !is_alone &&
+        !has_only_readers(revoking, revoking->plan)) {
+        fprintf(stderr, "selkie revoke: warning: this agent has just started, and may lack records: also run "
+                        "`selkie kv endorse` on another member\n");
+    }
+    json_decref(agent);
+}
+
+/* Endorsing waits until the store is synced, so a dry run first tells whether there is anything to wait for. */
+static json_t *endorse_records(struct revoking *revoking, const json_t *revocation, struct error *error) {
+    warn_if_unsynced(revoking);
+    json_t *records = request_records(revoking, revocation, true, error);
+    if (json_array_size(records) == 0) {
+        return records;
+    }
+    json_decref(records);
+    records = request_records(revoking, revocation, false, error);
+    const struct kv_options waiting = {.common = *revoking->options, .wait = true};
+    if (records != NULL && !kv_confirm(&waiting, &revoking->code, error)) {
+        json_decref(records);
+        return NULL;
+    }
+    return records;
+}
+
+bool revoke_endorse(struct revoking *revoking, struct error *error) {
+    json_t *added = select_new(revoking), *single = revocations_single(revoking->plan);
+    const bool is_needed = has_store(revoking) && (single != NULL || json_object_size(added) > 0);
+    json_t *records = is_needed ? endorse_records(revoking, single, error) : json_array();
+    json_put(revoking->report, "endorsed", select_keys(records, true));
+    json_put(revoking->report, "not_endorsed", select_keys(records, false));
+    const bool good = records != NULL;
+    json_decref(records);
+    json_decref(added);
+    if (!good) {
+        error_prefix(error, "run `selkie kv endorse`, because endorsing the records failed: ");
+    }
+    return good;
+}
+
+/* ---- Other checks ---- */
+
+static bool check_members(const struct revoking *revoking, const json_t *plan, struct error *error) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
+        if (json_flag_of(member, "self") && revocations_cover(plan, member)) {
+            return error_set(error, "this revokes the local agent, %s: run it on another member, or add --force",
+                             view_member_title(member));
+        }
+    }
+    const size_t live = revocations_count_live(plan, revoking->view);
+    return live <= 1 || error_set(error, "this revokes %zu live members: add --force if that is intended", live);
+}
+
+static bool check_clock(const struct revoking *revoking, json_t *plan, bool has_old_times, struct error *error) {
+    const uint64_t clock = json_count_of(revoking->view, "clock"), now = credential_clock_us();
+    const uint64_t offset = now > clock ? now - clock : clock - now;
+    const char *key;
+    const json_t *revocation;
+    char text[HUMAN_TEXT_SIZE];
+    if (!has_old_times) {
+        return offset < CLOCK_TOLERANCE_US ||
+               error_set(error, "this machine's clock is %s %s the agent's: correct it, or add --force",
+                         human_duration(text, (double)offset), now > clock ? "ahead of" : "behind");
+    }
+    json_object_foreach(plan, key, revocation) {
+        const uint64_t before = json_count_of(revocation, "before");
+        if (before >= clock + CLOCK_TOLERANCE_US) {
+            return error_set(error,
+                             "the revocation of %s is %s ahead of the agent's clock: check the clocks, or add --force",
+                             json_text_of(revocation, "name"), human_duration(text, (double)(before - clock)));
+        }
+    }
+    return true;
+}
+
+static size_t count_of_authority(json_t *plan, const char *authority) {
+    const char *key;
+    const json_t *revocation;
+    size_t count = 0;
+    json_object_foreach(plan, key, revocation) {
+        count += strcmp(json_text_of(revocation, "authority"), authority) == 0;
+    }
+    return count;
+}
+
+static bool check_count(const struct revoking *revoking, json_t *plan, struct error *error) {
+    json_t *all = json_copy(plan);
+    size_t i;
+    const json_t *item;
+    bool good = true;
+    json_array_foreach(json_object_get(revoking->view, "revocations"), i, item) {
+        revocations_add(all, json_text_of(item, "authority"), json_text_of(item, "name"), 0);
+    }
+    json_array_foreach(json_object_get(revoking->view, "trusted"), i, item) {
+        const char *authority = json_string_value(item);
+        if (count_of_authority(plan, authority) > 0 && count_of_authority(all, authority) > REVOCATIONS_ADVISED_MAX) {
+            good = error_set(error, "the authority would have more than 16,384 revoked names, and members hold at most "
+                                    "32,768: move the cluster to a new authority soon, and add --force for now");
+        }
+    }
+    json_decref(all);
+    return good;
+}
+
+bool revoke_check(struct revoking *revoking, bool has_old_times, struct error *error) {
+    json_t *plan = select_new(revoking);
+    const bool good = check_members(revoking, plan, error) && check_clock(revoking, plan, has_old_times, error) &&
+                      check_count(revoking, plan, error) && check_records(revoking, plan, error);
+    json_decref(plan);
+    return good;
+}

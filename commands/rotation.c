@@ -1,0 +1,230 @@
+#include "commands/rotation.h"
+
+#include "agent/instances/filter.h"
+#include "commands/member_list.h"
+#include "selkie/schedule.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum { POLL_MS = 100 };
+
+static json_t *get_list(const struct client_options *options, const char *target, int *code, struct error *error) {
+    json_t *answer = client_request(options, "GET", target, NULL, code, error);
+    if (answer == NULL) {
+        return NULL;
+    }
+    json_t *list = json_array();
+    (void)json_array_extend(list, json_object_get(answer, "services"));
+    json_decref(answer);
+    return list;
+}
+
+json_t *rotation_list(const struct client_options *options, int *code, struct error *error) {
+    return get_list(options, "/v1/services?stale=true", code, error);
+}
+
+/* ---- The snapshot ---- */
+
+void rotation_warn_if_not_stored(const struct client_options *options, const char *problem, uint64_t deadline_us) {
+    json_t *agent = NULL;
+    const json_t *snapshot;
+    bool is_writing;
+    do {
+        json_decref(agent);
+        agent = client_try_agent_info(options);
+        snapshot = json_object_get(agent, "snapshot");
+        is_writing = json_flag_of(snapshot, "writing");
+    } while (is_writing && client_pause_before(deadline_us, POLL_MS));
+    const char *why = is_writing ? "the write has not finished" : json_text_of(snapshot, "error");
+    if (*why != '\0') {
+        fprintf(stderr, "selkie: warning: a restart of the agent may undo this: it cannot write its snapshot: %s\n",
+                why);
+    } else if (*problem != '\0') {
+        fprintf(stderr, "selkie: warning: a restart of the agent may undo this: %s\n", problem);
+    }
+    json_decref(agent);
+}
+
+/* ---- The last instance ---- */
+
+static bool is_own(const json_t *service) {
+    return json_flag_of(service, "self");
+}
+
+/* Returns the first passing instance of a service, or NULL. */
+static const json_t *find_passing(const json_t *list, const char *name) {
+    const json_t *service;
+    size_t i;
+    json_array_foreach(list, i, service) {
+        if (strcmp(json_text_of(service, "state"), "passing") == 0 &&
+            strcasecmp(json_text_of(service, "name"), name) == 0) {
+            return service;
+        }
+    }
+    return NULL;
+}
+
+/* The agent lists its own instances first, so each service is named once. */
+void rotation_warn_of_last(const struct client_options *options, const json_t *before) {
+    struct error ignored;
+    const json_t *service;
+    size_t i;
+    int code;
+    json_t *agent = client_try_agent_info(options);
+    json_t *after = json_flag_of(agent, "isolated") ? NULL : rotation_list(options, &code, &ignored);
+    json_decref(agent);
+    json_array_foreach(before, i, service) {
+        const char *name = json_text_of(service, "name");
+        if (after != NULL && is_own(service) && find_passing(before, name) == service &&
+            find_passing(after, name) == NULL) {
+            fprintf(stderr, "selkie: warning: %s has no passing instance left in the cluster\n", name);
+        }
+    }
+    json_decref(after);
+}
+
+/* ---- Waiting for health checks ---- */
+
+/* Returns the own instances that the text selects. NULL chooses those that are not drained. */
+static json_t *select_own(const json_t *list, const char *instances) {
+    struct instance_id selector;
+    struct error ignored;
+    json_t *own = json_array(), *service;
+    size_t i;
+    json_array_foreach(list, i, service) {
+        if (is_own(service) && (instances != NULL || !json_flag_of(service, "drained"))) {
+            json_append(own, json_incref(service));
+        }
+    }
+    if (instances == NULL) {
+        return own;
+    }
+    json_t *selected =
+        instance_id_read_selector(&selector, instances, &ignored) ? service_select(own, &selector) : NULL;
+    if (json_array_size(selected) == 0 && instance_id_give(&selector, instances, &ignored)) { /* an ID alone */
+        json_decref(selected);
+        selected = service_select(own, &selector);
+    }
+    json_decref(own);
+    return selected;
+}
+
+static bool are_healthy(const json_t *instances, struct error *error) {
+    const json_t *service;
+    size_t i;
+    json_array_foreach(instances, i, service) {
+        if (!json_flag_of(service, "passing")) {
+            return error_set(error, "done, but %s does not pass its health checks yet: %s", json_text_of(service, "id"),
+                             json_text_of(service, "reason"));
+        }
+    }
+    return true;
+}
+
+int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                                struct error *error) {
+    do {
+        int code;
+        json_t *list = get_list(options, "/v1/services?self=true", &code, error);
+        if (list == NULL) {
+            return code;
+        }
+        json_t *selected = select_own(list, instances);
+        bool is_done = are_healthy(selected, error);
+        json_decref(selected);
+        json_decref(list);
+        if (is_done) {
+            error->text[0] = '\0'; /* from an earlier poll */
+            return EXIT_SUCCESS;
+        }
+    } while (client_pause_before(deadline_us, POLL_MS));
+    return EXIT_FAILURE;
+}
+
+/* ---- Waiting for propagation ---- */
+
+/* Members that have the latest data of this member give the same answer as its own agent. */
+static bool all_know(json_t *answers, const char *own_address, struct error *error) {
+    const char *own = json_text_of(answers, own_address), *address;
+    json_t *answer;
+    json_object_foreach(answers, address, answer) {
+        if (strcmp(json_string_value(answer), own) != 0 || *own == '\0') {
+            return error_set(error, "done, but the change has not reached %s yet", address);
+        }
+    }
+    return true;
+}
+
+/* Returns the agent's description, or NULL with an error and *code if it fails to answer or has no cluster. */
+static json_t *get_connected_agent(const struct client_options *options, int *code, bool *may_retry,
+                                   struct error *error) {
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, code, error);
+    *may_retry = json_flag_of(agent, "isolated");
+    if (*may_retry) {
+        json_decref(agent);
+        *code = EXIT_FAILURE;
+        error_set(error, "done, but no other member knows: this agent has not joined its cluster, or all others have "
+                         "failed. The change stays in effect");
+        return NULL;
+    }
+    return agent;
+}
+
+static int compare_views(const struct client_options *options, const char *address, bool *may_retry,
+                         struct error *error) {
+    const struct member_query query = {.name = "selkie:view", .payload = address};
+    struct client_options retrying = *options;
+    int code;
+    retrying.will_retry = true; /* a client socket limits the rate of queries */
+    json_t *answers = member_query_send(&retrying, &query, &code, error);
+    *may_retry = answers != NULL || code == EXIT_NO_AGENT;
+    code = EXIT_FAILURE; /* if the agent is gone, the next attempt says so */
+    if (answers != NULL) {
+        code = all_know(answers, address, error) ? EXIT_SUCCESS : EXIT_FAILURE;
+        json_decref(answers);
+    }
+    return code;
+}
+
+/* An isolated agent agrees with itself, and it can become isolated during the query. So ask before and after. */
+static int check_known(const struct client_options *options, bool *may_retry, struct error *error) {
+    int code;
+    json_t *agent = get_connected_agent(options, &code, may_retry, error);
+    if (agent == NULL) {
+        return code;
+    }
+    code = compare_views(options, json_text_of(agent, "address"), may_retry, error);
+    json_decref(agent);
+    if (code != EXIT_SUCCESS || (agent = get_connected_agent(options, &code, may_retry, error)) == NULL) {
+        return code;
+    }
+    json_decref(agent);
+    error->text[0] = '\0'; /* from an earlier poll */
+    return EXIT_SUCCESS;
+}
+
+int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error) {
+    bool may_retry;
+    int code;
+    do {
+        code = check_known(options, &may_retry, error);
+    } while (code != EXIT_SUCCESS && may_retry && client_pause_before(deadline_us, POLL_MS));
+    return code;
+}
+
+int rotation_wait_for_records(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                              struct error *error) {
+    do {
+        json_t *body = json_object();
+        json_put(body, "service", json_text(instances));
+        json_put(body, "confirm", json_true());
+        if (client_post(options, "/v1/drain", body, error) == EXIT_SUCCESS) {
+            error->text[0] = '\0'; /* from an earlier attempt */
+            return EXIT_SUCCESS;
+        }
+    } while (client_pause_before(deadline_us, POLL_MS));
+    error_prefix(error, "done, but ");
+    return EXIT_FAILURE;
+}

@@ -1,0 +1,31 @@
+/* What commands share that take instances of this machine out of rotation, or put them back. Deadlines are times of
+ * selkie_clock_us, and the functions that wait return an exit status. */
+#ifndef SELKIE_COMMANDS_ROTATION_H
+#define SELKIE_COMMANDS_ROTATION_H
+
+#include "commands/client.h"
+
+/* Returns the instances of all members, which the caller frees. On error, it returns NULL and sets *code. */
+json_t *rotation_list(const struct client_options *options, int *code, struct error *error);
+
+/* Warns on standard error of each service that had a passing instance on this machine in `before`, a result of
+ * rotation_list, and now has none anywhere. An isolated agent cannot tell, so there is no warning. */
+void rotation_warn_of_last(const struct client_options *options, const json_t *before);
+
+/* Waits for the agent to write its snapshot, if it has one, and warns on standard error if that fails. Otherwise it
+ * warns of `problem`, which the agent has reported for another file, unless that is "". */
+void rotation_warn_if_not_stored(const struct client_options *options, const char *problem, uint64_t deadline_us);
+
+/* Waits until the instances that NAME[:[ADDRESS:]PORT] selects pass their health checks. NULL selects all instances
+ * that are not drained. */
+int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                                struct error *error);
+
+/* Waits until all members have the latest state of this member. An isolated agent must find its cluster first. */
+int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error);
+
+/* Waits until all members have the records of the selected instances, which member data does not show. */
+int rotation_wait_for_records(const struct client_options *options, const char *instances, uint64_t deadline_us,
+                              struct error *error);
+
+#endif

@@ -1,0 +1,249 @@
+/* `selkie rtt`: the round-trip times to members. */
+#include "base/minmax.h"
+#include "cli/memory.h"
+#include "cli/table.h"
+#include "commands/client.h"
+#include "commands/commands.h"
+#include "commands/member_list.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { MEMBER_SIZE = 256 };
+
+struct rtt_options {
+    struct client_options common;
+    char from[MEMBER_SIZE]; /* a name or address; "": the agent of this machine */
+};
+
+static const struct setting rtt_settings[] = {{"from", "MEMBER",
+                                               "show the times measured by this member instead of the local agent",
+                                               SETTING_FIELD(struct rtt_options, from, SETTING_TEXT, 0, 0)},
+                                              SETTING_END};
+
+/* ---- The times that another member measures ----
+ *
+ * The round-trip times that another member measures.
+ *
+ * Members answer the query `selkie:rtt`: src/node/queries/builtin/inspect.h says how. */
+
+enum { MEMBERS_ASKED = 15, PAYLOAD_SIZE = 1000 }; /* this many IPv6 addresses fit into a query */
+
+struct answer {
+    const json_t *origin;
+    json_t *line; /* NULL: it gave none */
+};
+
+/* Several members can have one name. */
+static bool on_reply(void *context, const json_t *line) {
+    struct answer *answer = context;
+    if (answer->line == NULL && strcmp(json_text_of(line, "address"), json_text_of(answer->origin, "address")) == 0) {
+        answer->line = json_deep_copy(line);
+    }
+    return answer->line == NULL;
+}
+
+static json_t *describe_query(const json_t *origin, json_t **members, size_t count) {
+    char payload[PAYLOAD_SIZE] = "";
+    json_t *body = json_object(), *names = json_array();
+    for (size_t i = 0; i < count; i++) {
+        size_t length = strlen(payload);
+        snprintf(payload + length, sizeof payload - length, "%s%s", i > 0 ? " " : "",
+                 json_text_of(members[i], "address"));
+    }
+    if (*json_text_of(origin, "name") != '\0') {
+        json_append(names, json_incref(json_object_get(origin, "name")));
+    }
+    json_put(body, "name", json_string("selkie:rtt"));
+    json_put(body, "payload", json_string(payload));
+    json_put(body, "names", names);
+    return body;
+}
+
+/* Parses one word of the answer for each member. Returns false if the answer has another format. */
+static bool parse_times(const char *text, json_t **members, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        char *end;
+        unsigned long long us = strtoull(text, &end, 10);
+        bool is_unknown = strncmp(text, "unknown", strlen("unknown")) == 0;
+        end += is_unknown ? strlen("unknown") : 0;
+        if (end == text || *end != (i + 1 < count ? ' ' : '\0')) {
+            return false;
+        }
+        json_put(members[i], "rtt_s", us > 0 ? json_seconds(us) : json_null());
+        text = end + (*end == ' ');
+    }
+    return true;
+}
+
+static bool query_batch(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
+                        int *code, struct error *error) {
+    struct answer answer = {.origin = origin};
+    json_t *body = describe_query(origin, members, count);
+    if (!client_request_lines(options, "POST", "/v1/query", body, on_reply, &answer, code, error)) {
+        return false;
+    }
+    const char *name = json_text_of(origin, "name"), *reply = json_text_of(answer.line, "reply");
+    name = *name != '\0' ? name : json_text_of(origin, "address");
+    bool is_silent = answer.line == NULL || strcmp(reply, "silent") == 0;
+    bool good = !is_silent && parse_times(json_text_of(answer.line, "answer"), members, count);
+    if (!good) {
+        error_set(error,
+                  is_silent ? "%s does not answer"
+                            : "%s did not report its round-trip times: its version of selkie is too old",
+                  name);
+        *code = EXIT_FAILURE;
+    }
+    json_decref(answer.line);
+    return good;
+}
+
+/* Queries `origin` for its RTT to each of `members`, and replaces their "rtt_s". On error, it returns false and sets
+ * *code to the exit status. */
+static bool remote_rtt_get(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
+                           int *code, struct error *error) {
+    for (size_t i = 0; i < count; i += MEMBERS_ASKED) {
+        size_t some = min_size(count - i, MEMBERS_ASKED);
+        if (!query_batch(options, origin, members + i, some, code, error)) {
+            return false;
+        }
+    }
+    *code = EXIT_SUCCESS;
+    return true;
+}
+
+/* ---- Output ---- */
+
+static double rtt_of(const json_t *member) {
+    return json_number_value(json_object_get(member, "rtt_s"));
+}
+
+/* The slowest first. */
+static int compare(const void *a, const void *b) {
+    double first = rtt_of(*(json_t *const *)a), second = rtt_of(*(json_t *const *)b);
+    return (first < second) - (first > second);
+}
+
+static bool is_wanted(const json_t *member, const struct arguments *arguments) {
+    for (size_t i = 0; i < arguments->word_count; i++) {
+        if (member_is(member, arguments->words[i].text)) {
+            return true;
+        }
+    }
+    const char *status = json_text_of(member, "status");
+    bool is_there = strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0;
+    return arguments->word_count == 0 && is_there;
+}
+
+/* The member that measures; NULL: there is none with this name or address. */
+static json_t *find_origin(const json_t *members, const char *from) {
+    size_t i;
+    json_t *member, *found = NULL;
+    json_array_foreach(members, i, member) {
+        bool is_it = *from != '\0' ? member_is(member, from) : json_flag_of(member, "self");
+        bool is_better = found == NULL || strcmp(json_text_of(member, "status"), "alive") == 0;
+        found = is_it && is_better ? member : found;
+    }
+    return found;
+}
+
+/* Set an error for the first argument that is no member. */
+static bool check_members(const json_t *members, const struct arguments *arguments, struct error *error) {
+    for (size_t i = 0; i < arguments->word_count; i++) {
+        const char *name = arguments->words[i].text;
+        size_t at = 0;
+        while (at < json_array_size(members) && !member_is(json_array_get(members, at), name)) {
+            at++;
+        }
+        if (at == json_array_size(members)) {
+            return error_set(error, "there is no member \"%s\": `selkie members` lists them", name);
+        }
+    }
+    return true;
+}
+
+static void print_table(json_t **members, size_t count) {
+    struct table table;
+    char rtt[HUMAN_TEXT_SIZE];
+    table_begin(&table, 3, 3);
+    for (size_t i = 0; i < count; i++) {
+        table_add(&table, member_rtt(members[i], rtt));
+        table_add(&table, json_text_of(members[i], "name"));
+        table_add(&table, json_text_of(members[i], "address"));
+    }
+    table_end(&table, stdout);
+}
+
+static void print_json(json_t **members, size_t count) {
+    json_t *list = json_array();
+    for (size_t i = 0; i < count; i++) {
+        json_t *object = json_object();
+        json_put(object, "name", json_incref(json_object_get(members[i], "name")));
+        json_put(object, "address", json_incref(json_object_get(members[i], "address")));
+        json_put(object, "rtt_s", json_incref(json_object_get(members[i], "rtt_s")));
+        json_append(list, object);
+    }
+    json_print(stdout, list);
+}
+
+static void print_members(const struct rtt_options *options, json_t **members, size_t count) {
+    qsort(members, count, sizeof *members, compare);
+    if (options->common.json) {
+        print_json(members, count);
+    } else {
+        print_table(members, count);
+    }
+}
+
+static int show_some(const struct rtt_options *options, const json_t *all, const struct arguments *arguments,
+                     struct error *error) {
+    json_t *origin = find_origin(all, options->from);
+    if (!check_members(all, arguments, error)) {
+        return EXIT_FAILURE;
+    }
+    if (origin == NULL) {
+        error_set(error, "--from: there is no member \"%s\": `selkie members` lists them", options->from);
+        return EXIT_FAILURE;
+    }
+    size_t count = 0;
+    int code = EXIT_SUCCESS;
+    json_t **members = memory_zeroed(json_array_size(all) + 1, sizeof *members);
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *member = json_array_get(all, i);
+        if (is_wanted(member, arguments) && (member != origin || arguments->word_count > 0)) {
+            members[count++] = member;
+        }
+    }
+    if (options->from[0] == '\0' || remote_rtt_get(&options->common, origin, members, count, &code, error)) {
+        print_members(options, members, count);
+    }
+    free(members);
+    return code;
+}
+
+static int show_rtt(void *values, const struct arguments *arguments, struct error *error) {
+    const struct rtt_options *options = values;
+    int code;
+    json_t *all = member_list_get(&options->common, &code, error);
+    if (all != NULL) {
+        code = show_some(options, all, arguments, error);
+        json_decref(all);
+    }
+    return code;
+}
+
+/* ---- The command ---- */
+
+const struct command rtt_command = {
+    .name = "rtt",
+    .summary = "print the round-trip times to other members",
+    .main = client_main,
+    .words = "[MEMBER...]",
+    .description =
+        "Prints the round-trip time (RTT) to members, slowest first. MEMBER is a name or an address; the default is\n"
+        "all live members. The agent measures the RTT with each probe, so it takes a while to cover all members.\n",
+    .flags = {.title = "Source", .settings = rtt_settings},
+    .most_words = 10000,
+    .options = &(struct rtt_options){.from = ""},
+    .run = show_rtt};

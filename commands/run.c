@@ -1,0 +1,204 @@
+/* `selkie run`: with --one, a job in the crontab of all machines runs on one of them. leader_command.h has --leader. */
+#include "agent/jobs/quorum.h"
+#include "agent/supervisor/executable.h"
+#include "agent/supervisor/spawn.h"
+#include "commands/commands.h"
+#include "commands/job_run.h"
+#include "commands/leader_command.h"
+#include "commands/owner_request.h"
+#include "selkie/selkie.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <uv.h>
+
+enum { POLL_MS = 50, ELECTION_SIZE = 1024 };
+
+struct run_options {
+    struct client_options common;
+    struct owner_request request;
+    struct job_options job;
+    char election[ELECTION_SIZE];
+    uint64_t quorum; /* 0: not given */
+    bool verbose;
+};
+
+static bool read_interval(void *values, const struct setting *setting, const char *text, struct error *error) {
+    uint64_t *us = &((struct run_options *)values)->job.interval_us;
+    (void)setting;
+    return (parse_duration(text, us, error) && (*us == 0 || *us >= SELKIE_S(1))) ||
+           error_set(error, "\"%s\" is not an interval: 1s to 366d is expected, as in 15m or 25h, or 0 for none", text);
+}
+
+static const struct setting run_settings[] = {
+    {"one", "JOB", "the name of the job; different jobs are spread across the machines",
+     SETTING_FIELD(struct run_options, job.name, SETTING_TEXT, 0, 0)},
+    {"leader", "ELECTION", "instead of a job: keep the command running while this member leads the election",
+     SETTING_FIELD(struct run_options, election, SETTING_TEXT, 0, 0)},
+    {"service", "NAME", "only on machines where this service is passing and not draining",
+     SETTING_FIELD(struct run_options, request.service, SETTING_TEXT, 0, 0)},
+    {"tag", "KEY=VALUE", "only on machines with this tag; KEY alone matches any value",
+     SETTING_FIELD(struct run_options, request.tag, SETTING_TEXT, 0, 0)},
+    {"quorum", "N", "only if at least N eligible machines answer now, including this one (1)",
+     SETTING_FIELD(struct run_options, quorum, SETTING_COUNT, 1, JOB_QUORUM_MAX)},
+    {"no-overlap", NULL, "do not start while an earlier run of the job is going on anywhere",
+     SETTING_FIELD(struct run_options, job.no_overlap, SETTING_SWITCH, 0, 1)},
+    {"expect-every", "TIME", "the longest time between two scheduled runs, for the alert for missed runs; 0: none",
+     SETTING_READ(SETTING_FUNCTION, read_interval, 0)},
+    {"verbose", NULL, "if the job runs on another machine, print which one",
+     SETTING_FIELD(struct run_options, verbose, SETTING_SWITCH, 0, 1)},
+    SETTING_END};
+
+/* ---- Placement ---- */
+
+static bool owns_job(const json_t *answer) {
+    return json_is_true(json_object_get(json_array_get(json_object_get(answer, "owners"), 0), "self"));
+}
+
+static bool check_quorum(const struct run_options *options, const json_t *answer, struct error *error) {
+    const uint64_t alive = json_count_of(answer, "alive");
+    const uint64_t answering = json_count_of(answer, "answering");
+    if (options->quorum <= 1 || answering >= options->quorum) {
+        return true;
+    }
+    if (answering == alive) {
+        return error_set(error, "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " %s", options->job.name,
+                         options->quorum, alive,
+                         alive == 1 ? "eligible machine is alive" : "eligible machines are alive");
+    }
+    return error_set(error,
+                     "%s does not run: --quorum is %" PRIu64 ", and %" PRIu64 " eligible %s within %d s: "
+                     "see `selkie reachability`",
+                     options->job.name, options->quorum, answering,
+                     answering == 1 ? "machine answered" : "machines answered", JOB_QUORUM_MS / 1000);
+}
+
+/* A member that is still joining knows no other, and so would own every job. */
+static json_t *find_owner(const struct run_options *options, int *code, struct error *error) {
+    for (;;) {
+        json_t *answer = owner_request_send(&options->request, options->job.name, &options->common, code, error);
+        if (!json_flag_of(answer, "joining")) {
+            return answer;
+        }
+        json_decref(answer);
+        uv_sleep(POLL_MS);
+    }
+}
+
+/* Only the owner needs the quorum, so only the owner asks again, and makes its agent ping the others. */
+static json_t *find_owner_with_quorum(const struct run_options *options, int *code, struct error *error) {
+    json_t *answer = find_owner(options, code, error);
+    if (options->quorum <= 1 || !owns_job(answer)) {
+        return answer;
+    }
+    struct owner_request request = options->request;
+    request.quorum = options->quorum;
+    json_decref(answer);
+    return owner_request_send(&request, options->job.name, &options->common, code, error);
+}
+
+static void warn_if_isolated(const struct run_options *options, const json_t *answer) {
+    if (options->quorum == 0 && json_flag_of(answer, "isolated")) {
+        fprintf(
+            stderr,
+            "selkie run: warning: no seed answers this agent, so it runs %s although another machine may run it too: "
+            "--quorum 2 would prevent that\n",
+            options->job.name);
+    }
+}
+
+/* Returns true if the job runs here. Otherwise *code becomes the exit code. */
+static bool runs_here(const struct run_options *options, const json_t *answer, int *code, struct error *error) {
+    const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
+    bool is_self = owns_job(answer);
+    bool is_possible = owner != NULL || error_set(error, "no machine can run %s: %s", options->job.name,
+                                                  owner_request_explain_none(&options->request));
+    if (is_possible && is_self) {
+        is_possible = check_quorum(options, answer, error);
+        warn_if_isolated(options, answer);
+    } else if (is_possible && options->verbose) {
+        error_set(error, "%s runs on %s %s", options->job.name, json_text_of(owner, "name"),
+                  json_text_of(owner, "address"));
+    }
+    *code = is_possible ? EXIT_SUCCESS : EXIT_FAILURE;
+    return is_self && is_possible;
+}
+
+/* ---- The command ---- */
+
+static int run_job(const struct run_options *options, const struct arguments *arguments, struct error *error) {
+    int code;
+    json_t *answer = find_owner_with_quorum(options, &code, error);
+    if (answer == NULL) {
+        return code;
+    }
+    bool is_here = runs_here(options, answer, &code, error);
+    if (!is_here) {
+        const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
+        job_announce(&options->common, &options->job, json_text_of(owner, "address"), error);
+    }
+    json_decref(answer);
+    if (is_here) {
+        return job_run(&options->common, &options->job, arguments, error);
+    }
+    /* After a status of 0, the shell would run the rest of `cd DIRECTORY && ...` on all other machines. */
+    return shell_syntax_check(arguments->words[0].text, error) ? code : spawn_failure_status(ENOENT);
+}
+
+static bool has_job_flags(const struct run_options *options) {
+    return options->job.name[0] != '\0' || options->request.service[0] != '\0' || options->request.tag[0] != '\0' ||
+           options->quorum != 0 || options->verbose || options->job.no_overlap ||
+           options->job.interval_us != JOB_INTERVAL_KEEP;
+}
+
+static int run(void *values, const struct arguments *arguments, struct error *error) {
+    const struct run_options *options = values;
+    if (options->election[0] != '\0' && has_job_flags(options)) {
+        error_set(error,
+                  "--leader takes none of the flags for jobs: the agent's --election has the quorum and the service");
+        return EXIT_USAGE;
+    }
+    if (options->election[0] != '\0') {
+        return leader_command_run(&options->common, options->election, arguments, error);
+    }
+    if (options->job.name[0] == '\0') {
+        error_set(error, "--one JOB is expected before the command, or --leader ELECTION");
+        return EXIT_USAGE;
+    }
+    bool was_forbidden = false;
+    struct run_options job = *options;
+    job.common.was_forbidden = &was_forbidden;
+    const int code = run_job(&job, arguments, error);
+    if (was_forbidden) {
+        if (strstr(error->text, "control socket") != NULL) { /* otherwise it names the right that the member lacks */
+            error_set(error, "jobs need the control socket, and this is a client socket");
+        }
+        error_prefix(error, "%s does not run: ", job.job.name);
+        return EXIT_FAILURE;
+    }
+    return code;
+}
+
+const struct command run_command = {
+    .name = "run",
+    .summary = "run a command on one machine of the cluster",
+    .main = client_main,
+    .words = "COMMAND...",
+    .description =
+        "Runs a job on only one machine, even though it is in the crontab of every machine. The same machine runs\n"
+        "it each time, until that machine leaves or fails. On the other machines, this command prints nothing and\n"
+        "exits with status 0. `selkie jobs` shows when and where each job last ran.\n\n"
+        "If the crontab line has &&, a pipe, a redirection, cd or VAR=x, write all of it as sh -c '...'. Otherwise\n"
+        "cron's shell runs the rest of the line on every machine.\n\n"
+        "With --leader, it supervises a long-running command, which runs only while this member leads the election.\n"
+        "The command gets its term in SELKIE_LEADER_TERM. When the term ends, it gets SIGTERM, and SIGKILL before the\n"
+        "lease expires. If it exits by itself, the member steps down and `selkie run` exits with the same status.\n",
+    .flags = {.title = "Placement", .settings = run_settings},
+    .least_words = 1,
+    .most_words = SIZE_MAX,
+    .runs_program = true,
+    .options =
+        &(struct run_options){.request = {.count = 1, .is_job = true}, .job = {.interval_us = JOB_INTERVAL_KEEP}},
+    .run = run};

@@ -1,0 +1,300 @@
+/* `selkie wait`: wait until enough members are alive and agree, and until the store is synced. */
+#include "agent/base/member_filter.h"
+#include "agent/base/rights.h"
+#include "agent/instances/filter.h"
+#include "base/minmax.h"
+#include "commands/commands.h"
+#include "commands/member_list.h"
+#include "selkie/schedule.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum { POLL_MS = 200, BUSY_RETRY_US = 2000000 };
+
+enum { ASKED_MAX = 16 /* members that are queried for their view */, PATTERN_SIZE = 256 };
+
+struct wait_options {
+    struct client_options common;
+    uint64_t members;
+    bool joined, synced;
+    char service[PATTERN_SIZE], name[PATTERN_SIZE]; /* "": any */
+    struct member_filter filter;
+    uint64_t timeout_us;
+    uint64_t instances; /* 0: not given */
+};
+
+static bool read_tag(void *values, const struct setting *setting, const char *text, struct error *error) {
+    (void)setting;
+    return member_filter_add_tag(&((struct wait_options *)values)->filter, text, error); /* of the command line */
+}
+
+static const struct setting wait_settings[] = {
+    {"members", "N", "the number of members to wait for, including this one (1)",
+     SETTING_FIELD(struct wait_options, members, SETTING_COUNT, 1, 16384)},
+    {"joined", NULL, "wait for at least 2 members, unless all seeds resolve to this agent alone",
+     SETTING_FIELD(struct wait_options, joined, SETTING_SWITCH, 0, 1)},
+    {"synced", NULL, "also wait until the key-value store is synced and not stalled, unless the agent has --kv off",
+     SETTING_FIELD(struct wait_options, synced, SETTING_SWITCH, 0, 1)},
+    {"service", "NAME",
+     "count only members where an instance of this service is passing; can have :PORT or :HOST:PORT, or be id=ID",
+     SETTING_FIELD(struct wait_options, service, SETTING_TEXT, 0, 0)},
+    {"instances", "N", "the number of passing instances of --service to wait for (1)",
+     SETTING_FIELD(struct wait_options, instances, SETTING_COUNT, 1, UINT32_MAX)},
+    {"tag", "KEY=VALUE",
+     "count only members with this tag; VALUE can contain * and ?; if repeated, all tags must match",
+     SETTING_READ(SETTING_TEXT_FUNCTION, read_tag, 0)},
+    {"name", "NAME", "count only members with this name, which can contain * and ?",
+     SETTING_FIELD(struct wait_options, name, SETTING_TEXT, 0, 0)},
+    {"timeout", "TIME", "give up after this time; 0 checks once (1m)",
+     SETTING_FIELD(struct wait_options, timeout_us, SETTING_DURATION, 0, DURATION_MAX_US)},
+    SETTING_END};
+
+/* ---- Who is alive ---- */
+
+static json_t *list_alive(const struct wait_options *options, struct error *error) {
+    int code;
+    size_t i;
+    json_t *all = member_list_get(&options->common, &code, error), *member;
+    if (all == NULL) {
+        return NULL;
+    }
+    json_t *alive = json_array();
+    json_array_foreach(all, i, member) {
+        if (strcmp(json_text_of(member, "status"), "alive") == 0) {
+            json_append(alive, json_incref(member));
+        }
+    }
+    json_decref(all);
+    return alive;
+}
+
+static size_t count_passing(const json_t *member, const char *instances) {
+    struct instance_id selector;
+    struct error ignored; /* check_service has reported it */
+    size_t i, count = 0;
+    if (!instance_id_read_selector(&selector, instances, &ignored)) {
+        return 0;
+    }
+    json_t *selected = service_select(json_object_get(member, "services"), &selector), *service;
+    json_array_foreach(selected, i, service) {
+        count += strcmp(json_text_of(service, "state"), "passing") == 0;
+    }
+    json_decref(selected);
+    return count;
+}
+
+static size_t count_instances(const struct wait_options *options, const json_t *alive) {
+    size_t i, count = 0;
+    const json_t *member;
+    json_array_foreach(alive, i, member) {
+        count += member_filter_matches(&options->filter, member) ? count_passing(member, options->service) : 0;
+    }
+    return count;
+}
+
+static bool check_instances(const struct wait_options *options, size_t count, struct error *error) {
+    return count >= options->instances || error_set(error, "%zu of %" PRIu64 " instances of %s are passing", count,
+                                                    options->instances, options->service);
+}
+
+static bool check_service(const struct wait_options *options, struct error *error) {
+    struct instance_id selector;
+    if (options->service[0] == '\0') {
+        return options->instances == 0 || error_set(error, "--instances needs --service");
+    }
+    return instance_id_read_selector(&selector, options->service, error);
+}
+
+/* Returns how many of the members count. */
+static size_t count_chosen(const struct wait_options *options, const json_t *alive) {
+    size_t i, count = 0;
+    const json_t *member;
+    json_array_foreach(alive, i, member) {
+        count += member_filter_matches(&options->filter, member) &&
+                 (options->service[0] == '\0' || count_passing(member, options->service) > 0);
+    }
+    return count;
+}
+
+static bool check_count(const struct wait_options *options, size_t count, struct error *error) {
+    return count >= options->members ||
+           error_set(error, "%zu of %" PRIu64 " members are alive%s%s", count, options->members,
+                     options->service[0] != '\0' ? " with the service " : "", options->service);
+}
+
+/* ---- Whether they agree ---- */
+
+/* Returns the names of the members to query; an empty list means all. In a large cluster this is a different sample
+ * each time, which always includes the local member, the first in the list. */
+static json_t *choose_names(const json_t *alive) {
+    json_t *names = json_array();
+    size_t count = json_array_size(alive), size = 0, begin = (size_t)selkie_clock_us();
+    for (size_t i = 0; i < ASKED_MAX && count > ASKED_MAX; i++) {
+        const json_t *member = json_array_get(alive, i == 0 ? 0 : 1 + (begin + i) % (count - 1));
+        size += strlen(json_text_of(member, "name")) + 1;
+        if (size <= QUERY_NAMES_MAX) {
+            json_append(names, json_text(json_text_of(member, "name")));
+        }
+    }
+    return names;
+}
+
+/* The required number of the queried members must have the same view as the local member. */
+static bool check_views(const struct wait_options *options, const json_t *alive, json_t *views, struct error *error) {
+    const char *own = json_text_of(views, json_text_of(json_array_get(alive, 0), "address")), *address, *other = NULL;
+    uint64_t agreed = 0, needed = min_u64(json_object_size(views), options->members);
+    json_t *view;
+    json_object_foreach(views, address, view) {
+        bool agrees = *own != '\0' && strcmp(json_string_value(view), own) == 0;
+        agreed += agrees;
+        other = agrees ? other : address;
+    }
+    if (agreed >= needed && agreed > 0) {
+        return true;
+    }
+    bool is_silent = other != NULL && *json_text_of(views, other) == '\0';
+    return error_set(error, "%zu members are alive, but do not agree yet: %s %s", json_array_size(alive),
+                     other != NULL ? member_name_at(alive, other) : "this one",
+                     is_silent ? "does not answer" : "knows other members or tags");
+}
+
+/* A client socket limits the rate of queries, which says nothing about the members. */
+static json_t *get_views(const struct client_options *options, const json_t *alive, struct error *error) {
+    const uint64_t deadline_us = selkie_clock_us() + BUSY_RETRY_US;
+    struct client_options retrying = *options;
+    json_t *views;
+    int code;
+    retrying.will_retry = true;
+    do {
+        const struct member_query query = {.name = "selkie:view", .names = choose_names(alive)};
+        views = member_query_send(&retrying, &query, &code, error);
+    } while (views == NULL && code == EXIT_NO_AGENT && client_pause_before(deadline_us, POLL_MS));
+    return views;
+}
+
+static bool check_agreement(const struct wait_options *options, const json_t *alive, struct error *error) {
+    json_t *views = get_views(&options->common, alive, error);
+    bool good = views != NULL && check_views(options, alive, views, error);
+    json_decref(views);
+    return good;
+}
+
+/* ---- The store ---- */
+
+/* An agent without a store passes, so that one probe suits all agents. */
+static bool check_store(const json_t *store, struct error *error) {
+    if (!json_is_object(store)) {
+        fputs("selkie wait: warning: the agent has no key-value store, so --synced has no effect\n", stderr);
+        return true;
+    }
+    if (!json_flag_of(store, "synced")) {
+        return error_set(error, "the store is not synced: %s", json_text_of(store, "unsynced_reason"));
+    }
+    if (json_flag_of(store, "stalled")) { /* it could not pass the store on to the next agent */
+        return error_set(error, "the store is too full for the writes of other members: raise --kv-size");
+    }
+    return true;
+}
+
+static bool check_synced(const struct wait_options *options, struct error *error) {
+    int code;
+    json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, &code, error);
+    bool good = agent != NULL && check_store(json_object_get(agent, "kv"), error);
+    json_decref(agent);
+    return good;
+}
+
+/* ---- Waiting ---- */
+
+static void print_count(const struct wait_options *options, size_t count, size_t instances) {
+    if (options->common.json) {
+        json_t *object = json_object();
+        json_put(object, "alive", json_count(count));
+        json_print(stdout, object);
+    } else if (options->instances > 0) {
+        printf("%zu instance%s of %s %s passing\n", instances, instances == 1 ? "" : "s", options->service,
+               instances == 1 ? "is" : "are");
+    } else {
+        printf("%zu member%s alive\n", count, count == 1 ? " is" : "s are");
+    }
+}
+
+/* Polls once. Returns false, and says what is missing, if the condition does not hold yet. */
+static bool poll_once(const struct wait_options *options, struct error *error) {
+    json_t *alive = list_alive(options, error);
+    if (alive == NULL) {
+        return false;
+    }
+    size_t count = count_chosen(options, alive);
+    size_t instances = count_instances(options, alive);
+    bool good = check_instances(options, instances, error) && check_count(options, count, error) &&
+                check_agreement(options, alive, error) && (!options->synced || check_synced(options, error));
+    if (good) {
+        print_count(options, count, instances);
+    }
+    json_decref(alive);
+    return good;
+}
+
+/* Returns true if the agent has nobody to join. A seed that does not resolve or answer may be somebody. */
+static bool is_only_seed(const struct client_options *options) {
+    size_t i;
+    json_t *agent = client_try_agent_info(options), *seed;
+    bool is_only = agent != NULL;
+    json_array_foreach(json_object_get(agent, "seeds"), i, seed) {
+        is_only = is_only && json_flag_of(seed, "self");
+    }
+    json_decref(agent);
+    return is_only;
+}
+
+/* Applies --joined anew each time, since the seeds resolve while the command waits. */
+static bool poll_with_seeds(const struct wait_options *options, struct error *error) {
+    struct wait_options now = *options;
+    if (options->joined && options->members < 2 && !is_only_seed(&options->common)) {
+        now.members = 2;
+    }
+    return poll_once(&now, error);
+}
+
+/* Waiting does not help a revoked agent. */
+static bool check_not_revoked(const struct client_options *options, struct error *error) {
+    json_t *agent = client_try_agent_info(options);
+    const bool is_revoked = json_flag_of(json_object_get(agent, "credential"), "revoked");
+    json_decref(agent);
+    return !is_revoked || error_set(error, REVOKED_TEXT);
+}
+
+static int wait_for_members(void *values, const struct arguments *arguments, struct error *error) {
+    struct wait_options *options = values;
+    uint64_t deadline_us = selkie_clock_us() + options->timeout_us;
+    (void)arguments;
+    if (!check_service(options, error)) {
+        return EXIT_USAGE;
+    }
+    options->filter.name = options->name[0] != '\0' ? options->name : NULL;
+    while (!poll_with_seeds(options, error)) {
+        if (!check_not_revoked(&options->common, error) || !client_pause_before(deadline_us, POLL_MS)) {
+            return EXIT_FAILURE;
+        }
+    }
+    error->text[0] = '\0'; /* from an earlier poll */
+    return EXIT_SUCCESS;
+}
+
+/* ---- The command ---- */
+
+const struct command wait_command = {
+    .name = "wait",
+    .summary = "wait until enough members are alive",
+    .main = client_main,
+    .description =
+        "Waits until the local agent is running, enough members are alive, and they agree on the member list. Use\n"
+        "it in start scripts, startup probes and rolling restarts. On timeout, it prints what is missing and exits\n"
+        "with status 1.\n",
+    .flags = {.title = "What to wait for", .settings = wait_settings},
+    .options = &(struct wait_options){.members = 1, .timeout_us = 60000000},
+    .run = wait_for_members};
