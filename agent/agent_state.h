@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_AGENT_STATE_H
 
 #include "agent/api/history.h"
+#include "agent/base/context.h"
 #include "agent/consul/consul.h"
 #include "agent/discovery/lost.h"
 #include "agent/elections/elections.h"
@@ -48,6 +49,7 @@ struct client_socket {
 };
 
 struct agent {
+    struct agent_context context;
     int argc; /* the command line, which a reload parses again */
     char **argv;
     struct agent_options options;
@@ -56,7 +58,6 @@ struct agent {
     struct revocations revocations;
     char seeds[SEEDS_SIZE]; /* the configured seeds, and those added at run time */
     struct tag_list tags;   /* as given; during maintenance, the published weight differs */
-    uint64_t start_ms;      /* in loop time */
     uint64_t started_at;    /* in seconds since the Unix epoch */
     uv_loop_t loop;
     selkie_uv member;
@@ -81,14 +82,9 @@ struct agent {
     struct job_quorum *job_quorum; /* NULL: no quorum is being checked */
     uv_signal_t signals[SIGNAL_COUNT];
     struct snapshot_lock snapshot_lock;
-    const char *snapshot_conflict; /* why the agent does not use its --snapshot; or NULL */
-    uint64_t snapshots_dropped;    /* for that reason */
-    bool is_leaving, has_left;
-    bool is_store_waiting;                /* a reload has turned the store on, which takes a restart */
-    bool remembers_members;               /* the snapshot had other members */
-    bool has_joined;                      /* at any time since the start */
-    uint64_t joined_ms, member_joined_ms; /* in loop time: when it first joined, and the latest other member */
-    struct list join_waits;               /* requests that wait until the agent has joined */
+    uint64_t snapshots_dropped; /* because of context.snapshot_conflict */
+    bool is_store_waiting;      /* a reload has turned the store on, which takes a restart */
+    struct list join_waits;     /* requests that wait until the agent has joined */
     struct http_request *leave_requests[LEAVE_REQUESTS_MAX]; /* answered when the agent has left */
     size_t leave_request_count;
     struct reachability *reachability;               /* the test in progress; NULL: none */

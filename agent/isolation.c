@@ -17,7 +17,7 @@ bool agent_is_isolated(const struct agent *agent) {
     const selkie_node *node = agent->member.node;
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    bool expects_members = !agent->has_joined && (agent->remembers_members || has_other_seed(node));
+    bool expects_members = !agent->context.has_joined && (agent->context.remembers_members || has_other_seed(node));
     if (selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING) {
         return true;
     }

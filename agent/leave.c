@@ -13,8 +13,8 @@ static void leave(struct agent *agent) {
 }
 
 void agent_leave(struct agent *agent) {
-    if (!agent->is_leaving) {
-        agent->is_leaving = true;
+    if (!agent->context.is_leaving) {
+        agent->context.is_leaving = true;
         snapshot_lock_mark_leaving(&agent->snapshot_lock);
         systemd_notify("STOPPING=1");
         elections_end(agent, leave);

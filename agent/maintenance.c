@@ -93,7 +93,7 @@ static void poll_snapshot(uv_timer_t *timer) {
     if (status > 0 && uv_now(timer->loop) < wait->deadline_ms) {
         return;
     }
-    const char *why = status > 0 ? "the write has not finished" : wait->agent->snapshot_conflict;
+    const char *why = status > 0 ? "the write has not finished" : wait->agent->context.snapshot_conflict;
     if (status < 0) {
         why = status == UV_EEXIST ? "the file is not a snapshot" : uv_strerror(status);
     }

@@ -37,7 +37,7 @@ static bool set_tag(struct agent *agent, const char *tag, const char *value, str
         failed = selkie_node_set_tag(agent->member.node, key, value);
     } while (failed == SELKIE_NODE_E_TOO_LARGE && services_make_room(agent));
     if (failed != 0) {
-        error_set(error, "the tag %s: %s", key, agent_strerror(agent, failed));
+        error_set(error, "the tag %s: %s", key, own_strerror(agent->member.node, failed));
     }
     struct error warning;
     if (failed == 0 && value != NULL && !tag_list_check_weight(tag, &warning)) {

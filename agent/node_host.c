@@ -28,7 +28,7 @@ static struct agent *agent_of(void *member) {
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     struct agent *agent = agent_of(ctx);
     if (change == SELKIE_NODE_JOINED) {
-        agent->member_joined_ms = uv_now(&agent->loop);
+        agent->context.member_joined_ms = uv_now(&agent->loop);
     }
     member_records_follow(agent, &member->address);
     service_catalog_follow(agent, &member->address);
@@ -115,9 +115,9 @@ static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) 
 
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
     struct agent *agent = agent_of(ctx);
-    if (!agent->has_joined && state == SELKIE_NODE_STATE_JOINED) {
-        agent->has_joined = true;
-        agent->joined_ms = uv_now(&agent->loop);
+    if (!agent->context.has_joined && state == SELKIE_NODE_STATE_JOINED) {
+        agent->context.has_joined = true;
+        agent->context.joined_ms = uv_now(&agent->loop);
     }
 }
 
@@ -125,7 +125,7 @@ static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
     log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
               heard ? "left the cluster" : "left, but no other member confirmed it: they may report a failure");
-    agent->has_left = true;
+    agent->context.has_left = true;
     custom_events_flush(agent);
     api_notify_left(agent, heard);
     handlers_stop(agent);
@@ -139,7 +139,7 @@ static void on_left(void *ctx, bool heard) {
     registry_stop(agent);
     job_quorum_stop(agent);
     job_runs_stop(agent);
-    catalog_stop(agent);
+    job_store_stop(agent);
     serve_stop(agent);
     lost_free(agent);
     service_catalog_stop(agent);

@@ -107,7 +107,7 @@ static bool change_credential(struct agent *agent, const struct agent_options *o
         return error_set(error, "--credential: the name, tags and services of this member do not fit beside the "
                                 "certificate: the limit is 1,000 bytes in total");
     }
-    return failed == 0 || error_set(error, "--credential: %s", agent_strerror(agent, failed));
+    return failed == 0 || error_set(error, "--credential: %s", own_strerror(agent->member.node, failed));
 }
 
 /* ---- The log of changes ---- */

@@ -26,7 +26,7 @@ static void warn_unless_writable(const char *path, const struct log *log) {
 
 void revocations_choose_path(struct agent *agent, const struct agent_options *options) {
     struct revocations *revocations = &agent->revocations;
-    const bool has_snapshot = agent->options.snapshot[0] != '\0' && agent->snapshot_conflict == NULL;
+    const bool has_snapshot = agent->options.snapshot[0] != '\0' && agent->context.snapshot_conflict == NULL;
     const char *base = has_snapshot ? agent->options.snapshot : options->credential;
     if (agent->options.revocations_file[0] != '\0') {
         snprintf(revocations->path, sizeof revocations->path, "%s", agent->options.revocations_file);
@@ -63,7 +63,7 @@ void revocations_apply_file(struct agent *agent) {
 }
 
 void revocations_log_self(struct agent *agent) {
-    const bool is_revoked = agent_is_revoked(agent);
+    const bool is_revoked = own_is_revoked(agent->member.node);
     if (is_revoked && !agent->revocations.has_logged_self) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR,
                   REVOKED_TEXT ". Until then, the agent leads nothing, runs no jobs and answers DNS with SERVFAIL");

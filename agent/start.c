@@ -3,6 +3,7 @@
 #include "agent/banner.h"
 #include "agent/base/own_member.h"
 #include "agent/base/systemd.h"
+#include "agent/init.h"
 #include "agent/maintenance.h"
 #include "agent/member.h"
 #include "agent/own_files.h"
@@ -98,7 +99,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .revocations_path = given(agent->revocations.path),
                                        .node = &node,
                                        .wait_for_address = true};
-    if (agent->snapshot_conflict != NULL) {
+    if (agent->context.snapshot_conflict != NULL) {
         member.snapshot_path = NULL;
         host.write_snapshot = drop_snapshot;
     }
@@ -129,7 +130,7 @@ static bool start_joining(struct agent *agent, struct error *error) {
     }
 
     /* Without seeds, a node is joining only if its snapshot has members. */
-    agent->remembers_members =
+    agent->context.remembers_members =
         selkie_node_join(node, "") == 0 && selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING;
     bool good = member_set_seeds(agent, agent->options.seeds, error);
     if (!good) {
@@ -158,6 +159,7 @@ static bool read_credential(struct agent *agent, struct error *error) {
 
 bool start_member(struct agent *agent, const struct selkie_host *host, const char *bind, struct error *error) {
     static const struct tag_list none;
+    agent_init(agent);
     agent->host = host;
     (void)mlock(&agent->keys, sizeof agent->keys); /* the node logs if that is not possible */
     return member_read_keys(&agent->options, &agent->keys, error) && read_credential(agent, error) &&
@@ -168,17 +170,17 @@ bool start_member(struct agent *agent, const struct selkie_host *host, const cha
 
 static void claim_snapshot(struct agent *agent) {
     const struct agent_options *options = &agent->options;
-    agent->snapshot_conflict = own_files_snapshot_conflict(options);
-    if (agent->snapshot_conflict == NULL && options->snapshot[0] != '\0' &&
+    agent->context.snapshot_conflict = own_files_snapshot_conflict(options);
+    if (agent->context.snapshot_conflict == NULL && options->snapshot[0] != '\0' &&
         !snapshot_lock_take(&agent->snapshot_lock, options->snapshot, &options->log)) {
-        agent->snapshot_conflict = "another agent uses the file";
+        agent->context.snapshot_conflict = "another agent uses the file";
     }
-    if (agent->snapshot_conflict != NULL) {
+    if (agent->context.snapshot_conflict != NULL) {
         log_write(
             &options->log, SELKIE_LOG_ERROR,
             "--snapshot %s: %s, so this agent keeps no snapshot and stores no registrations: choose another path, "
             "and restart",
-            options->snapshot, agent->snapshot_conflict);
+            options->snapshot, agent->context.snapshot_conflict);
     }
 }
 
@@ -189,7 +191,7 @@ bool start_agent(struct agent *agent, const struct selkie_host *host, struct err
     }
     claim_snapshot(agent);
     uv_update_time(&agent->loop); /* that may have waited */
-    agent->start_ms = uv_now(&agent->loop);
+    agent->context.start_ms = uv_now(&agent->loop);
     if (!start_member(agent, host, agent->options.bind, error)) {
         return false;
     }

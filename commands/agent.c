@@ -21,7 +21,7 @@
 /* A second signal stops the agent immediately, and the other members will see a failure. */
 static void on_end(uv_signal_t *handle, int number) {
     struct agent *agent = handle->data;
-    if (agent->is_leaving) {
+    if (agent->context.is_leaving) {
         (void)unlink(agent->options.socket);
         serve_close_client_sockets(agent);
         _exit(128 + number);
@@ -32,7 +32,7 @@ static void on_end(uv_signal_t *handle, int number) {
 static void on_reload(uv_signal_t *handle, int number) {
     struct agent *agent = handle->data;
     (void)number;
-    if (!agent->is_leaving) {
+    if (!agent->context.is_leaving) {
         reload_all(agent);
     }
 }
@@ -93,7 +93,7 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
 static struct agent the_agent; /* too large for the stack */
 
 static int agent_main(const struct command *command, int argc, char **argv) {
-    struct error error = {""};
+    struct error error = {0};
     struct origins origins = {.count = 0};
     int code = EXIT_USAGE;
     memory_set_printer(print_last_line);

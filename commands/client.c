@@ -75,7 +75,7 @@ int client_main(const struct command *command, int argc, char **argv) {
     bool has_own = command->flags.settings != NULL;
     const struct setting_groups settings = {command->name, has_own ? groups : groups + 1, has_own ? 2 : 1};
     struct arguments arguments;
-    struct error error = {""};
+    struct error error = {0};
     int code = EXIT_USAGE;
     command_name = command->name;
     json_set_alloc_funcs(allocate_or_exit, free);

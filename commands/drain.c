@@ -182,7 +182,7 @@ static int drain(void *values, const struct arguments *arguments, struct error *
         return code;
     }
     const char *with_records = NULL;
-    struct error unstored = {""};
+    struct error unstored = {0};
     code = post_each(options, arguments, "/v1/drain", &with_records, &unstored, error);
     if (code == EXIT_SUCCESS) {
         code = wait_until_known(options, with_records, deadline_us, error);
@@ -203,7 +203,7 @@ static int undrain(void *values, const struct arguments *arguments, struct error
         return maintenance_end(&options->common, deadline_us, error);
     }
     const char *with_records = NULL;
-    struct error unstored = {""};
+    struct error unstored = {0};
     int code = post_each(options, arguments, "/v1/undrain", &with_records, &unstored, error);
     if (code == EXIT_SUCCESS) {
         rotation_warn_if_not_stored(&options->common, unstored.text, deadline_us);

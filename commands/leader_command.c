@@ -192,7 +192,7 @@ static void apply_answer(struct leader *leader, const json_t *answer, struct err
 
 /* Frees the answer. */
 static void use_answer(struct leader *leader, json_t *answer, struct error *error) {
-    struct error problem = {""};
+    struct error problem = {0};
     if (json_flag_of(answer, "standby")) {
         error_set(&problem, "another supervisor of %s is connected to this agent", leader->election);
     }

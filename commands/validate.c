@@ -330,8 +330,8 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     if (kv_settings_have_handler(options)) {
         kv_handlers_warn_if_unprotected(agent);
     }
-    agent->snapshot_conflict = own_files_snapshot_conflict(options);
-    const char *snapshot = agent->snapshot_conflict == NULL ? options->snapshot : "";
+    agent->context.snapshot_conflict = own_files_snapshot_conflict(options);
+    const char *snapshot = agent->context.snapshot_conflict == NULL ? options->snapshot : "";
     bool good = own_files_check(options, error) && check_state_file("snapshot", snapshot, error) &&
                 check_kv_file(options->kv.file, error) &&
                 check_directory_is_writable("socket", options->socket, error) && check_seeds(agent, error);
@@ -348,8 +348,8 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     good = good && start_member(agent, &host, bind, error) &&
            http_tokens_read(options, &agent->keys, &agent->http_tokens, error) &&
            validate_ports(options, selkie_uv_bound(&agent->member), error);
-    if (good && agent->snapshot_conflict != NULL) {
-        report_unused_snapshot(options, agent->snapshot_conflict, origins);
+    if (good && agent->context.snapshot_conflict != NULL) {
+        report_unused_snapshot(options, agent->context.snapshot_conflict, origins);
     } else if (selkie_uv_snapshot_status(&agent->member) == UV_EEXIST) {
         report_unused_snapshot(options, "the file is not a snapshot", origins);
     }
@@ -421,7 +421,7 @@ static int validate(const struct command *command, struct command_line line, str
 
 static int validate_main(const struct command *command, int argc, char **argv) {
     struct arguments arguments;
-    struct error error = {""};
+    struct error error = {0};
     int code = EXIT_USAGE;
     if (arguments_parse(&arguments, &agent_settings, argc, argv, &error)) {
         struct command_line line = translate(&arguments, argc, argv);

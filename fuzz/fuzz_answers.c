@@ -110,7 +110,7 @@ static void execute(const struct command_line *line, const char *socket_path) {
     const struct setting_groups settings = {command->name, &command->flags, command->flags.settings != NULL ? 1 : 0};
     struct client_options *options = command->options;
     struct arguments arguments;
-    struct error error = {""};
+    struct error error = {0};
     int count = 0;
     while (line->words[count] != NULL) {
         count++;

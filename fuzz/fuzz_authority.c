@@ -7,7 +7,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     struct authority_file authority = {.path = "file"};
     struct ledger_line line;
-    struct error error = {""};
+    struct error error = {0};
     char *text = input_text(&(struct input){bytes, size});
     if (authority_parse(&authority, text, &error)) {
         FUZZ_MUST(strlen(authority.fingerprint) == SELKIE_FINGERPRINT_SIZE - 1);

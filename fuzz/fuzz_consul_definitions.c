@@ -21,7 +21,7 @@ static void must_have_one_kind(const json_t *check) {
 /* As `selkie register` and the agent do after the translation. */
 static void validate_definition(json_t *translated) {
     struct definition definition;
-    struct error error = {""};
+    struct error error = {0};
     if (definition_read(&definition, translated, &error)) {
         instance_spec_free(&definition.spec);
     } else {
@@ -41,7 +41,7 @@ static void use_definition(json_t *definition) {
 }
 
 static void try_file(const char *text) {
-    struct error error = {""};
+    struct error error = {0};
     json_t *definitions = consul_translate_file(text, &error);
     must_explain(definitions, &error);
     for (size_t i = 0; i < json_array_size(definitions); i++) {
@@ -51,7 +51,7 @@ static void try_file(const char *text) {
 }
 
 static void try_body(const char *text) {
-    struct error error = {""};
+    struct error error = {0};
     json_t *body = consul_parse_json(text, strlen(text), &error);
     json_t *check = consul_translate_check(body, &error);
     must_explain(check, &error);

@@ -13,7 +13,7 @@
 
 static void try_registration(const char *line) {
     struct instance_spec spec, again;
-    struct error error = {""};
+    struct error error = {0};
     if (!instance_spec_read(&spec, line, &error)) {
         FUZZ_MUST(error.text[0] != '\0');
         return;

@@ -27,7 +27,7 @@ static void must_survive_export(json_t *object) {
 }
 
 static void try_file(const char *text) {
-    struct error error = {""};
+    struct error error = {0};
     bool may_be_base64;
     json_t *entries = kv_export_parse(text, &may_be_base64, &error);
     FUZZ_MUST(entries != NULL || is_one_line(error.text));

@@ -117,13 +117,13 @@ static bool choose_listener(struct agent *agent, char part) {
 
 static void send_request(struct served *served, const char *part, size_t size) {
     static char response[RESPONSE_ROOM];
-    bool was_leaving = served->agent.is_leaving;
+    bool was_leaving = served->agent.context.is_leaving;
     size_t skipped = choose_listener(&served->agent, part[0]) ? 1 : 0;
     size_t answered = served_ask(served, part + skipped, size - skipped, response, sizeof response);
     if (answered > 0) {
         must_be_valid(response, answered, part[0] == CONSUL);
     }
-    FUZZ_MUST(skipped == 0 || served->agent.is_leaving == was_leaving);
+    FUZZ_MUST(skipped == 0 || served->agent.context.is_leaving == was_leaving);
     if (part[0] == TCP_PUBLIC && strncmp(response, "HTTP/1.1 200", strlen("HTTP/1.1 200")) == 0) {
         FUZZ_MUST(strstr(response, "Content-Type: text/plain") != NULL); /* /metrics or /healthz */
     }

@@ -125,7 +125,7 @@ static bool read_config(struct agent_options *options, const char *text, struct 
 
 static void try_config(const char *text) {
     static struct agent_options first, second;
-    struct error error = {""};
+    struct error error = {0};
     bool good = read_config(&first, text, &error);
     FUZZ_MUST(good == (error.text[0] == '\0'));
     if (!good) {
@@ -168,7 +168,7 @@ static bool names_config_file(int argc, char **argv) {
 
 static void try_command_line(int argc, char **argv, char **variables) {
     static struct agent_options options;
-    struct error error = {""};
+    struct error error = {0};
     char **inherited = environ;
     environ = variables;
     if (!names_config_file(argc, argv)) {
@@ -198,7 +198,7 @@ static void try_token(const char *text) {
     static struct agent_options options;
     struct http_tokens tokens;
     const char *token = tokens.full;
-    struct error error = {""};
+    struct error error = {0};
     int file = mkstemp(path);
     FUZZ_MUST(file >= 0 && write(file, text, strlen(text)) == (ssize_t)strlen(text) && close(file) == 0);
     memcpy(options.http_token, path, sizeof path);
@@ -218,7 +218,7 @@ static void try_token(const char *text) {
 
 static void try_keys(char *text) {
     struct cluster_keys keys, again;
-    struct error error = {""};
+    struct error error = {0};
     char line[2 * SELKIE_KEY_SIZE + 1];
     if (!key_file_parse(text, "file", &keys, &error)) {
         must_explain(&error);
@@ -247,7 +247,7 @@ static void try_source(unsigned source, char *text) {
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     static const char separator[] = "\n---\n";
     struct input input = {bytes, size};
-    struct error error = {""};
+    struct error error = {0};
     unsigned source = input_u8(&input);
     char *text = read_text(&input, &error);
     if (!text) {

@@ -150,7 +150,7 @@ static bool change_tags(struct change_request *change) {
         }
     }
     for (const char *tag = NULL; (tag = tag_list_next(&after, tag)) != NULL;) {
-        if (!rights_require_tag(agent_rights(change->agent), tag, &change->error)) {
+        if (!rights_require_tag(own_rights(change->agent->member.node).text, tag, &change->error)) {
             change->status = 403;
             return false;
         }
@@ -249,7 +249,7 @@ void post_maintenance(struct agent *agent, struct http_request *request) {
     const bool is_changed = change_maintenance(agent, body, &error);
     json_decref(body);
     if (!is_changed) {
-        respond_error(request, agent->is_leaving ? 503 : 400, error.text);
+        respond_error(request, agent->context.is_leaving ? 503 : 400, error.text);
         return;
     }
     const char *reason = maintenance_reason(agent);
@@ -278,7 +278,7 @@ static bool send_event(struct change_request *change) {
         return error_set(&change->error, "an event name is at most 255 bytes of text without control characters");
     }
     change->status = status_of(failed);
-    return failed == 0 || error_set(&change->error, "%s", agent_strerror(change->agent, failed));
+    return failed == 0 || error_set(&change->error, "%s", own_strerror(change->agent->member.node, failed));
 }
 
 void post_event(struct agent *agent, struct http_request *request) {

@@ -127,8 +127,8 @@ static json_t *describe_snapshot(const struct agent *agent) {
     }
     int status = selkie_uv_snapshot_status(&agent->member);
     const char *why = status < 0 ? uv_strerror(status) : NULL;
-    if (agent->snapshot_conflict != NULL) {
-        why = agent->snapshot_conflict;
+    if (agent->context.snapshot_conflict != NULL) {
+        why = agent->context.snapshot_conflict;
     } else if (status == UV_EEXIST) {
         why = "the file is not a snapshot";
     }
@@ -193,7 +193,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "kv", kv_describe_status(agent));
     json_put(object, "view", json_string(view));
     json_put(object, "impairment", json_count(selkie_awareness(engine)));
-    json_put(object, "uptime_s", json_seconds((uv_now(&agent->loop) - agent->start_ms) * 1000));
+    json_put(object, "uptime_s", json_seconds((uv_now(&agent->loop) - agent->context.start_ms) * 1000));
     json_put(object, "failed_after_s", json_seconds(failed_after_us(engine)));
     json_put(object, "propagation", describe_propagation(agent));
     json_put(object, "version", json_string(selkie_version()));

@@ -17,7 +17,7 @@ static json_t *describe_running(const struct agent *agent, const struct job *job
     json_t *list = json_array();
     struct job_run run;
     bool has_last = false;
-    for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(agent, job->name, &cursor, &run);) {
+    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(agent, job->name, &cursor, &run);) {
         if (run.state == JOB_RUNNING) {
             json_append(list, job_run_describe(&run));
             has_last = has_last || strcmp(run.id, job->last.id) == 0;
@@ -55,7 +55,7 @@ struct job_listing {
 
 static bool read_next_jobs(void *context, struct http_body *body) {
     struct job_listing *listing = context;
-    const enum job_list_state state = catalog_continue_list(listing->agent, &listing->list);
+    const enum job_list_state state = job_store_continue_list(listing->agent, &listing->list);
     body->is_out_of_memory = state == JOB_LIST_NO_MEMORY;
     return state == JOB_LIST_PARTIAL;
 }
@@ -101,7 +101,7 @@ void get_jobs(struct agent *agent, struct http_request *request) {
 static json_t *read_job(const struct agent *agent, struct http_request *request, const char *const *fields,
                         struct job_definition *job) {
     struct error error;
-    if (agent->is_leaving) {
+    if (agent->context.is_leaving) {
         respond_error(request, 503, "the agent is leaving: try again when it has restarted");
         return NULL;
     }
@@ -132,7 +132,7 @@ static json_t *read_report(const struct agent *agent, struct http_request *reque
 /* Returns false after an error response. */
 static bool require_job(const struct agent *agent, struct http_request *request, const char *name) {
     struct error error;
-    const bool is_allowed = agent_require(agent, "job:", name, &error);
+    const bool is_allowed = own_rights_require(agent->member.node, "job:", name, &error);
     if (!is_allowed) {
         respond_error(request, 403, error.text);
     }
@@ -160,7 +160,7 @@ void post_jobs_announce(struct agent *agent, struct http_request *request) {
         respond_error(request, 400, "\"owner\": the address of a member is expected");
     } else if (require_job(agent, request, job.name)) {
         job.is_unrecorded = address != NULL && selkie_node_kv_is_off_at(agent->member.node, &owner);
-        respond_with_warning(request, catalog_define(agent, &job, &error), &error);
+        respond_with_warning(request, job_store_define(agent, &job, &error), &error);
     }
     json_decref(body);
 }
@@ -198,13 +198,13 @@ static void forget(struct agent *agent, struct http_request *request) {
         json_decref(body);
         return;
     }
-    if (!catalog_find(agent, definition.name, &job)) {
+    if (!job_store_find(agent, definition.name, &job)) {
         error_set(&error, "there is no job %s: `selkie jobs` lists them", definition.name);
         respond_error(request, 404, error.text);
     } else if (job_get_state(&job) == JOB_RUNNING) {
         error_set(&error, "%s is running: forget it when it has ended", definition.name);
         respond_error(request, 409, error.text);
-    } else if (!catalog_forget(agent, definition.name, &error)) {
+    } else if (!job_store_forget(agent, definition.name, &error)) {
         respond_error(request, 503, error.text);
     } else {
         respond(request, 200, json_object());

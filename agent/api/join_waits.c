@@ -33,13 +33,14 @@ bool join_expects_members(const struct agent *agent) {
             return true;
         }
     }
-    return agent->remembers_members && selkie_node_absent_count(agent->member.node, UINT64_MAX) > 0;
+    return agent->context.remembers_members && selkie_node_absent_count(agent->member.node, UINT64_MAX) > 0;
 }
 
 bool join_is_complete(const struct agent *agent) {
     const uint64_t now_ms = uv_now(&agent->loop);
-    if (agent->has_joined) {
-        return now_ms - agent->member_joined_ms >= QUIET_MS || now_ms - agent->joined_ms >= QUIET_MAX_MS;
+    if (agent->context.has_joined) {
+        return now_ms - agent->context.member_joined_ms >= QUIET_MS ||
+               now_ms - agent->context.joined_ms >= QUIET_MAX_MS;
     }
     return !join_expects_members(agent) && selkie_node_get_state(agent->member.node) != SELKIE_NODE_STATE_JOINING;
 }
@@ -60,15 +61,15 @@ static void on_tick(uv_timer_t *timer) {
     if (join_is_complete(wait->agent)) {
         remove_wait(wait);
         wait->ready(wait->agent, wait->request);
-    } else if (!wait->agent->has_joined && agent_is_revoked(wait->agent)) {
+    } else if (!wait->agent->context.has_joined && own_is_revoked(wait->agent->member.node)) {
         remove_wait(wait);
         respond_error(wait->request, 503, REVOKED_TEXT ", or use what the agent has with --stale");
-    } else if (!wait->agent->has_joined && uv_now(timer->loop) >= wait->deadline_ms) {
+    } else if (!wait->agent->context.has_joined && uv_now(timer->loop) >= wait->deadline_ms) {
         remove_wait(wait);
         error_set(&error,
                   "the agent has not joined its cluster after %d s: no seed%s has answered. Check --join and the "
                   "network, or use what the agent has with --stale",
-                  TIMEOUT_S, wait->agent->remembers_members ? " and no member of its snapshot" : "");
+                  TIMEOUT_S, wait->agent->context.remembers_members ? " and no member of its snapshot" : "");
         respond_error(wait->request, 503, error.text);
     }
 }

@@ -85,7 +85,7 @@ static void endorse_page(struct agent *agent, struct http_request *request, stru
     }
     if (failed != 0) {
         json_decref(records);
-        respond_error(request, status_of(failed), agent_strerror(agent, failed));
+        respond_error(request, status_of(failed), own_strerror(agent->member.node, failed));
         return;
     }
     json_t *result = json_object();

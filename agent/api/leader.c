@@ -149,7 +149,7 @@ static unsigned raise_term(struct change *change) {
     selkie_node *node = change->agent->member.node;
     int failed = selkie_node_raise_election_term(node, name, term);
     if (failed != 0) {
-        error_set(&change->error, "%s", agent_strerror(change->agent, failed));
+        error_set(&change->error, "%s", own_strerror(change->agent->member.node, failed));
         return status_of(failed);
     }
     log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked to raise the term%s%s above %" PRIu64,
@@ -193,7 +193,7 @@ static unsigned refuse_transfer(struct change *change, int failed, const struct 
     } else if (failed == SELKIE_NODE_E_NO_LEADER || failed == SELKIE_NODE_E_UNKNOWN_ELECTION) {
         error_set(error, "there is no leader that could hand over");
     } else {
-        error_set(error, "%s", agent_strerror(change->agent, failed));
+        error_set(error, "%s", own_strerror(change->agent->member.node, failed));
         return status_of(failed);
     }
     return 409;

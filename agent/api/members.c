@@ -193,7 +193,7 @@ static void explain(const struct agent *agent, struct http_request *request, con
 void get_why(struct agent *agent, struct http_request *request) {
     static const char *const known[] = {"member", NULL};
     const char *name, *value, *called = "";
-    struct error error = {""};
+    struct error error = {0};
     char *query = memory_copy(request->query), *rest = query;
     bool good = true;
     while (good && http_target_next(&rest, &name, &value)) {

@@ -247,7 +247,7 @@ static void print_job_series(FILE *out, enum job_metric metric, const struct job
 /* Both do little work, and return true if there is more. Read all before printing.
  * If memory is short, the other metrics matter more. */
 static bool jobs_metrics_read_next(struct jobs_metrics *progress, struct agent *agent) {
-    const enum job_list_state state = catalog_continue_list(agent, &progress->list);
+    const enum job_list_state state = job_store_continue_list(agent, &progress->list);
     if (state == JOB_LIST_NO_MEMORY) {
         job_list_free(&progress->list);
         progress->list = (struct job_list){.count = 0};
@@ -512,9 +512,9 @@ void get_metrics(struct agent *agent, struct http_request *request) {
 void get_health(struct agent *agent, struct http_request *request) {
     struct selkie_node_member self = own_member(agent->member.node);
     const char *text = "ok\n";
-    if (agent_is_revoked(agent)) {
+    if (own_is_revoked(agent->member.node)) {
         text = REVOKED_TEXT "\n";
-    } else if (agent->is_leaving || self.status == SELKIE_MEMBER_LEFT) {
+    } else if (agent->context.is_leaving || self.status == SELKIE_MEMBER_LEFT) {
         text = "the agent is leaving the cluster\n";
     } else if (self.status == SELKIE_MEMBER_FAILED) {
         text = "the other members consider this member failed\n";

@@ -395,7 +395,7 @@ static bool read_history_range(struct history_range *history_range, const json_t
 
 void post_monitor(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"events", "last", "follow", NULL};
-    struct error error = {""};
+    struct error error = {0};
     struct history_range history_range = {.last = 0};
     if (count_monitors(agent, false) == MONITORS_MAX) {
         respond_error(request, 503, "too many monitors are connected");

@@ -104,7 +104,7 @@ struct owner_lookup {
 /* Finds the owners only now. If a partition has healed meanwhile, the old owner must not borrow the others' quorum. */
 static void on_quorum_checked(void *context, size_t answering) {
     struct owner_lookup *lookup = context;
-    if (lookup->agent->is_leaving) {
+    if (lookup->agent->context.is_leaving) {
         respond_error(lookup->request, 503, "the agent is leaving the cluster");
     } else {
         json_t *object = find_owners(lookup->agent->member.node, &lookup->asked);
@@ -124,13 +124,14 @@ void get_owners(struct agent *agent, struct http_request *request) {
     const struct asked *asked = &lookup->asked;
     if (!read_query(&lookup->asked, lookup->query, &error)) {
         respond_error(request, 400, error.text);
-    } else if (asked->is_job && agent_is_revoked(agent)) { /* it sees no other member, and would own every job */
+    } else if (asked->is_job &&
+               own_is_revoked(agent->member.node)) { /* it sees no other member, and would own every job */
         respond_error(request, 403, REVOKED_TEXT);
     } else if (asked->quorum == 0) {
         respond(request, 200, find_owners(agent->member.node, asked));
     } else if (request->is_restricted) {
         audit_refuse(request, "the parameter quorum is only accepted on the control socket");
-    } else if (agent->is_leaving) {
+    } else if (agent->context.is_leaving) {
         respond_error(request, 503, "the agent is leaving the cluster");
     } else if (!job_quorum_check(agent, asked->among, asked->quorum, on_quorum_checked, lookup)) {
         respond_error(request, 503, "too many jobs are waiting for their quorum");

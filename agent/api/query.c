@@ -158,7 +158,7 @@ static bool send_query(struct query_request *request, const json_t *body, unsign
         return error_set(error, "a query name is at most 255 bytes of text without control characters");
     }
     *status = status_of(failed);
-    return failed == 0 || error_set(error, "%s", agent_strerror(request->agent, failed));
+    return failed == 0 || error_set(error, "%s", own_strerror(request->agent->member.node, failed));
 }
 
 /* Other queries run handlers, or change the keys. */

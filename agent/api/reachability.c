@@ -50,7 +50,7 @@ static void describe_target(const struct member_table *targets, const struct mem
 static void finish(struct agent *agent) {
     struct reachability *check = agent->reachability;
     for (size_t i = 0; i < check->request_count; i++) {
-        if (agent->is_leaving) {
+        if (agent->context.is_leaving) {
             respond_error(check->requests[i], 503, "the agent is leaving the cluster");
         } else {
             member_table_respond(check->targets, check->requests[i], describe_target);
@@ -132,7 +132,7 @@ static void on_tick(uv_timer_t *timer) {
     const bool is_round_over = check->next == check->targets->count && check->ticks >= ROUND_TICKS;
     const bool is_size_done = check->awaited == 0 || (is_round_over && check->round == ROUNDS);
     const bool is_last_size = check->is_full_size || check->awaited == check->targets->count; /* or nobody answered */
-    if (agent->is_leaving || (is_size_done && is_last_size)) {
+    if (agent->context.is_leaving || (is_size_done && is_last_size)) {
         finish(agent);
         return;
     }
@@ -311,7 +311,7 @@ static void get_reachability_matrix(struct agent *agent, struct http_request *re
         int failed = selkie_node_send_query(agent->member.node, &query, &check->query);
         if (failed != 0) {
             free_matrix(agent);
-            respond_error(request, status_of(failed), agent_strerror(agent, failed));
+            respond_error(request, status_of(failed), own_strerror(agent->member.node, failed));
             return;
         }
     }

@@ -30,7 +30,7 @@ static void respond_when_stored(struct agent *agent, struct http_request *reques
 
 /* Returns the body, or NULL after an error response. */
 static json_t *read_change(const struct agent *agent, struct http_request *request, const char *const *fields) {
-    if (agent->is_leaving) {
+    if (agent->context.is_leaving) {
         respond_error(request, 503, "the agent is leaving: try again when it has restarted");
         return NULL;
     }
@@ -43,8 +43,8 @@ static void add_registration(struct agent *agent, struct http_request *request, 
     char id[INSTANCE_ID_SIZE];
     bool is_renewal;
     if (definition->is_resumed /* its command still runs, and returns with the next credential */
-            ? !rights_require(agent_rights(agent), "service:", service, &error)
-            : !agent_require(agent, "service:", service, &error)) {
+            ? !rights_require(own_rights(agent->member.node).text, "service:", service, &error)
+            : !own_rights_require(agent->member.node, "service:", service, &error)) {
         respond_error(request, 403, error.text);
         return;
     }
@@ -111,7 +111,7 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
     const struct instance_id endpoint = instance_id_endpoint(id);
     const bool can_be_lost = id->service[0] != '\0';
-    const bool may_forget = !can_be_lost || agent_require(agent, "service:", id->service, &error);
+    const bool may_forget = !can_be_lost || own_rights_require(agent->member.node, "service:", id->service, &error);
     const size_t forgotten =
         can_be_lost && may_forget ? lost_forget(agent, &endpoint, client_socket_of(request) != NULL) : 0;
     json_put(object, "removed", removed);

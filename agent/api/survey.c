@@ -62,7 +62,7 @@ static void complete_survey(struct survey *survey) {
 
 static void on_tick(uv_timer_t *timer) {
     struct survey *survey = timer->data;
-    bool is_leaving = survey->agent->is_leaving;
+    bool is_leaving = survey->agent->context.is_leaving;
     survey->ticks++;
     if (!survey->is_complete && (survey->ticks == ANSWER_TICKS || is_leaving)) {
         complete_survey(survey);
@@ -116,7 +116,7 @@ static void serve_survey(struct agent *agent, const struct survey_kind *kind, st
     }
     int failed = survey == NULL ? start_survey(agent, kind, &survey) : 0;
     if (failed != 0) {
-        respond_error(request, status_of(failed), agent_strerror(agent, failed));
+        respond_error(request, status_of(failed), own_strerror(agent->member.node, failed));
     } else if (survey->is_complete) {
         member_table_respond(survey->members, request, kind->describe);
     } else if (survey->request_count < REQUESTS_MAX) {

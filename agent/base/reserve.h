@@ -4,16 +4,12 @@
 #define SELKIE_AGENT_BASE_RESERVE_H
 
 #include <stdbool.h>
-
-struct agent;
-
-/* How much memory a response needs, by what it lists. */
-enum reserve_need { NEEDS_LITTLE, NEEDS_MEMBERS, NEEDS_HISTORY };
+#include <stddef.h>
 
 /* Call this first: libuv and jansson use the reserve, too. */
 void reserve_init(void);
 
-/* Returns true if there is enough memory for a request. */
-bool reserve_is_enough(const struct agent *agent, enum reserve_need need);
+/* Returns true if there is enough memory for a small request, and this many bytes more. */
+bool reserve_is_enough(size_t extra_size);
 
 #endif

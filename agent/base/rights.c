@@ -1,6 +1,5 @@
 #include "agent/base/rights.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/own_member.h"
 #include "cli/memory.h"
 
@@ -29,34 +28,38 @@ bool rights_require_tag(const char *rights, const char *tag, struct error *error
     return has_key(tag, "weight") || has_key(tag, "port") || rights_require(rights, "tag:", tag, error);
 }
 
-const char *agent_rights(const struct agent *agent) {
-    const struct selkie_credential_info *info = &agent->credential.info;
-    return credential_has_certificate(info) ? info->rights : "all";
-}
-
-bool agent_is_revoked(const struct agent *agent) {
+struct rights own_rights(const selkie_node *node) {
     struct selkie_credential_info info;
-    return selkie_node_find_credential(agent->member.node, NULL, &info) && info.is_revoked;
+    struct rights rights = {"all"};
+    if (selkie_node_find_credential(node, NULL, &info) && info.name[0] != '\0') {
+        memcpy(rights.text, info.rights, sizeof rights.text);
+    }
+    return rights;
 }
 
-const char *agent_revocation_header(const struct agent *agent) {
-    return agent_is_revoked(agent) ? "Warning: 110 - \"the agent is revoked\"\r\n" : NULL;
+bool own_is_revoked(const selkie_node *node) {
+    struct selkie_credential_info info;
+    return selkie_node_find_credential(node, NULL, &info) && info.is_revoked;
 }
 
-bool agent_allows(const struct agent *agent, const char *right, const char *subject) {
+const char *own_revocation_header(const selkie_node *node) {
+    return own_is_revoked(node) ? "Warning: 110 - \"the agent is revoked\"\r\n" : NULL;
+}
+
+bool own_rights_allow(const selkie_node *node, const char *right, const char *subject) {
     struct error ignored;
-    return rights_require(agent_rights(agent), right, subject, &ignored);
+    return rights_require(own_rights(node).text, right, subject, &ignored);
 }
 
-bool agent_require(const struct agent *agent, const char *right, const char *subject, struct error *error) {
-    return agent_is_revoked(agent) ? error_set(error, REVOKED_TEXT)
-                                   : rights_require(agent_rights(agent), right, subject, error);
+bool own_rights_require(const selkie_node *node, const char *right, const char *subject, struct error *error) {
+    return own_is_revoked(node) ? error_set(error, REVOKED_TEXT)
+                                : rights_require(own_rights(node).text, right, subject, error);
 }
 
-const char *agent_strerror(const struct agent *agent, int failed) {
+const char *own_strerror(const selkie_node *node, int failed) {
     static struct error error;
     if (failed == SELKIE_NODE_E_NOT_ALLOWED) {
-        error_set(&error, LACKS_RIGHT, selkie_node_missing_right(agent->member.node));
+        error_set(&error, LACKS_RIGHT, selkie_node_missing_right(node));
         return error.text;
     }
     return failed == SELKIE_NODE_E_REVOKED ? REVOKED_TEXT : own_member_strerror(failed);

@@ -4,10 +4,8 @@
 #define SELKIE_AGENT_BASE_RIGHTS_H
 
 #include "cli/error.h"
-
-#include <stdbool.h>
-
-struct agent;
+#include "selkie/credential.h"
+#include "selkie/node.h"
 
 #define REVOKED_TEXT "the credential of this member is revoked: install a new one with `selkie credential install`"
 
@@ -17,21 +15,25 @@ bool rights_require(const char *rights, const char *right, const char *subject, 
 /* The same for the right that a `key=value` tag needs. */
 bool rights_require_tag(const char *rights, const char *tag, struct error *error);
 
-/* Returns "all" for an agent without a certificate. */
-const char *agent_rights(const struct agent *agent);
+struct rights {
+    char text[sizeof((struct selkie_credential_info *)NULL)->rights];
+};
 
-bool agent_is_revoked(const struct agent *agent);
+/* Returns "all" for an agent without a certificate. */
+struct rights own_rights(const selkie_node *node);
+
+bool own_is_revoked(const selkie_node *node);
 
 /* Returns the HTTP header that marks a response as stale (RFC 7234, section 5.5.1), or NULL if it is not revoked. */
-const char *agent_revocation_header(const struct agent *agent);
+const char *own_revocation_header(const selkie_node *node);
 
 /* Returns true if the agent's credential has the right, even if it is revoked. */
-bool agent_allows(const struct agent *agent, const char *right, const char *subject);
+bool own_rights_allow(const selkie_node *node, const char *right, const char *subject);
 
 /* Returns false, and says why, if the credential lacks the right or is revoked. */
-bool agent_require(const struct agent *agent, const char *right, const char *subject, struct error *error);
+bool own_rights_require(const selkie_node *node, const char *right, const char *subject, struct error *error);
 
 /* Like selkie_node_strerror, but for operators: it names a missing right. Valid until the next call. */
-const char *agent_strerror(const struct agent *agent, int failed);
+const char *own_strerror(const selkie_node *node, int failed);
 
 #endif

@@ -77,7 +77,7 @@ static void on_slow(uv_timer_t *timer) {
 
 /* Logs only changes, since a full disk fails every retry. */
 static void record_result(struct writer *writer, int failed) {
-    struct error problem = {""};
+    struct error problem = {0};
     if (failed != 0) {
         error_set(&problem, "cannot write %s: %s", writer->path, uv_strerror(failed));
     }

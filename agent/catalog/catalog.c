@@ -339,7 +339,8 @@ static void follow_unreported(struct agent *agent, struct service_catalog *catal
         return;
     }
     catalog->reviewed_ms = uv_now(&agent->loop);
-    if (agent->remembers_members && uv_now(&agent->loop) - max_u64(agent->start_ms, agent->joined_ms) < RESTORED_MS) {
+    if (agent->context.remembers_members &&
+        uv_now(&agent->loop) - max_u64(agent->context.start_ms, agent->context.joined_ms) < RESTORED_MS) {
         follow_restored(agent, catalog);
     }
     LIST_EACH (cached, &catalog->members, struct cached_member, link) {
@@ -387,7 +388,7 @@ static size_t count_members_without_data(const selkie_node *node) {
 
 /* The instances of members that were there before a restart are not known until those members are back. */
 static size_t count_absent(const struct agent *agent, uint64_t failed_within_ms) {
-    const bool still_waits = uv_now(&agent->loop) - agent->joined_ms < ISOLATION_MS;
+    const bool still_waits = uv_now(&agent->loop) - agent->context.joined_ms < ISOLATION_MS;
     return still_waits ? selkie_node_absent_count(agent->member.node, SELKIE_MS(failed_within_ms)) : 0;
 }
 
@@ -426,11 +427,11 @@ static bool has_everything_arrived(const struct agent *agent, struct service_cat
 }
 
 static const char *find_obstacle(struct agent *agent, struct service_catalog *catalog) {
-    if (catalog->had_joined != agent->has_joined) {
-        catalog->had_joined = agent->has_joined;
+    if (catalog->had_joined != agent->context.has_joined) {
+        catalog->had_joined = agent->context.has_joined;
         catalog->arrival = (struct arrival){0};
     }
-    if (agent_is_revoked(agent)) {
+    if (own_is_revoked(agent->member.node)) {
         return REVOKED_TEXT;
     }
     if (!join_is_complete(agent)) {
@@ -519,7 +520,7 @@ void service_catalog_follow(struct agent *agent, const struct selkie_inet *addre
 /* Returns NULL once the agent has left. */
 static struct service_catalog *start_catalog(struct agent *agent) {
     struct selkie_node_member member;
-    if (agent->catalog == NULL && !agent->has_left) {
+    if (agent->catalog == NULL && !agent->context.has_left) {
         agent->catalog = memory_zeroed(1, sizeof *agent->catalog);
         (void)uv_timer_init(&agent->loop, &agent->catalog->timer);
         uv_unref((uv_handle_t *)&agent->catalog->timer);
@@ -543,7 +544,7 @@ const struct catalog_view *service_catalog_read(struct agent *agent) {
 }
 
 const char *service_catalog_unavailable(struct agent *agent, const char *service) {
-    if (agent->is_leaving || agent->has_left) {
+    if (agent->context.is_leaving || agent->context.has_left) {
         return "the agent is leaving";
     }
     (void)service_catalog_read(agent);

@@ -232,7 +232,7 @@ void member_records_follow(struct agent *agent, const struct selkie_inet *addres
 
 /* Returns NULL once the agent has left. */
 static struct cluster_records *start_records(struct agent *agent) {
-    if (agent->cluster_records == NULL && !agent->has_left) {
+    if (agent->cluster_records == NULL && !agent->context.has_left) {
         agent->cluster_records = memory_zeroed(1, sizeof *agent->cluster_records);
         (void)uv_timer_init(&agent->loop, &agent->cluster_records->timer);
         uv_unref((uv_handle_t *)&agent->cluster_records->timer);

@@ -26,7 +26,7 @@ enum {
 
 /* Returns NULL if the agent has no snapshot. The caller frees the path. */
 static char *saved_records_path(const struct agent *agent) {
-    const bool has_snapshot = agent->options.snapshot[0] != '\0' && agent->snapshot_conflict == NULL;
+    const bool has_snapshot = agent->options.snapshot[0] != '\0' && agent->context.snapshot_conflict == NULL;
     return has_snapshot ? path_with_suffix(agent->options.snapshot, SAVED_RECORDS_SUFFIX) : NULL;
 }
 
@@ -132,7 +132,8 @@ static bool is_any_member_awaited(const struct agent *agent, const struct saved_
             return true;
         }
     }
-    return absent_count > failed_count || (absent_count > 0 && uv_now(&agent->loop) - agent->joined_ms < LISTED_MS);
+    return absent_count > failed_count ||
+           (absent_count > 0 && uv_now(&agent->loop) - agent->context.joined_ms < LISTED_MS);
 }
 
 /* The member data of a failed member has its plain instances. */
@@ -176,7 +177,7 @@ bool saved_records_restore(struct agent *agent, struct saved_records *saved) {
         read_file(agent, saved);
     }
     const size_t absent_count = selkie_node_absent_count(agent->member.node, SELKIE_S(REMEMBERED_S));
-    const bool may_wait = uv_now(&agent->loop) - agent->joined_ms < WAIT_MS;
+    const bool may_wait = uv_now(&agent->loop) - agent->context.joined_ms < WAIT_MS;
     saved->were_any_absent = saved->were_any_absent || absent_count > 0;
     if (may_wait && saved->members == NULL && is_any_member_awaited(agent, saved, absent_count)) {
         return false;

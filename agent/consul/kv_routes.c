@@ -127,7 +127,7 @@ static void respond_to_write(const struct agent *agent, struct http_request *req
         consul_fail(request, 507,
                     "the store is full, or this member's part of it: delete entries, or raise --kv-size on all agents");
     } else {
-        consul_fail(request, status_of(failed), agent_strerror(agent, failed));
+        consul_fail(request, status_of(failed), own_strerror(agent->member.node, failed));
     }
 }
 
@@ -137,7 +137,7 @@ static bool require_writable_key(const struct consul_call *call) {
     if (!require_name(call, kv_key_check_writable)) {
         return false;
     }
-    const bool is_allowed = agent_require(call->agent, "store:", call->name, &error);
+    const bool is_allowed = own_rights_require(call->agent->member.node, "store:", call->name, &error);
     if (!is_allowed) {
         consul_fail(call->request, 403, error.text);
     }
@@ -181,7 +181,7 @@ static bool step_deletion(void *context, struct http_body *unused) {
     if (is_visible(&entry) && deletion->has_checked_rights) {
         deletion->failed = selkie_node_kv_delete(node, deletion->walk.key, false);
     } else if (is_visible(&entry)) {
-        deletion->lacks_right = !agent_allows(deletion->agent, "store:", entry.key);
+        deletion->lacks_right = !own_rights_allow(deletion->agent->member.node, "store:", entry.key);
     }
     return deletion->failed == 0 && !deletion->lacks_right;
 }

@@ -76,13 +76,14 @@ struct consul_reader {
 
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
 static bool is_store_alone(const struct agent *agent, const struct selkie_kv_status *status) {
-    return !status->has_met_member && (!agent->has_joined || uv_now(&agent->loop) - agent->joined_ms < MEETING_MS) &&
+    return !status->has_met_member &&
+           (!agent->context.has_joined || uv_now(&agent->loop) - agent->context.joined_ms < MEETING_MS) &&
            join_expects_members(agent);
 }
 
 const char *consul_store_unavailable(struct agent *agent) {
     const struct selkie_kv_status status = kv_status_of(agent);
-    if (agent_is_revoked(agent)) {
+    if (own_is_revoked(agent->member.node)) {
         return REVOKED_TEXT;
     }
     if (!kv_is_on(agent)) {

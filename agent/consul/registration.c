@@ -215,6 +215,6 @@ void consul_set_node_maintenance(const struct consul_call *call) {
     if (read_maintenance(call, &reason, &error) && maintenance_set(call->agent, reason, &error)) {
         maintenance_wait_until_stored(call->agent, respond_with_fate, call->request);
     } else {
-        consul_fail(call->request, call->agent->is_leaving ? 503 : 400, error.text);
+        consul_fail(call->request, call->agent->context.is_leaving ? 503 : 400, error.text);
     }
 }

@@ -232,7 +232,7 @@ void consul_handle(void *context, struct http_request *request) {
     struct agent *agent = context;
     agent->consul.requests++;
     request->fields = "X-Content-Type-Options: nosniff\r\nCross-Origin-Resource-Policy: same-origin\r\n";
-    if (!reserve_is_enough(agent, NEEDS_LITTLE)) {
+    if (!reserve_is_enough(0)) {
         http_refuse(request, 503, "out of memory: try again later");
         return;
     }

@@ -129,7 +129,7 @@ static bool lacks_records(const struct agent *agent) {
 static bool is_still_joining(const struct dns *dns) {
     const selkie_node *node = dns->agent->member.node;
     uint64_t now = uv_now(&dns->agent->loop);
-    if (!dns->responder.is_joining || now - dns->agent->start_ms >= JOINING_MS) {
+    if (!dns->responder.is_joining || now - dns->agent->context.start_ms >= JOINING_MS) {
         return false;
     }
     if (dns->member_added_at_ms != 0 && selkie_node_get_state(node) != SELKIE_NODE_STATE_JOINING) {
@@ -201,7 +201,7 @@ static const struct dns_reply *on_question(void *context, const struct dns_clien
     follow_self(dns);
     follow_records(dns);
     dns->responder.is_joining = is_still_joining(dns);
-    dns->responder.is_revoked = agent_is_revoked(dns->agent);
+    dns->responder.is_revoked = own_is_revoked(dns->agent->member.node);
     dns->responder.hosts.now_ms = uv_now(&dns->agent->loop);
     dns_answer(&dns->responder, client, bytes, size, &dns->reply);
     if (client->can_wait && is_answer_imminent(dns)) {

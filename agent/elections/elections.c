@@ -217,10 +217,10 @@ static bool is_in_maintenance(const struct agent *agent) {
 
 /* Returns why the agent suspends its candidacy, or NULL. */
 static const char *suspension_of(const struct agent *agent, const struct election *election) {
-    if (agent->is_leaving) {
+    if (agent->context.is_leaving) {
         return "leaving";
     }
-    if (agent_is_revoked(agent)) {
+    if (own_is_revoked(agent->member.node)) {
         return "revoked";
     }
     if (is_in_maintenance(agent)) {
@@ -308,7 +308,7 @@ static void on_duty_failed(struct agent *agent, const struct agent_event *event,
     if (election != NULL) {
         election->stop_error = why;
     }
-    if (agent->is_leaving) {
+    if (agent->context.is_leaving) {
         error_set(&agent->elections.stop_error, "%s%s", label_of(event->election, label), why.text);
     }
 }
@@ -343,7 +343,7 @@ void elections_review(struct agent *agent) {
 /* Returns an election in which this member's work may be running although it should stop, or NULL. */
 static const struct election *find_stopping(const struct agent *agent) {
     LIST_EACH (election, &agent->elections.list, const struct election, link) {
-        if (election->stopping_term != 0 || (agent->is_leaving && election->notified.is_self)) {
+        if (election->stopping_term != 0 || (agent->context.is_leaving && election->notified.is_self)) {
             return election;
         }
     }
@@ -366,7 +366,7 @@ static void finish_leaving(struct agent *agent, const struct election *unfinishe
 }
 
 void elections_end(struct agent *agent, void (*ended)(struct agent *agent)) {
-    SELKIE_ASSERT(agent->is_leaving);
+    SELKIE_ASSERT(agent->context.is_leaving);
     elections_review(agent);
     if (find_stopping(agent) == NULL) {
         ended(agent);
@@ -449,7 +449,7 @@ static bool use_setting(struct agent *agent, const struct agent_options *options
     const char *why =
         failed == SELKIE_NODE_E_TOO_MANY
             ? "this member still leads an election that was removed: reload again when that term has ended"
-            : agent_strerror(agent, failed);
+            : own_strerror(agent->member.node, failed);
     return failed == 0 ||
            error_set(error, "%s%s: %s", setting->name[0] != '\0' ? "--election " : "--lead", setting->name, why);
 }

@@ -40,7 +40,7 @@ static bool set_entry(struct agent *agent, const char *key, char *value, bool is
     int failed = kv_is_on(agent) ? selkie_node_kv_set(agent->member.node, &entry) : 0;
     const char *errmsg = failed != 0 ? selkie_node_kv_validate(agent->member.node, &entry, text) : NULL;
     free(value);
-    return failed == 0 || error_set(error, "%s", errmsg != NULL ? errmsg : agent_strerror(agent, failed));
+    return failed == 0 || error_set(error, "%s", errmsg != NULL ? errmsg : own_strerror(agent->member.node, failed));
 }
 
 /* ---- Reading a job ---- */
@@ -95,8 +95,8 @@ static struct job_run get_run(const struct agent *agent, const char *name, const
     return is_there ? run : (struct job_run){.state = JOB_NEVER_RAN};
 }
 
-bool catalog_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
-                        struct job_run *run) {
+bool job_store_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
+                          struct job_run *run) {
     char prefix[JOB_KEY_SIZE];
     job_key(prefix, name, "run/");
     while (next_entry(agent, prefix, cursor)) {
@@ -124,7 +124,7 @@ static void read_runs(const struct agent *agent, const char *name, struct job *j
     job->success = job->last.state == JOB_SUCCEEDED ? job->last : get_run(agent, name, "success");
     job->success_end_ms = job->success.started_ms + job->success.duration_ms;
     job->latest_start_ms = max_u64(job->last.started_ms, job->last.latest_start_ms);
-    for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(agent, name, &cursor, &claim);) {
+    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(agent, name, &cursor, &claim);) {
         job->claim_count += claim.state == JOB_RUNNING;
         job->latest_start_ms = max_u64(job->latest_start_ms, claim.state == JOB_RUNNING ? claim.started_ms : 0);
         is_last_claimed = is_last_claimed || strcmp(claim.id, job->last.id) == 0;
@@ -144,7 +144,7 @@ static bool find_definition(const struct agent *agent, const char *name, struct 
     return is_known;
 }
 
-bool catalog_find(const struct agent *agent, const char *name, struct job *job) {
+bool job_store_find(const struct agent *agent, const char *name, struct job *job) {
     bool is_known = find_definition(agent, name, job);
     read_runs(agent, name, job);
     return is_known;
@@ -204,7 +204,7 @@ static void correct_times(struct agent *agent, struct job *job) {
     job->success_end_ms = correct_time(agent, job->success_end_ms);
 }
 
-void catalog_stop(struct agent *agent) {
+void job_store_stop(struct agent *agent) {
     json_decref(agent->job_future_times);
     agent->job_future_times = NULL;
 }
@@ -248,7 +248,7 @@ static enum job_list_state finish_list(const struct agent *agent, struct job_lis
     return JOB_LIST_COMPLETE;
 }
 
-enum job_list_state catalog_continue_list(struct agent *agent, struct job_list *list) {
+enum job_list_state job_store_continue_list(struct agent *agent, struct job_list *list) {
     struct selkie_kv_entry cursor = {.key = list->last_key[0] != '\0' ? list->last_key : NULL};
     struct job job;
     if (!memory_reserve(LIST_RESERVE)) {
@@ -279,13 +279,13 @@ void job_list_free(struct job_list *list) {
 /* ---- Adding and removing jobs ---- */
 
 /* The definition goes last, so a failure leaves no runs without a job. */
-bool catalog_forget(struct agent *agent, const char *name, struct error *error) {
+bool job_store_forget(struct agent *agent, const char *name, struct error *error) {
     static const char *const suffixes[] = {"success", "last", "seen", "job"};
     char key[JOB_KEY_SIZE];
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
         int failed = selkie_node_kv_delete_reserved(agent->member.node, job_key(key, name, suffixes[i]), false);
         if (failed != 0) {
-            return error_set(error, "%s", agent_strerror(agent, failed));
+            return error_set(error, "%s", own_strerror(agent->member.node, failed));
         }
     }
     return true;
@@ -349,14 +349,14 @@ static bool make_space(struct agent *agent, struct error *error) {
         }
         log_write(&agent->options.log, SELKIE_LOG_WARNING, "forgetting the job %s: the limit is %d jobs", evicted,
                   JOBS_MAX);
-        good = catalog_forget(agent, evicted, error);
+        good = job_store_forget(agent, evicted, error);
         free(evicted);
     }
     return good;
 }
 
 /* After a time without records, the job counts as new: the alerts must not take that time for missed runs. */
-bool catalog_define(struct agent *agent, const struct job_definition *wanted, struct error *error) {
+bool job_store_define(struct agent *agent, const struct job_definition *wanted, struct error *error) {
     char key[JOB_KEY_SIZE];
     struct job job;
     struct job_definition definition = *wanted;
@@ -379,12 +379,12 @@ bool catalog_define(struct agent *agent, const struct job_definition *wanted, st
 
 /* ---- Writing runs ---- */
 
-bool catalog_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
+bool job_store_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
     char key[JOB_KEY_SIZE];
     struct error ignored;
     struct job_run recorded = *run;
     struct job job;
-    (void)catalog_find(agent, name, &job);
+    (void)job_store_find(agent, name, &job);
     bool is_same = strcmp(job.last.id, run->id) == 0;
     if (is_same && job_run_has_result(&job.last)) { /* a slow agent can get the requests of a run in any order */
         return true;
@@ -407,13 +407,13 @@ static const char *claim_key(char key[JOB_KEY_SIZE], const char *name, const str
     return job_key(key, name, suffix);
 }
 
-bool catalog_claim(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
+bool job_store_claim(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
     char key[JOB_KEY_SIZE];
     return set_entry(agent, claim_key(key, name, run), job_run_format(run), true, error);
 }
 
 /* If the delete fails, the claim expires. */
-void catalog_release(struct agent *agent, const char *name, const struct job_run *run) {
+void job_store_release(struct agent *agent, const char *name, const struct job_run *run) {
     char key[JOB_KEY_SIZE];
     if (kv_is_on(agent)) {
         int ignored = selkie_node_kv_delete_reserved(agent->member.node, claim_key(key, name, run), true);

@@ -80,7 +80,7 @@ static void remove_run(struct local_run *local) {
 
 static void release_and_remove(struct local_run *local) {
     if (local->phase != RUN_WAITING) {
-        catalog_release(local->agent, local->name, &local->run);
+        job_store_release(local->agent, local->name, &local->run);
     }
     remove_run(local);
 }
@@ -100,8 +100,8 @@ static bool record(struct agent *agent, const char *name, uint64_t interval_s, c
                    struct error *error) {
     struct job ignored;
     const struct job_definition definition = {.name = name, .interval_s = interval_s};
-    bool is_recorded = (catalog_define(agent, &definition, error) || catalog_find(agent, name, &ignored)) &&
-                       catalog_record(agent, name, run, error);
+    bool is_recorded = (job_store_define(agent, &definition, error) || job_store_find(agent, name, &ignored)) &&
+                       job_store_record(agent, name, run, error);
     if (!is_recorded) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot record a run of the job %s: %s", name, error->text);
     }
@@ -110,7 +110,7 @@ static bool record(struct agent *agent, const char *name, uint64_t interval_s, c
 
 static bool claim(struct local_run *local) {
     local->claimed_ms = uv_now(&local->agent->loop);
-    return catalog_claim(local->agent, local->name, &local->run, &local->warning);
+    return job_store_claim(local->agent, local->name, &local->run, &local->warning);
 }
 
 json_t *job_run_describe(const struct job_run *run) {
@@ -219,7 +219,7 @@ static enum rival find_rival(const struct local_run *local, struct job_run *othe
             return RIVAL_WINS;
         }
     }
-    for (struct selkie_kv_entry cursor = {0}; catalog_next_claim(local->agent, local->name, &cursor, other);) {
+    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(local->agent, local->name, &cursor, other);) {
         if (selkie_inet_same_address(&cursor.member, &local->run.address)) {
             continue;
         }
@@ -261,7 +261,7 @@ static void advance(struct local_run *local) {
     if (rival == RIVAL_WINS) {
         skip(local, &other);
     } else if (local->phase == RUN_WAITING) {
-        if (now_ms - agent->start_ms >= RESUME_MS && (is_informed(agent) || waited_ms >= SYNC_MS)) {
+        if (now_ms - agent->context.start_ms >= RESUME_MS && (is_informed(agent) || waited_ms >= SYNC_MS)) {
             begin_claiming(local);
         }
     } else if (rival == RIVAL_NONE && local->is_confirmed) {

@@ -13,7 +13,7 @@ enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20, FILES_ASIDE_MAX = 100 }
 
 /* A reload can take the right away from a running store. */
 bool kv_is_on(const struct agent *agent) {
-    return agent->options.kv.is_on && selkie_rights_allow(agent_rights(agent), "store-read");
+    return agent->options.kv.is_on && selkie_rights_allow(own_rights(agent->member.node).text, "store-read");
 }
 
 /* Loading, catching up, presence and the agents' own records would drown the changes that people make. */

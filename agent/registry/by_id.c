@@ -77,7 +77,7 @@ json_t *by_id_find_check(struct agent *agent, const char *check_id) {
 /* `id` and `selector` may both be NULL. */
 static enum service_result begin_change(const struct agent *agent, const char *id, struct instance_id *selector,
                                         struct error *error) {
-    if (agent->is_leaving) {
+    if (agent->context.is_leaving) {
         error_set(error, "the agent is leaving: try again when it has restarted");
         return SERVICE_UNAVAILABLE;
     }
@@ -94,7 +94,7 @@ enum service_result by_id_put(struct agent *agent, json_t *definition, struct er
     if (read.is_attached) {
         error_set(error, "a running command holds this registration");
         result = SERVICE_CONFLICT;
-    } else if (!agent_require(agent, "service:", read.spec.id.service, error)) {
+    } else if (!own_rights_require(agent->member.node, "service:", read.spec.id.service, error)) {
         result = SERVICE_NOT_ALLOWED;
     } else {
         result = registry_add(agent, &read, NULL, &is_renewal, error);

@@ -137,7 +137,7 @@ static void remove_registration(struct registration *registration, const char *w
     struct error error;
     list_remove(&agent->registry->registrations, &registration->link);
     log_write(&agent->options.log, SELKIE_LOG_INFO, "deregistered %s%s", instance_id_format(id, text), why);
-    if (registration->is_offered && !services_deregister(agent, id, &error) && !agent->is_leaving) {
+    if (registration->is_offered && !services_deregister(agent, id, &error) && !agent->context.is_leaving) {
         log_write(&agent->options.log, SELKIE_LOG_ERROR, "cannot remove %s: %s", text, error.text);
     }
     free_registration(registration);
@@ -173,7 +173,7 @@ static bool remember_states(struct registry *registry, char *states) {
 static bool update_drains(struct agent *agent) {
     struct registry *registry = agent->registry;
     char id[INSTANCE_ID_SIZE];
-    if (registry == NULL || agent->is_leaving) {
+    if (registry == NULL || agent->context.is_leaving) {
         return false;
     }
     json_t *drains = json_array(), *before = registry->saved_drains;
@@ -233,7 +233,7 @@ static void schedule_expiry(struct registry *registry) {
 static void on_expiry(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     bool has_removed = false;
-    if (agent->is_leaving) {
+    if (agent->context.is_leaving) {
         return;
     }
     LIST_EACH_SAFE (each, &agent->registry->registrations, struct registration, link) {
@@ -257,7 +257,7 @@ static void on_stream_ended(void *context) {
     struct registration *registration = context;
     registration->stream = NULL;
     if (!registration->is_dismissed) {
-        if (registration->reports_loss && !registration->agent->is_leaving) {
+        if (registration->reports_loss && !registration->agent->context.is_leaving) {
             announce_loss(registration, "command-failed");
         }
         remove_registration(registration, ": its client has disconnected");
@@ -292,7 +292,7 @@ static void dismiss_client(struct registration *registration) {
 
 static void on_failed_too_long(struct agent *agent, const struct instance_id *id) {
     struct registration *registration = find_registration(registry_of(agent), id);
-    if (registration == NULL || agent->is_leaving) {
+    if (registration == NULL || agent->context.is_leaving) {
         return;
     }
     announce_loss(registration, "check-failed");
@@ -579,7 +579,7 @@ void registry_take_drains(struct agent *agent) {
     snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);
     agent->services.state_changed = registry_save_drains;
     agent->services.failed_too_long = on_failed_too_long;
-    if (agent->snapshot_conflict != NULL || agent->options.snapshot[0] == '\0') {
+    if (agent->context.snapshot_conflict != NULL || agent->options.snapshot[0] == '\0') {
         return;
     }
     struct registry *registry = registry_of(agent);
@@ -600,8 +600,9 @@ void registry_take_drains(struct agent *agent) {
 
 void registry_restore(struct agent *agent) {
     char path[sizeof agent->options.snapshot + sizeof REGISTRY_FILE_SUFFIX];
-    if (agent->snapshot_conflict != NULL) {
-        error_set(&registry_of(agent)->no_writer, "the agent cannot use its --snapshot: %s", agent->snapshot_conflict);
+    if (agent->context.snapshot_conflict != NULL) {
+        error_set(&registry_of(agent)->no_writer, "the agent cannot use its --snapshot: %s",
+                  agent->context.snapshot_conflict);
     } else if (agent->options.snapshot[0] != '\0') {
         struct registry *registry = registry_of(agent);
         snprintf(path, sizeof path, "%s" REGISTRY_FILE_SUFFIX, agent->options.snapshot);

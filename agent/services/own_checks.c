@@ -30,7 +30,7 @@ static void on_checked(void *context) {
     health = state == HEALTH_UNKNOWN ? instance->health : health;
     const bool is_record_stale = instance->has_record && instance->published_version != instance->checks.version;
     struct error error;
-    if (agent->is_leaving || (health == instance->health && !is_record_stale)) {
+    if (agent->context.is_leaving || (health == instance->health && !is_record_stale)) {
         return;
     }
     if (!publish_health(instance, health, &error)) { /* the next result tries again */

@@ -225,7 +225,7 @@ static enum service_result explain(const struct agent *agent, const struct insta
         return SERVICE_OK;
     }
     if (failed != SELKIE_NODE_E_TOO_LARGE) {
-        error_set(error, "the service %s: %s", instance_id_format(id, text), agent_strerror(agent, failed));
+        error_set(error, "the service %s: %s", instance_id_format(id, text), own_strerror(agent->member.node, failed));
         return service_result_of(failed);
     }
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &entry);) {

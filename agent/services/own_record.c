@@ -100,10 +100,10 @@ static void on_deferred(uv_timer_t *timer) {
     struct error ignored;
     agent->services.state_changed(agent);
     OWN_INSTANCES_EACH (each, agent) {
-        if (each->is_record_pending && !agent->is_leaving) {
+        if (each->is_record_pending && !agent->context.is_leaving) {
             (void)own_instance_write_record(each, &each->checks, &ignored);
         }
-        if (each->is_record_pending && !agent->is_leaving) {
+        if (each->is_record_pending && !agent->context.is_leaving) {
             (void)uv_timer_start(timer, on_deferred, RETRY_MS, 0);
         }
     }

@@ -101,7 +101,8 @@ static int write_entry(struct agent *agent, const struct selkie_kv_entry *entry,
     const int failed = is_stored(node, entry) ? 0 : selkie_node_kv_set(node, entry);
     if (failed != 0) {
         const char *why = failed == SELKIE_NODE_E_KV_FULL ? selkie_node_kv_validate(node, entry, text) : NULL;
-        error_set(error, "cannot publish the instance: %s", why != NULL ? why : agent_strerror(agent, failed));
+        error_set(error, "cannot publish the instance: %s",
+                  why != NULL ? why : own_strerror(agent->member.node, failed));
     }
     return failed;
 }
@@ -136,9 +137,9 @@ static int write_record(struct agent *agent, const struct instance_record *recor
 
 int record_publish(struct agent *agent, const struct instance_record *record, struct error *error) {
     char lower[SERVICE_NAME_SIZE];
-    if (!agent_require(agent, "service:", service_name_lower(record->service, lower), error) ||
-        !agent_require(agent, "store-read", "", error)) {
-        return agent_is_revoked(agent) ? SELKIE_NODE_E_REVOKED : SELKIE_NODE_E_NOT_ALLOWED;
+    if (!own_rights_require(agent->member.node, "service:", service_name_lower(record->service, lower), error) ||
+        !own_rights_require(agent->member.node, "store-read", "", error)) {
+        return own_is_revoked(agent->member.node) ? SELKIE_NODE_E_REVOKED : SELKIE_NODE_E_NOT_ALLOWED;
     }
     if (!kv_is_on(agent)) {
         error_set(error, "the instance needs a record in the key-value store, which is off: set `kv on`");
@@ -166,7 +167,7 @@ void record_withdraw(struct agent *agent, const char *service, const char *id) {
     const int failed = selkie_node_kv_delete_reserved(agent->member.node, key, true);
     if (failed != 0 && failed != SELKIE_NODE_E_LEAVING) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot withdraw the record of %s: %s", id,
-                  agent_strerror(agent, failed));
+                  own_strerror(agent->member.node, failed));
     }
     publish_digest(agent);
 }

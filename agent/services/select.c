@@ -136,8 +136,8 @@ static bool drain_entries(struct agent *agent, const json_t *entries, bool is_na
         const int failed =
             good ? selkie_node_drain_instance(agent->member.node, id.service, is_name ? NULL : &id.address, is_draining)
                  : 0;
-        good =
-            good && (failed == 0 || error_set(error, "the service %s: %s", id.service, agent_strerror(agent, failed)));
+        good = good && (failed == 0 ||
+                        error_set(error, "the service %s: %s", id.service, own_strerror(agent->member.node, failed)));
     }
     return good;
 }

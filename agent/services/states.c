@@ -24,7 +24,7 @@ static const char *format_key(char key[KEY_SIZE], enum instance_origin origin, c
 
 /* Returns the states of instances that have not returned yet, or NULL. */
 static json_t *held_states(const struct agent *agent) {
-    return uv_now(&agent->loop) - agent->start_ms < HELD_MS ? agent->services.held_states : NULL;
+    return uv_now(&agent->loop) - agent->context.start_ms < HELD_MS ? agent->services.held_states : NULL;
 }
 
 void states_restore(struct agent *agent, json_t *states) {

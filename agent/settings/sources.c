@@ -170,7 +170,7 @@ static bool read_file(struct agent_options *options, const struct config_path *p
 
 static bool list_files(struct config_paths *paths, const struct arguments *arguments, struct origins *origins,
                        struct error *error) {
-    static const struct error overridden = {"SELKIE_CONFIG is overridden by the flag --config"};
+    static const struct error overridden = {.text = "SELKIE_CONFIG is overridden by the flag --config"};
     const char *variable = getenv("SELKIE_CONFIG");
     bool good = true, has_flag = false;
     for (size_t i = 0; good && i < arguments->flag_count; i++) {

@@ -83,7 +83,7 @@ bool ledger_open(struct ledger *ledger, const char *authority_path, struct error
     if (stat(authority_path, &about) != 0 || !S_ISREG(about.st_mode)) {
         return error_set(error, "%s: a regular file is expected, because the ledger is kept beside it", authority_path);
     }
-    if (access(ledger->path, F_OK) != 0 && ledger_create(authority_path, &(struct error){""})) {
+    if (access(ledger->path, F_OK) != 0 && ledger_create(authority_path, &(struct error){0})) {
         fprintf(stderr, "selkie: warning: the ledger %s was missing: keep it with the authority\n", ledger->path);
     }
     ledger->file = fopen(ledger->path, "a+");

@@ -65,6 +65,7 @@ bool error_set(struct error *error, const char *format, ...) {
     va_end(arguments);
     mask_control_characters(text);
     store_message(error, text);
+    error->code = 0;
     free(text);
     return false;
 }
@@ -74,6 +75,8 @@ void error_prefix(struct error *error, const char *format, ...) {
     va_start(arguments, format);
     char *place = format_text(format, arguments);
     va_end(arguments);
+    const int code = error->code;
     error_set(error, "%s%s", place, error->text);
+    error->code = code;
     free(place);
 }

@@ -7,6 +7,7 @@
 
 struct error {
     char text[400]; /* a longer message is truncated in the middle */
+    int code;       /* 0, or a cause that the failed function documents. Callers branch on this, never on the text */
 };
 
 #if defined(__GNUC__)
@@ -15,10 +16,10 @@ struct error {
 #define ERROR_FORMAT
 #endif
 
-/* Always returns false, so that callers can write `return error_set(...)`. */
+/* Always returns false, so that callers can write `return error_set(...)`. It resets the code. */
 bool error_set(struct error *error, const char *format, ...) ERROR_FORMAT;
 
-/* Prepends the error's location to the message: "--crash 10: ". */
+/* Prepends the error's location to the message: "--crash 10: ". The code stays. */
 void error_prefix(struct error *error, const char *format, ...) ERROR_FORMAT;
 
 #endif

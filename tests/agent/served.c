@@ -4,6 +4,7 @@
 #include "agent/api/api.h"
 #include "agent/base/reserve.h"
 #include "agent/http/control_socket.h"
+#include "agent/init.h"
 #include "agent/leave.h"
 #include "agent/registry/registry.h"
 
@@ -97,6 +98,7 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     agent->options.check_every_us = SELKIE_S(10);
     agent->options.kv = (struct kv_settings){.is_on = true, .size = kv_size};
     demand(uv_loop_init(&agent->loop) == 0 && selkie_uv_init(&agent->loop, &agent->member) == 0, "the loop");
+    agent_init(agent);
     agent->member.data = agent; /* the first field of *served */
     history_init(&agent->history);
     start_node(served);

@@ -95,7 +95,7 @@ static void mistakes_are_explained(void **state) {
     memset(long_host + strlen(long_host), 'a', 300);
     memcpy(long_host + 308, ":80", 4);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct error error = {""};
+        struct error error = {0};
         assert_false(check_list_add(&list, cases[i][0], &error));
         if (strstr(error.text, cases[i][1]) == NULL) {
             fail_msg("%s: %s", cases[i][0], error.text);

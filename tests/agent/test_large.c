@@ -181,7 +181,7 @@ static void a_stopping_agent_refuses_what_is_unfinished(void **state) {
         run_once();
     }
     assert_int_equal(selkie_node_leave(served.agent.member.node, SELKIE_S(1)), 0); /* it is alone, and stops at once */
-    served.agent.is_leaving = true;
+    served.agent.context.is_leaving = true;
     assert_string_equal(read_response(client, NULL), "{\"error\": \"the agent is stopping\"}\n");
     assert_int_equal(steps, 1);
     assert_int_equal(releases, 1);
@@ -221,7 +221,7 @@ static void a_stopping_agent_refuses_the_rest_of_a_burst(void **state) {
     size_t refused = 0;
     send_burst(clients, 3);
     assert_int_equal(selkie_node_leave(served.agent.member.node, SELKIE_S(1)), 0);
-    served.agent.is_leaving = true;
+    served.agent.context.is_leaving = true;
     for (unsigned i = 0; i < 3; i++) {
         refused += count(read_response(clients[i], NULL), "the agent is stopping");
     }
@@ -240,7 +240,7 @@ static void all_jobs_are_listed_in_slices(void **state) {
     struct error error;
     for (unsigned i = 0; i < JOBS_MAX; i++) {
         snprintf(name, sizeof name, "job %u", i);
-        assert_true(catalog_define(&served.agent, &(struct job_definition){.name = name}, &error));
+        assert_true(job_store_define(&served.agent, &(struct job_definition){.name = name}, &error));
     }
     assert_int_equal(count(read_response(send_request("GET", "/v1/jobs", ""), count_slice), "never-ran"), JOBS_MAX);
     assert_true(slices > 0);

@@ -62,7 +62,7 @@ static bool handle_without_memory(size_t number, uint64_t call, unsigned usual) 
     heap_fill_at(0);
     assert_true(status == 0 || status == usual || status == 400 || status == 503);
     bool is_refused = status != usual;
-    if (!served.agent.is_leaving) {
+    if (!served.agent.context.is_leaving) {
         assert_int_equal(ask(0), 200);
         assert_true(!is_refused || strstr(response, "\"tags\": {}") != NULL); /* none was set */
         assert_int_equal(ask(number), usual);

@@ -20,7 +20,7 @@ static json_t *parse(const char *text) {
 }
 
 static void assert_refused(const char *text, const char *reason) {
-    struct error error = {""};
+    struct error error = {0};
     json_t *list = parse(text);
     if (named_checks_validate(list, &error) || strstr(error.text, reason) == NULL || strstr(error.text, "secret")) {
         fail_msg("%s: \"%s\"", text, error.text);

@@ -66,7 +66,7 @@ static const struct setting_groups groups = {"serve", list, 4};
 
 static void expect_notes(const char *text, const char *expected) {
     struct values values = {.unrelated = 7};
-    struct error error = {""};
+    struct error error = {0};
     if (!config_file_parse(text, "f", &groups, &values, &error)) {
         fail_msg("%s", error.text);
     }
@@ -137,7 +137,7 @@ static void a_text_keeps_its_characters(void **state) {
 
 static void each_value_goes_to_its_field(void **state) {
     struct values values = {.unrelated = 7};
-    struct error error = {""};
+    struct error error = {0};
     (void)state;
     assert_true(
         config_file_parse("name web 1\nworkers 1e1\ntimeout 1.5 s\nsampled 0,5 %\ncache 25%\nlargest_request 20kB\n"
@@ -158,7 +158,7 @@ static void each_value_goes_to_its_field(void **state) {
 
 static void expect_error(const char *text, const char *message) {
     struct values values = {.unrelated = 7};
-    struct error error = {""};
+    struct error error = {0};
     assert_false(config_file_parse(text, "f", &groups, &values, &error));
     assert_string_equal(error.text, message);
 }

@@ -26,7 +26,7 @@ bool read_flags(struct sim_options *options, const char *flags, struct error *er
 struct scenario *scenario_from(const char *flags) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);
     struct scenario *scenario = memory_zeroed(1, sizeof *scenario);
-    struct error error = {""};
+    struct error error = {0};
     if (!read_flags(options, flags, &error)) {
         fail_msg("%s: %s", flags, error.text);
     }

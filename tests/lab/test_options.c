@@ -11,7 +11,7 @@
 
 static void expect_error(const char *flags, const char *message) {
     struct sim_options options;
-    struct error error = {""};
+    struct error error = {0};
     assert_false(read_flags(&options, flags, &error));
     assert_string_equal(error.text, message);
     sim_options_free(&options);
@@ -21,7 +21,7 @@ static void expect_error(const char *flags, const char *message) {
 static void a_long_value_does_not_hide_the_error(void **state) {
     char flags[1000] = "--members 5x";
     struct sim_options options;
-    struct error error = {""};
+    struct error error = {0};
     (void)state;
     memset(flags + strlen(flags), 'x', sizeof flags - strlen(flags) - 1);
     assert_false(read_flags(&options, flags, &error));
@@ -121,7 +121,7 @@ static void an_error_in_a_sweep_names_the_value(void **state) {
 static void the_points_of_a_sweep_are_all_combinations(void **state) {
     struct sim_options options;
     struct scenario scenario;
-    struct error error = {""};
+    struct error error = {0};
     (void)state;
     assert_true(
         read_flags(&options, "--crash 3@2s --sweep members=10,20 --sweep crash.who=1,2,3 --seeds 4..6", &error));
@@ -148,7 +148,7 @@ static void each_named_value_can_be_varied(void **state) {
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         char flags[300];
         struct sim_options options;
-        struct error error = {""};
+        struct error error = {0};
         snprintf(flags, sizeof flags,
                  "--members 3 --group sick=1 --pause sick@1s,for=1s,gap=2s,until=5s --slow 1@1s,by=1ms "
                  "--lossy 1@1s,by=10%% --cut sick@1s,with=m0 --sweep %s",
@@ -206,7 +206,7 @@ static void junk_is_refused_with_an_error_or_makes_a_scenario(void **state) {
     (void)state;
     for (unsigned i = 0; i < 200000; i++) {
         struct sim_options options = {.jobs = 0};
-        struct error error = {""};
+        struct error error = {0};
         char text[100];
         scenario_init(&options.scenario);
         assert_true(member_groups_define(&options.scenario.groups, "sick=3", false, &error));

@@ -98,7 +98,7 @@ static void mistakes_are_explained(void **state) {
     struct instance_spec spec;
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct error error = {""};
+        struct error error = {0};
         if (instance_spec_read(&spec, cases[i][0], &error) || strstr(error.text, cases[i][1]) == NULL) {
             fail_msg("%s: %s", cases[i][0], error.text);
         }

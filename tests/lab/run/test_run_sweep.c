@@ -18,7 +18,7 @@
 
 static struct sim_options *options_from(const char *flags) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);
-    struct error error = {""};
+    struct error error = {0};
     if (!read_flags(options, flags, &error)) {
         fail_msg("%s: %s", flags, error.text);
     }
@@ -48,7 +48,7 @@ static void a_point_has_the_sum_of_its_runs(void **state) {
     struct sim_options *options = options_from("--members 10 --crash 2@2s --duration 15s --seeds 3..6");
     struct summary *wanted = memory_zeroed(1, sizeof *wanted);
     struct sweep_result sweep_result;
-    struct error error = {""};
+    struct error error = {0};
     (void)state;
     for (unsigned seed = 3; seed <= 6; seed++) {
         char flags[100];

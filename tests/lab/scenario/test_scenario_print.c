@@ -57,7 +57,7 @@ static void expect_same(const struct scenario *a, const struct scenario *b) {
 
 static void expect_round_trip(const char *flags) {
     struct sim_options options, again;
-    struct error error = {""};
+    struct error error = {0};
     assert_true(read_flags(&options, flags, &error));
     char *once = text_of(&options);
     if (!read_text(&again, once, &error)) {
@@ -101,7 +101,7 @@ static void a_scenario_is_written_as_it_is_read(void **state) {
 
 static void expect_error(const char *text, const char *message) {
     struct sim_options options;
-    struct error error = {""};
+    struct error error = {0};
     assert_false(read_text(&options, text, &error));
     assert_string_equal(error.text, message);
     sim_options_free(&options);
@@ -147,7 +147,7 @@ static void a_line_can_be_written_in_several_ways(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         struct sim_options options;
-        struct error error = {""};
+        struct error error = {0};
         if (!read_text(&options, lines[i].written, &error)) {
             fail_msg("%s: %s", lines[i].written, error.text);
         }
@@ -161,7 +161,7 @@ static void a_line_can_be_written_in_several_ways(void **state) {
 /* Upper and lower case are the same, unless two groups differ by them. */
 static void the_name_of_a_group_keeps_its_case(void **state) {
     struct sim_options options;
-    struct error error = {""};
+    struct error error = {0};
     const struct event *events = options.scenario.events;
     (void)state;
     assert_true(read_text(&options, "group M7=1\ngroup a=2\ngroup A=3\npause M7@1s\npause m7@1s\npause A@1s", &error));
