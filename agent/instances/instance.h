@@ -80,6 +80,7 @@ struct instance_spec {
     char tags[INSTANCE_TAGS_SIZE]; /* those that member data can hold, separated by commas */
     uint16_t weight;               /* 0: not given */
     bool is_strict;
+    bool is_strict_implied; /* only by Consul's format, so readers may keep the instance during a gossip cut */
     /* The instance's own check, which is never a program: */
     bool has_tcp_check;
     char check_path[CHECK_PATH_SIZE];   /* of an HTTP check; "": there is none */

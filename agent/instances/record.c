@@ -13,7 +13,7 @@
 #define NAME_CHARACTERS LABEL_CHARACTERS "_."
 
 enum { RECORD_VERSION = 1 };
-enum { IS_STRICT = 1, HAS_TAG_OVERRIDE = 2, IS_DRAINING = 4 };
+enum { IS_STRICT = 1, HAS_TAG_OVERRIDE = 2, IS_DRAINING = 4, IS_STRICT_IMPLIED = 8 };
 
 const char *record_status_name(enum record_status status) {
     static const char *const names[] = {"passing", "warning", "starting", "critical"};
@@ -95,6 +95,7 @@ size_t record_encode(const struct instance_record *record, unsigned char bytes[S
     unsigned flags = record->is_strict ? IS_STRICT : 0;
     flags |= record->has_tag_override ? HAS_TAG_OVERRIDE : 0;
     flags |= record->is_draining ? IS_DRAINING : 0;
+    flags |= record->is_strict_implied ? IS_STRICT_IMPLIED : 0;
     selkie_put_u8(&writer, RECORD_VERSION);
     put_count(&writer, record->tag_count);
     put_count(&writer, record->meta_count);
@@ -181,6 +182,7 @@ static void get_fields(struct selkie_reader *reader, struct instance_record *rec
     record->is_strict = (flags & IS_STRICT) != 0;
     record->has_tag_override = (flags & HAS_TAG_OVERRIDE) != 0;
     record->is_draining = (flags & IS_DRAINING) != 0;
+    record->is_strict_implied = (flags & IS_STRICT_IMPLIED) != 0;
     record->port = get_number(reader);
     record->weight = get_number(reader);
     record->weight = record->weight != 0 ? record->weight : 1;

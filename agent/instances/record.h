@@ -49,6 +49,7 @@ struct instance_record {
     uint16_t port;                   /* 0: none */
     uint16_t weight, warning_weight; /* a `weight` of 0 is decoded as 1 */
     bool is_strict, has_tag_override;
+    bool is_strict_implied; /* see instance_spec */
     bool is_draining;
     const char *drain_reason;
     const char *const *tags;

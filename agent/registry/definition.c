@@ -95,6 +95,11 @@ static bool read_value(struct instance_spec *spec, const struct field *field, co
 
 static bool read_field(struct instance_spec *spec, const struct field *field, const json_t *value,
                        struct error *error) {
+    if (strcmp(field->name, "strict") == 0 && json_is_string(value) &&
+        strcmp(json_string_value(value), "implied") == 0) {
+        spec->is_strict = spec->is_strict_implied = true;
+        return true;
+    }
     if (field->type != FIELD_TEXTS) {
         return read_value(spec, field, value, error);
     }
@@ -263,7 +268,7 @@ json_t *definition_describe(const struct definition *definition) {
     put_text(object, "service", instance_id_format_endpoint(&spec->id, id));
     json_put(object, "tags", instance_spec_tags(spec));
     put_count(object, "weight", spec->weight);
-    json_put(object, "strict", json_boolean(spec->is_strict));
+    json_put(object, "strict", spec->is_strict_implied ? json_text("implied") : json_boolean(spec->is_strict));
     put_text(object, "check", spec->has_tcp_check ? "tcp" : "");
     put_text(object, "check_path", spec->check_path);
     put_count(object, "check_port", spec->check_port);

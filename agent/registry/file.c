@@ -43,6 +43,7 @@ static bool deliver_entry(const json_t *entry, registry_file_on_entry *on_entry,
                       read_owner(&definition, json_object_get(entry, "client_socket"), error) &&
                       definition_read_ttl(json_object_get(entry, "ttl_s"), &definition.ttl_us, error);
     if (good) {
+        definition.spec.is_strict_implied = definition.spec.is_strict && json_flag_of(entry, "strict_implied");
         definition.is_resumed = true;
         definition.is_attached = definition.reports_loss = false;
         on_entry(context, &definition);
@@ -211,6 +212,7 @@ static char *format_definition(const struct definition *definition) {
             (void)json_object_del(object, name);
         }
     }
+    json_put(object, "strict", json_boolean(definition->spec.is_strict));
     return json_line(object);
 }
 
@@ -224,6 +226,9 @@ json_t *registry_file_entry(const struct definition *definition) {
     }
     if (definition->client_socket[0] != '\0') {
         json_put(entry, "client_socket", json_text(definition->client_socket));
+    }
+    if (definition->spec.is_strict_implied) {
+        json_put(entry, "strict_implied", json_true());
     }
     free(words);
     char *line = json_line(entry);

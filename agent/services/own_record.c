@@ -158,6 +158,7 @@ enum service_result own_instance_write_record(struct own_instance *instance, con
                                      .warning_weight =
                                          warning_weight != NULL ? (uint16_t)json_integer_value(warning_weight) : 1,
                                      .is_strict = spec->is_strict,
+                                     .is_strict_implied = spec->is_strict_implied,
                                      .has_tag_override = json_flag_of(spec->details, "tag_override"),
                                      .is_draining = instance->drain != NULL,
                                      .drain_reason = instance->drain};
