@@ -11,6 +11,8 @@
 #include "agent/handlers/handlers.h"
 #include "agent/http/server.h"
 #include "agent/instances/record.h"
+#include "agent/jobs/jobs.h"
+#include "agent/join/seed_search.h"
 #include "agent/kv/store.h"
 #include "agent/notify.h"
 #include "agent/own_files.h"
@@ -27,8 +29,6 @@ enum { SIGNAL_COUNT = 3, LEAVE_REQUESTS_MAX = 64 };
 
 struct reachability;
 struct registry;
-struct job_runs;
-struct job_quorum;
 struct reachability_matrix;
 struct dns;
 struct watchdog;
@@ -74,17 +74,13 @@ struct agent {
     json_t *audit_lines;        /* the recent lines of the audit log, with their repeats; NULL: not serving */
     uv_timer_t audit_timer;
     struct dns *dns;               /* NULL: off */
-    struct list searches;          /* the programs that list hosts to join */
+    struct seed_searches searches; /* the programs that list hosts to join */
     struct registry *registry;     /* NULL: not used yet */
-    struct job_runs *job_runs;     /* NULL: not used yet */
     struct watchdog *watchdog;     /* NULL: systemd does not watch the agent */
-    json_t *job_future_times;      /* when each time from a wrong clock was first read; or NULL */
-    struct job_quorum *job_quorum; /* NULL: no quorum is being checked */
     uv_signal_t signals[SIGNAL_COUNT];
     struct snapshot_lock snapshot_lock;
-    uint64_t snapshots_dropped; /* because of context.snapshot_conflict */
-    bool is_store_waiting;      /* a reload has turned the store on, which takes a restart */
-    struct list join_waits;     /* requests that wait until the agent has joined */
+    uint64_t snapshots_dropped;                              /* because of context.snapshot_conflict */
+    struct list join_waits;                                  /* requests that wait until the agent has joined */
     struct http_request *leave_requests[LEAVE_REQUESTS_MAX]; /* answered when the agent has left */
     size_t leave_request_count;
     struct reachability *reachability;               /* the test in progress; NULL: none */
@@ -100,7 +96,8 @@ struct agent {
     struct own_records own_records;
     struct cluster_records *cluster_records; /* NULL: not used yet */
     struct service_catalog *catalog;         /* NULL: not used yet */
-    struct kv_readers kv;
+    struct kv_store kv;
+    struct jobs jobs;
     struct list monitors;   /* clients that stream events */
     uv_timer_t *heartbeat;  /* for server-sent event streams; NULL: there are none */
     struct history history; /* recent events and log lines */

@@ -77,7 +77,7 @@ static bool check_records(const struct agent *agent, struct trust before, struct
         !selkie_rights_allow(after.credential->rights, "store-read")) {
         return true;
     }
-    const struct selkie_kv_status status = kv_status_of(agent);
+    const struct selkie_kv_status status = kv_status_of(&agent->kv);
     const bool keeps_authority = credential_trusts(after.credential, before.credential->authority);
     const uint64_t count = keeps_authority ? status.unendorsed_records - status.orphans : status.entries;
     return count == 0 ||

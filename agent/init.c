@@ -2,10 +2,27 @@
 
 #include "agent/agent_state.h"
 
+static void deliver_event(void *agent, const struct agent_event *event) {
+    (void)notify_event(agent, event);
+}
+
+static bool free_member_data(void *host) {
+    struct agent *agent = host;
+    return services_make_room(agent);
+}
+
 void agent_init(struct agent *agent) {
     struct agent_context *context = &agent->context;
     context->loop = &agent->loop;
     context->member = &agent->member;
     context->options = &agent->options;
     context->log = &agent->options.log;
+    agent->searches.context = context;
+    agent->kv.context = context;
+    agent->jobs = (struct jobs){.context = context, .store = &agent->kv};
+    agent->elections = (struct elections){.context = context,
+                                          .handlers = &agent->handlers,
+                                          .host = agent,
+                                          .deliver = deliver_event,
+                                          .free_member_data = free_member_data};
 }

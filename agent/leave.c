@@ -6,7 +6,8 @@
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
 
-static void leave(struct agent *agent) {
+static void leave(void *host) {
+    struct agent *agent = host;
     if (selkie_node_leave(agent->member.node, LEAVE_TIMEOUT) != 0) { /* out of memory for the leave message */
         agent->host->left(&agent->member, false);
     }
@@ -17,6 +18,6 @@ void agent_leave(struct agent *agent) {
         agent->context.is_leaving = true;
         snapshot_lock_mark_leaving(&agent->snapshot_lock);
         systemd_notify("STOPPING=1");
-        elections_end(agent, leave);
+        elections_end(&agent->elections, leave);
     }
 }

@@ -67,7 +67,7 @@ bool maintenance_set(struct agent *agent, const char *reason, struct error *erro
         return false;
     }
     maintenance_log_state(agent);
-    elections_review(agent);
+    elections_review(&agent->elections);
     return true;
 }
 

@@ -72,12 +72,12 @@ static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
 }
 
 static void on_look_up(void *ctx, uint32_t lookup, const char *name) {
-    seed_search_start(agent_of(ctx), lookup, name);
+    seed_search_start(&agent_of(ctx)->searches, lookup, name);
 }
 
 static void on_answered(void *ctx, const struct selkie_inet *address, uint64_t round_trip_us) {
     reachability_answered(agent_of(ctx), address, round_trip_us);
-    job_quorum_answered(agent_of(ctx), address, round_trip_us);
+    job_quorum_answered(&agent_of(ctx)->jobs, address, round_trip_us);
 }
 
 static void on_full_size_reply(void *ctx, const struct selkie_inet *address) {
@@ -89,14 +89,14 @@ static const char *on_explain_service(void *ctx, const char *service) {
 }
 
 static void on_election(void *ctx, const struct selkie_node_election *election) {
-    elections_notify(agent_of(ctx), election);
+    elections_notify(&agent_of(ctx)->elections, election);
 }
 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
-    kv_log_change(agent_of(ctx), entry);
+    kv_log_change(&agent_of(ctx)->kv, entry);
     member_records_follow_entry(agent_of(ctx), entry);
     lost_follow_entry(agent_of(ctx), entry);
-    kv_feeds_record(agent_of(ctx), entry);
+    kv_feeds_record(&agent_of(ctx)->kv, entry);
     consul_notify_entry(agent_of(ctx), entry);
 }
 
@@ -104,13 +104,13 @@ static void on_kv_synced(void *ctx) {
     log_write(&agent_of(ctx)->options.log, SELKIE_LOG_INFO, "the key-value store is synced");
     agent_of(ctx)->kv.log_limit.is_synced = true;
     lost_notify_synced(agent_of(ctx));
-    kv_feeds_notify_synced(agent_of(ctx));
-    kv_waits_notify_synced(agent_of(ctx));
+    kv_feeds_notify_synced(&agent_of(ctx)->kv);
+    kv_waits_notify_synced(&agent_of(ctx)->kv);
 }
 
 static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) {
-    kv_waits_notify_confirmed(agent_of(ctx), result);
-    job_runs_waited(agent_of(ctx), result);
+    kv_waits_notify_confirmed(&agent_of(ctx)->kv, result);
+    job_runs_waited(&agent_of(ctx)->jobs, result);
 }
 
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
@@ -129,17 +129,17 @@ static void on_left(void *ctx, bool heard) {
     custom_events_flush(agent);
     api_notify_left(agent, heard);
     handlers_stop(agent);
-    kv_waits_stop(agent);
+    kv_waits_stop(&agent->kv);
     join_waits_stop(agent);
     elections_stop(&agent->elections);
     services_stop(agent);
-    seed_search_stop(agent);
+    seed_search_stop(&agent->searches);
     accusers_clear(&agent->accused);
     audit_stop(agent);
     registry_stop(agent);
-    job_quorum_stop(agent);
-    job_runs_stop(agent);
-    job_store_stop(agent);
+    job_quorum_stop(&agent->jobs);
+    job_runs_stop(&agent->jobs);
+    job_store_stop(&agent->jobs);
     serve_stop(agent);
     lost_free(agent);
     service_catalog_stop(agent);

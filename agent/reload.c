@@ -83,7 +83,7 @@ static bool withdraw_removed(struct agent *agent, const struct agent_options *op
         !member_set_tags(agent, &agent->options.tags, &kept, error)) {
         return false;
     }
-    elections_leave_removed(agent, options);
+    elections_leave_removed(&agent->elections, options);
     return true;
 }
 
@@ -175,7 +175,7 @@ static void roll_back(struct agent *agent, const struct previous *previous) {
     }
     (void)set_seeds(agent, previous->seeds, &ignored);
     (void)set_plaintext(agent, agent->options.plaintext, &ignored);
-    (void)elections_use_settings(agent, &agent->options, &ignored);
+    (void)elections_use_settings(&agent->elections, &agent->options, &ignored);
 }
 
 /* The node may have taken a new name, which then needs no restart. */
@@ -195,12 +195,12 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     const bool needs_key_first = agent->keys.count == 0 && credential_has_certificate(&agent->credential.info);
     member_get_tags(agent, &previous.tags);
     memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
-    bool good = (!needs_key_first || member_set_keys(agent, &secrets->keys, error)) &&
-                set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
-                change_credential(agent, options, &secrets->credential, error) &&
-                services_change(agent, options, error) &&
-                member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
-                elections_use_settings(agent, options, error) && member_set_keys(agent, &secrets->keys, error);
+    bool good =
+        (!needs_key_first || member_set_keys(agent, &secrets->keys, error)) &&
+        set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
+        change_credential(agent, options, &secrets->credential, error) && services_change(agent, options, error) &&
+        member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
+        elections_use_settings(&agent->elections, options, error) && member_set_keys(agent, &secrets->keys, error);
     if (!good) {
         roll_back(agent, &previous);
     }
@@ -278,7 +278,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         http_tokens_read(options, &secrets.keys, &http_tokens, error) && dns_open(agent, options, error) &&
         change_node(agent, options, &secrets, error)) {
         waiting = list_waiting(agent, options);
-        agent->is_store_waiting = options->kv.is_on && !agent->options.kv.is_on;
+        agent->kv.awaits_restart = options->kv.is_on && !agent->options.kv.is_on;
         agent_options_keep(options, &agent->options);
         change_access(agent, options, &http_tokens);
         agent->options = *options;

@@ -106,7 +106,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
     profile_fill(options->profile, &config);
     config.observe |= SELKIE_OBSERVE_MEMBER_ACCUSED;
     int failed = selkie_uv_start(&agent->member, &member);
-    kv_find_files_aside(agent);
+    kv_find_files_aside(&agent->kv);
     if (failed != 0) {
         return explain(agent, failed, error);
     }
@@ -165,7 +165,7 @@ bool start_member(struct agent *agent, const struct selkie_host *host, const cha
     return member_read_keys(&agent->options, &agent->keys, error) && read_credential(agent, error) &&
            start_node(agent, bind, error) && offer_services(agent, error) &&
            member_set_tags(agent, &none, &agent->options.tags, error) &&
-           elections_use_settings(agent, &agent->options, error);
+           elections_use_settings(&agent->elections, &agent->options, error);
 }
 
 static void claim_snapshot(struct agent *agent) {

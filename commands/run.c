@@ -172,9 +172,6 @@ static int run(void *values, const struct arguments *arguments, struct error *er
     job.common.was_forbidden = &was_forbidden;
     const int code = run_job(&job, arguments, error);
     if (was_forbidden) {
-        if (strstr(error->text, "control socket") != NULL) { /* otherwise it names the right that the member lacks */
-            error_set(error, "jobs need the control socket, and this is a client socket");
-        }
         error_prefix(error, "%s does not run: ", job.job.name);
         return EXIT_FAILURE;
     }

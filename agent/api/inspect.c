@@ -190,7 +190,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "members", count_members(node));
     json_put(object, "isolated", json_boolean(agent_is_isolated(agent)));
     json_put(object, "snapshot", describe_snapshot(agent));
-    json_put(object, "kv", kv_describe_status(agent));
+    json_put(object, "kv", kv_describe_status(&agent->kv));
     json_put(object, "view", json_string(view));
     json_put(object, "impairment", json_count(selkie_awareness(engine)));
     json_put(object, "uptime_s", json_seconds((uv_now(&agent->loop) - agent->context.start_ms) * 1000));

@@ -17,7 +17,7 @@ static json_t *describe_running(const struct agent *agent, const struct job *job
     json_t *list = json_array();
     struct job_run run;
     bool has_last = false;
-    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(agent, job->name, &cursor, &run);) {
+    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(&agent->jobs, job->name, &cursor, &run);) {
         if (run.state == JOB_RUNNING) {
             json_append(list, job_run_describe(&run));
             has_last = has_last || strcmp(run.id, job->last.id) == 0;
@@ -55,7 +55,7 @@ struct job_listing {
 
 static bool read_next_jobs(void *context, struct http_body *body) {
     struct job_listing *listing = context;
-    const enum job_list_state state = job_store_continue_list(listing->agent, &listing->list);
+    const enum job_list_state state = job_store_continue_list(&listing->agent->jobs, &listing->list);
     body->is_out_of_memory = state == JOB_LIST_NO_MEMORY;
     return state == JOB_LIST_PARTIAL;
 }
@@ -83,7 +83,7 @@ static void respond_with_jobs(void *context) {
 }
 
 void get_jobs(struct agent *agent, struct http_request *request) {
-    if (!kv_require_store(agent, request)) {
+    if (!kv_require_store(&agent->kv, request)) {
         return;
     }
     struct job_listing *listing = memory_zeroed(1, sizeof *listing);
@@ -160,7 +160,7 @@ void post_jobs_announce(struct agent *agent, struct http_request *request) {
         respond_error(request, 400, "\"owner\": the address of a member is expected");
     } else if (require_job(agent, request, job.name)) {
         job.is_unrecorded = address != NULL && selkie_node_kv_is_off_at(agent->member.node, &owner);
-        respond_with_warning(request, job_store_define(agent, &job, &error), &error);
+        respond_with_warning(request, job_store_define(&agent->jobs, &job, &error), &error);
     }
     json_decref(body);
 }
@@ -170,7 +170,7 @@ void post_jobs_start(struct agent *agent, struct http_request *request) {
     struct job_report report;
     json_t *body = read_report(agent, request, fields, &report);
     if (body != NULL && (report.is_resumed || require_job(agent, request, report.job.name))) {
-        job_runs_start(agent, &report, request);
+        job_runs_start(&agent->jobs, &report, request);
     }
     json_decref(body);
 }
@@ -182,14 +182,15 @@ void post_jobs_finish(struct agent *agent, struct http_request *request) {
     struct error error;
     json_t *body = read_report(agent, request, fields, &report);
     if (body != NULL) {
-        respond_with_warning(request, job_runs_finish(agent, &report, &error), &error);
+        respond_with_warning(request, job_runs_finish(&agent->jobs, &report, &error), &error);
         json_decref(body);
     }
 }
 
 static const char *const forget_fields[] = {"name", "stale", NULL};
 
-static void forget(struct agent *agent, struct http_request *request) {
+static void forget(void *context, struct http_request *request) {
+    struct agent *agent = context;
     struct job_definition definition;
     struct job job;
     struct error error;
@@ -198,13 +199,13 @@ static void forget(struct agent *agent, struct http_request *request) {
         json_decref(body);
         return;
     }
-    if (!job_store_find(agent, definition.name, &job)) {
+    if (!job_store_find(&agent->jobs, definition.name, &job)) {
         error_set(&error, "there is no job %s: `selkie jobs` lists them", definition.name);
         respond_error(request, 404, error.text);
     } else if (job_get_state(&job) == JOB_RUNNING) {
         error_set(&error, "%s is running: forget it when it has ended", definition.name);
         respond_error(request, 409, error.text);
-    } else if (!job_store_forget(agent, definition.name, &error)) {
+    } else if (!job_store_forget(&agent->jobs, definition.name, &error)) {
         respond_error(request, 503, error.text);
     } else {
         respond(request, 200, json_object());
@@ -213,5 +214,5 @@ static void forget(struct agent *agent, struct http_request *request) {
 }
 
 void post_jobs_forget(struct agent *agent, struct http_request *request) {
-    kv_when_synced_or_stale(agent, request, forget_fields, forget);
+    kv_when_synced_or_stale(&agent->kv, request, forget_fields, forget, agent);
 }

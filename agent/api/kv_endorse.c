@@ -95,11 +95,10 @@ static void endorse_page(struct agent *agent, struct http_request *request, stru
 }
 
 /* `when_synced` reads the body again. */
-static void serve_endorse(struct agent *agent, struct http_request *request,
-                          void (*when_synced)(struct agent *agent, struct http_request *request)) {
+static void serve_endorse(struct agent *agent, struct http_request *request, http_handler *when_synced) {
     struct endorsing endorsing = {0};
     struct error error;
-    json_t *body = kv_require_store(agent, request) ? read_object(request, endorse_fields) : NULL;
+    json_t *body = kv_require_store(&agent->kv, request) ? read_object(request, endorse_fields) : NULL;
     if (body == NULL) {
         return;
     }
@@ -109,14 +108,14 @@ static void serve_endorse(struct agent *agent, struct http_request *request,
                !credential_has_certificate(&agent->credential.info)) {
         respond_error(request, 409, "this agent has no certificate to sign with: install a credential first");
     } else if (!endorsing.is_dry_run && when_synced != NULL) {
-        kv_when_synced(agent, request, when_synced);
+        kv_when_synced(&agent->kv, request, when_synced, agent);
     } else {
         endorse_page(agent, request, &endorsing);
     }
     json_decref(body);
 }
 
-static void endorse_when_synced(struct agent *agent, struct http_request *request) {
+static void endorse_when_synced(void *agent, struct http_request *request) {
     serve_endorse(agent, request, NULL);
 }
 

@@ -30,8 +30,8 @@ static unsigned status_of_merge_error(int uv_error) {
 
 static json_t *describe_merged_store(const struct agent *agent) {
     json_t *result = json_object();
-    json_put(result, "entries", json_count(kv_status_of(agent).entries));
-    if (kv_status_of(agent).orphans > 0) {
+    json_put(result, "entries", json_count(kv_status_of(&agent->kv).entries));
+    if (kv_status_of(&agent->kv).orphans > 0) {
         kv_add_warning(result, "the store has orphans, which other members do not get: see `selkie kv endorse`");
     }
     return result;
@@ -65,7 +65,7 @@ static void start_merge(struct agent *agent, struct http_request *request, const
 /* It does not wait until the store is synced: the merge may be what the store is waiting for. */
 void post_kv_merge_file(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"path", NULL};
-    json_t *body = kv_require_store(agent, request) ? read_object(request, fields) : NULL;
+    json_t *body = kv_require_store(&agent->kv, request) ? read_object(request, fields) : NULL;
     if (body == NULL) {
         return;
     }

@@ -54,21 +54,22 @@ static bool read_kv_query(struct kv_query *query, struct http_request *request, 
 
 /* `ready` reads the query again. Reading it here refuses a bad one at once. */
 static void read_when_allowed(struct agent *agent, struct http_request *request, const char *subject,
-                              void (*ready)(struct agent *agent, struct http_request *request)) {
+                              http_handler *ready) {
     struct kv_query query;
-    if (!kv_require_store(agent, request) || !read_kv_query(&query, request, subject)) {
+    if (!kv_require_store(&agent->kv, request) || !read_kv_query(&query, request, subject)) {
         return;
     }
     if (query.allows_stale) {
         ready(agent, request);
     } else {
-        kv_when_synced(agent, request, ready);
+        kv_when_synced(&agent->kv, request, ready, agent);
     }
 }
 
 /* ---- One entry ---- */
 
-static void respond_with_entry(struct agent *agent, struct http_request *request) {
+static void respond_with_entry(void *context, struct http_request *request) {
+    struct agent *agent = context;
     const selkie_node *node = agent->member.node;
     struct kv_query query;
     struct selkie_kv_entry entry;
@@ -77,15 +78,15 @@ static void respond_with_entry(struct agent *agent, struct http_request *request
         return;
     }
     if (selkie_node_kv_get(node, query.text, &entry)) {
-        respond(request, 200, kv_describe_entry(agent, NULL, &entry));
+        respond(request, 200, kv_describe_entry(&agent->kv, NULL, &entry));
         return;
     }
     bool has_ephemeral = kv_has_only_ephemeral(node, query.text);
     error_set(&error, "the key \"%s\" %s", query.text,
               has_ephemeral ? "has only ephemeral entries: `selkie kv list` shows them" : "does not exist");
-    if (kv_status_of(agent).is_stalled) {
+    if (kv_status_of(&agent->kv).is_stalled) {
         error_prefix(&error, "this agent's store is too full for the writes of other members, and here ");
-    } else if (kv_status_of(agent).are_seeds_silent) {
+    } else if (kv_status_of(&agent->kv).are_seeds_silent) {
         error_prefix(&error, "none of the agent's seeds has answered, and here ");
     }
     respond_error(request, 404, error.text);
@@ -145,7 +146,7 @@ static void continue_listing(void *context) {
             kv_chunk_append(&chunk, has_more ? ",\n" : "\n");
         }
         free(listing->held_line);
-        listing->held_line = has_more ? json_line(kv_describe_entry(listing->agent, NULL, &entry)) : NULL;
+        listing->held_line = has_more ? json_line(kv_describe_entry(&listing->agent->kv, NULL, &entry)) : NULL;
     }
     kv_chunk_append(&chunk, has_more ? "" : "]}\n");
     send_chunk(listing->request, chunk, !has_more);
@@ -158,7 +159,8 @@ static void on_listing_ended(void *context) {
     free(listing);
 }
 
-static void start_listing(struct agent *agent, struct http_request *request) {
+static void start_listing(void *context, struct http_request *request) {
+    struct agent *agent = context;
     static const char type[] = "application/json";
     struct kv_query query;
     if (!read_kv_query(&query, request, "prefix") || !may_stream(request, type, agent->kv.listing_count, "listings")) {
@@ -199,13 +201,13 @@ static bool is_synced_due(const struct kv_watch *watch) {
 
 static void fill_watch_chunk(struct kv_watch *watch, struct kv_chunk *chunk) {
     struct kv_change_set *changes = &watch->feed.changes;
-    kv_chunk_add_walk(chunk, &watch->walk, watch->agent);
+    kv_chunk_add_walk(chunk, &watch->walk, &watch->agent->kv);
     while (!kv_chunk_is_full(chunk)) {
         if (is_synced_due(watch)) {
             watch->has_sent_synced = true;
             kv_chunk_append(chunk, "{\"kind\":\"synced\"}\n");
         } else if (!list_is_empty(&changes->queue)) {
-            kv_chunk_add_line(chunk, kv_describe_change(watch->agent, kv_change_set_first(changes)));
+            kv_chunk_add_line(chunk, kv_describe_change(&watch->agent->kv, kv_change_set_first(changes)));
             kv_change_set_remove_first(changes);
         } else {
             break;
@@ -224,7 +226,7 @@ static void continue_watch(void *context) {
         if (!watch->began_synced && !watch->allows_stale) {
             return;
         }
-        kv_feed_restart(watch->agent, &watch->feed);
+        kv_feed_restart(&watch->agent->kv, &watch->feed);
     }
     bool is_lost = watch->feed.state == KV_FEED_LOST;
     if (is_lost) {
@@ -258,7 +260,7 @@ static void on_watch_drained(void *context) {
 
 static void on_watch_ended(void *context) {
     struct kv_watch *watch = context;
-    kv_feed_close(watch->agent, &watch->feed);
+    kv_feed_close(&watch->agent->kv, &watch->feed);
     watch->agent->kv.watch_count--;
     free(watch);
 }
@@ -266,7 +268,7 @@ static void on_watch_ended(void *context) {
 void get_kv_watch(struct agent *agent, struct http_request *request) {
     static const char type[] = "application/x-ndjson";
     struct kv_query query;
-    if (!kv_require_store(agent, request) || !read_kv_query(&query, request, "prefix") ||
+    if (!kv_require_store(&agent->kv, request) || !read_kv_query(&query, request, "prefix") ||
         !may_stream(request, type, agent->kv.watch_count, "watches")) {
         return;
     }
@@ -277,7 +279,7 @@ void get_kv_watch(struct agent *agent, struct http_request *request) {
                                .allows_stale = query.allows_stale,
                                .is_sending = true /* the head of the response */};
     memcpy(watch->walk.prefix, query.text, sizeof query.text);
-    kv_feed_open(agent, &watch->feed);
+    kv_feed_open(&agent->kv, &watch->feed);
     agent->kv.watch_count++;
     http_pace_lines(request, on_watch_drained);
     http_begin_lines(request, type, "", on_watch_ended, watch);

@@ -37,14 +37,14 @@ static json_t *describe_leader(const selkie_node *node, const struct selkie_node
 
 static json_t *describe_election(const struct agent *agent, const struct selkie_node_election *state) {
     bool has_quorum = state->candidacy != SELKIE_CANDIDACY_NOT_VOTER && state->quorum > 0;
-    const char *stop_error = elections_stop_error(agent, state);
+    const char *stop_error = elections_stop_error(&agent->elections, state);
     json_t *object = json_object();
     json_put(object, "name", json_text(state->name));
     json_put(object, "leader", state->term != 0 ? describe_leader(agent->member.node, state) : json_null());
     json_put(object, "can_lead", json_count(state->candidates));
     json_put(object, "voters", json_count(state->voters));
     json_put(object, "quorum", has_quorum ? json_count(state->quorum) : json_null());
-    json_put(object, "state", json_string(elections_state_name(agent, state)));
+    json_put(object, "state", json_string(elections_state_name(&agent->elections, state)));
     json_put(object, "backoff_s", json_seconds(state->backoff_us));
     json_put(object, "stop_error", json_text_or_null(stop_error));
     return object;
@@ -172,7 +172,7 @@ static void explain_refused_successor(struct change *change, const struct selkie
         error_set(&change->error, "%s is not a live candidate: it is not a live member", name);
     } else if (member.is_self) {
         error_set(&change->error, "%s is not a live candidate: its state in this election is \"%s\"", name,
-                  elections_state_name(change->agent, &change->state));
+                  elections_state_name(&change->agent->elections, &change->state));
     } else if (selkie_node_maintenance(&member) != NULL) {
         error_set(&change->error, "%s is not a live candidate: it is in maintenance", name);
     } else {
@@ -261,9 +261,9 @@ static unsigned supervise(struct change *change) {
     json_put(change->answer, "stop", json_boolean(!is_granted || state->must_stop || !election->is_supervised));
     json_put(change->answer, "standby", json_boolean(!is_accepted));
     if (is_accepted && failed_term != 0) {
-        elections_fail(change->agent, election, failed_term, "the command of `selkie run` has exited");
+        elections_fail(&change->agent->elections, election, failed_term, "the command of `selkie run` has exited");
     }
-    elections_review(change->agent);
+    elections_review(&change->agent->elections);
     return 200;
 }
 

@@ -177,7 +177,7 @@ static void print_election_series(FILE *out, const struct agent *agent, enum ele
     }
     fprintf(out, "selkie_%s{election=\"%s\"", election_descriptions[metric].name, state->name);
     if (metric == STATE) {
-        fprintf(out, ",state=\"%s\"", elections_state_name(agent, state));
+        fprintf(out, ",state=\"%s\"", elections_state_name(&agent->elections, state));
     }
     fprintf(out, "} %" PRIu64 "\n", values[metric]);
 }
@@ -247,7 +247,7 @@ static void print_job_series(FILE *out, enum job_metric metric, const struct job
 /* Both do little work, and return true if there is more. Read all before printing.
  * If memory is short, the other metrics matter more. */
 static bool jobs_metrics_read_next(struct jobs_metrics *progress, struct agent *agent) {
-    const enum job_list_state state = job_store_continue_list(agent, &progress->list);
+    const enum job_list_state state = job_store_continue_list(&agent->jobs, &progress->list);
     if (state == JOB_LIST_NO_MEMORY) {
         job_list_free(&progress->list);
         progress->list = (struct job_list){.count = 0};

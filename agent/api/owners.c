@@ -133,7 +133,7 @@ void get_owners(struct agent *agent, struct http_request *request) {
         audit_refuse(request, "the parameter quorum is only accepted on the control socket");
     } else if (agent->context.is_leaving) {
         respond_error(request, 503, "the agent is leaving the cluster");
-    } else if (!job_quorum_check(agent, asked->among, asked->quorum, on_quorum_checked, lookup)) {
+    } else if (!job_quorum_check(&agent->jobs, asked->among, asked->quorum, on_quorum_checked, lookup)) {
         respond_error(request, 503, "too many jobs are waiting for their quorum");
     } else {
         http_defer(request);

@@ -126,7 +126,7 @@ static void list_instances(struct agent *agent, struct cached_member *cached) {
     cached->member.instances = (struct catalog_instances){cached->listed, 0};
     for (size_t i = 0; i < cached->merged.count && !cached->is_appearing; i++) {
         struct catalog_instance *instance = &cached->merged.items[i];
-        if (!instance->is_pending || !kv_is_on(agent) || was_listed_plain(&before, instance)) {
+        if (!instance->is_pending || !kv_is_on(&agent->kv) || was_listed_plain(&before, instance)) {
             instance->member = &cached->member;
             cached->listed[cached->member.instances.count++] = instance;
         }
@@ -152,7 +152,7 @@ static void update_cached(struct agent *agent, struct cached_member *cached, con
                                 .is_self = found->is_self,
                                 .is_failed = is_failed};
     cached->lacking_ms = cached->lacks_records ? cached->lacking_ms : uv_now(&agent->loop);
-    cached->lacks_records = !is_failed && kv_is_on(agent) && !member_records_are_complete(agent, &cached->data);
+    cached->lacks_records = !is_failed && kv_is_on(&agent->kv) && !member_records_are_complete(agent, &cached->data);
     cached->is_overdue = cached->lacks_records && uv_now(&agent->loop) - cached->lacking_ms >= APPEARANCE_MS;
     cached->is_appearing = is_new && cached->lacks_records && !found->is_self;
     cached->is_changed = false;
@@ -319,7 +319,7 @@ static void verify_restored(const struct agent *agent, struct cached_member *cac
     }
     const bool is_failed = found.status == SELKIE_MEMBER_FAILED;
     cached->is_verified = is_failed || member_records_are_complete(agent, &found);
-    if (is_failed && kv_is_on(agent) && !member_records_are_all_kept(agent, &found)) {
+    if (is_failed && kv_is_on(&agent->kv) && !member_records_are_all_kept(agent, &found)) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING,
                   "the catalog lacks instances of the failed member %s until it returns: its saved records are missing "
                   "or out of date",
@@ -417,7 +417,7 @@ static bool has_everything_arrived(const struct agent *agent, struct service_cat
         arrival->progress_ms = uv_now(&agent->loop);
     }
     /* In the first catch-up, records queue behind the user's entries. */
-    const struct selkie_kv_status store = kv_status_of(agent);
+    const struct selkie_kv_status store = kv_status_of(&agent->kv);
     if (!store.is_synced && store.size + store.reserved_size > arrival->largest_store) {
         arrival->largest_store = store.size + store.reserved_size;
         arrival->progress_ms = uv_now(&agent->loop);

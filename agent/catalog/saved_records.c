@@ -113,7 +113,7 @@ static bool is_member_awaited(const struct agent *agent, const struct saved_reco
     }
     /* It may have just returned, or be about to fail. */
     return (saved->were_any_absent || member.status == SELKIE_MEMBER_SUSPECT) &&
-           (member.name[0] == '\0' || (kv_is_on(agent) && !member_records_are_complete(agent, &member)));
+           (member.name[0] == '\0' || (kv_is_on(&agent->kv) && !member_records_are_complete(agent, &member)));
 }
 
 /* Without a file, any member may have had instances. The node only counts its absent members, and still does once it

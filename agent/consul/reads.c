@@ -82,11 +82,11 @@ static bool is_store_alone(const struct agent *agent, const struct selkie_kv_sta
 }
 
 const char *consul_store_unavailable(struct agent *agent) {
-    const struct selkie_kv_status status = kv_status_of(agent);
+    const struct selkie_kv_status status = kv_status_of(&agent->kv);
     if (own_is_revoked(agent->member.node)) {
         return REVOKED_TEXT;
     }
-    if (!kv_is_on(agent)) {
+    if (!kv_is_on(&agent->kv)) {
         return "this member's credential lacks the right store-read";
     }
     if (status.is_stalled) {

@@ -117,7 +117,7 @@ static bool lacks_records(const struct agent *agent) {
     struct selkie_node_member member;
     for (struct selkie_cursor cursor = {0}; selkie_node_next(agent->member.node, &cursor, &member);) {
         if (member.status == SELKIE_MEMBER_ALIVE && !member_records_are_complete(agent, &member)) {
-            return kv_is_on(agent);
+            return kv_is_on(&agent->kv);
         }
     }
     return false;

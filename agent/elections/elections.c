@@ -1,10 +1,10 @@
 #include "agent/elections/elections.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/own_member.h"
 #include "agent/base/rights.h"
 #include "agent/base/systemd.h"
-#include "agent/notify.h"
+#include "agent/handlers/handlers.h"
+#include "agent/settings/options.h"
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
@@ -110,11 +110,10 @@ static const char *label_of(const char *name, char text[LABEL_SIZE]) {
     return name[0] != '\0' ? text : "";
 }
 
-static void tick_in(struct agent *agent, uint64_t ms) {
-    struct elections *elections = &agent->elections;
+static void tick_in(struct elections *elections, uint64_t ms) {
     if (!elections->has_timer) {
-        (void)uv_timer_init(&agent->loop, &elections->timer);
-        elections->timer.data = agent;
+        (void)uv_timer_init(elections->context->loop, &elections->timer);
+        elections->timer.data = elections;
         elections->has_timer = true;
     }
     (void)uv_timer_start(&elections->timer, on_tick, ms, 0);
@@ -127,39 +126,39 @@ static bool is_same_leader(const struct agent_leader *notified, const struct age
            memcmp(&notified->address, &leader->address, sizeof notified->address) == 0;
 }
 
-static void log_leader(const struct agent *agent, const struct agent_event *event) {
+static void log_leader(const struct elections *elections, const struct agent_event *event) {
     const struct selkie_node_member *member = &event->member;
     char address[SELKIE_INET_TEXT_SIZE], text[LABEL_SIZE];
     const char *label = label_of(event->election, text);
     if (event->term == 0) {
-        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%sthere is no leader", label);
+        log_write_event(elections->context->log, SELKIE_LOG_INFO, "%sthere is no leader", label);
         return;
     }
-    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s%s leads, term %" PRIu64, label, member->name,
+    log_write_event(elections->context->log, SELKIE_LOG_INFO, "%s%s%s%s leads, term %" PRIu64, label, member->name,
                     member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address), event->term);
 }
 
-static void deliver(struct agent *agent, struct election *election, const struct agent_leader *leader) {
+static void deliver(struct elections *elections, struct election *election, const struct agent_leader *leader) {
     if (!is_same_leader(&election->notified, leader)) {
         election->notified = *leader;
-        struct agent_event event = agent_event_from_leader(agent->member.node, election->name, leader);
+        struct agent_event event = agent_event_from_leader(elections->context->member->node, election->name, leader);
         if (!election->is_resigning) {
-            log_leader(agent, &event);
+            log_leader(elections, &event);
         }
-        (void)notify_event(agent, &event);
+        elections->deliver(elections->host, &event);
     }
 }
 
-static void warn_of_running_service(const struct agent *agent, const char *name, const char *why) {
+static void warn_of_running_service(const struct elections *elections, const char *name, const char *why) {
     char label[LABEL_SIZE];
-    log_write(&agent->options.log, SELKIE_LOG_WARNING, "%sthis member's service may still run: %s",
+    log_write(elections->context->log, SELKIE_LOG_WARNING, "%sthis member's service may still run: %s",
               label_of(name, label), why);
 }
 
 /* Handlers hear at once that there is no leader. The log follows the lease, as `selkie leader` and DNS do. */
-static void log_resignation(const struct agent *agent, const struct election *election,
+static void log_resignation(const struct elections *elections, const struct election *election,
                             const struct selkie_node_election *state) {
-    const struct log *log = &agent->options.log;
+    const struct log *log = elections->context->log;
     char text[LABEL_SIZE];
     const char *label = label_of(election->name, text);
     if (state->must_stop) {
@@ -167,24 +166,24 @@ static void log_resignation(const struct agent *agent, const struct election *el
         return;
     }
     if (election->stopping_term != 0) {
-        warn_of_running_service(agent, election->name, still_stopping);
+        warn_of_running_service(elections, election->name, still_stopping);
     }
     if (state->term == 0) {
         log_write_event(log, SELKIE_LOG_INFO, "%sthere is no leader", label);
     }
 }
 
-static void log_backoff(const struct agent *agent, const struct selkie_node_election *state) {
+static void log_backoff(const struct elections *elections, const struct selkie_node_election *state) {
     char label[LABEL_SIZE];
     if (state->backoff_us > 0) {
-        log_write(&agent->options.log, SELKIE_LOG_INFO,
+        log_write(elections->context->log, SELKIE_LOG_INFO,
                   "%sbacking off: this member is not a candidate for %" PRIu64 " s", label_of(state->name, label),
                   (state->backoff_us + SELKIE_S(1) - 1) / SELKIE_S(1));
     }
 }
 
-void elections_notify(struct agent *agent, const struct selkie_node_election *state) {
-    struct election *election = find_or_add(&agent->elections, state->name);
+void elections_notify(struct elections *elections, const struct selkie_node_election *state) {
+    struct election *election = find_or_add(elections, state->name);
     const struct agent_leader leader = {.address = state->leader, .is_self = state->is_self, .term = state->term};
     bool has_led = election->notified.is_self || election->is_resigning;
     if (state->is_self) {
@@ -195,52 +194,52 @@ void elections_notify(struct agent *agent, const struct selkie_node_election *st
     if (state->is_self && !state->must_stop) {
         election->stop_error.text[0] = '\0';
     } else {
-        handlers_abort_start(&agent->handlers, election->name);
+        handlers_abort_start(elections->handlers, election->name);
     }
     if (state->must_stop != election->is_resigning) {
         election->is_resigning = state->must_stop;
-        log_resignation(agent, election, state);
+        log_resignation(elections, election, state);
     }
     if (has_led && !state->is_self) {
-        log_backoff(agent, state);
+        log_backoff(elections, state);
     }
-    deliver(agent, election, state->term == 0 || state->must_stop ? &nobody : &leader);
-    tick_in(agent, 0);
+    deliver(elections, election, state->term == 0 || state->must_stop ? &nobody : &leader);
+    tick_in(elections, 0);
 }
 
 /* ---- Candidacy ---- */
 
-static bool is_in_maintenance(const struct agent *agent) {
-    const struct selkie_node_member self = own_member(agent->member.node);
+static bool is_in_maintenance(const struct elections *elections) {
+    const struct selkie_node_member self = own_member(elections->context->member->node);
     return selkie_node_maintenance(&self) != NULL;
 }
 
 /* Returns why the agent suspends its candidacy, or NULL. */
-static const char *suspension_of(const struct agent *agent, const struct election *election) {
-    if (agent->context.is_leaving) {
+static const char *suspension_of(const struct elections *elections, const struct election *election) {
+    if (elections->context->is_leaving) {
         return "leaving";
     }
-    if (own_is_revoked(agent->member.node)) {
+    if (own_is_revoked(elections->context->member->node)) {
         return "revoked";
     }
-    if (is_in_maintenance(agent)) {
+    if (is_in_maintenance(elections)) {
         return "maintenance";
     }
     bool is_connected = supervision_is_connected(&election->supervision, selkie_clock_with_sleep_us(NULL));
     return election->is_supervised && !is_connected ? "unsupervised" : NULL;
 }
 
-static void review_candidacy(struct agent *agent, struct election *election) {
-    bool suspends = suspension_of(agent, election) != NULL;
+static void review_candidacy(struct elections *elections, struct election *election) {
+    bool suspends = suspension_of(elections, election) != NULL;
     if (election->is_voter && suspends != election->is_suspended &&
-        selkie_node_set_candidate(agent->member.node, election->name, !suspends) == 0) {
+        selkie_node_set_candidate(elections->context->member->node, election->name, !suspends) == 0) {
         election->is_suspended = suspends;
     }
 }
 
-const char *elections_state_name(const struct agent *agent, const struct selkie_node_election *state) {
-    const struct election *election = elections_find(&agent->elections, state->name);
-    const char *suspension = election != NULL ? suspension_of(agent, election) : NULL;
+const char *elections_state_name(const struct elections *elections, const struct selkie_node_election *state) {
+    const struct election *election = elections_find(elections, state->name);
+    const char *suspension = election != NULL ? suspension_of(elections, election) : NULL;
     if (state->is_self) {
         return state->must_stop ? "stopping" : "leader";
     }
@@ -263,58 +262,65 @@ const char *elections_state_name(const struct agent *agent, const struct selkie_
 }
 
 /* Instances can also be registered at run time, so the settings alone cannot tell whether service= is right. */
-static void warn_of_instances(const struct agent *agent, struct election *election) {
-    const struct election_setting *setting = election_settings_find(&agent->options.elections, election->name);
+static void warn_of_instances(const struct elections *elections, struct election *election) {
+    const struct election_setting *setting =
+        election_settings_find(&elections->context->options->elections, election->name);
     struct selkie_node_election state;
     if (setting == NULL || setting->service[0] == '\0' ||
-        !selkie_node_election(agent->member.node, election->name, &state) || state.candidacy == election->candidacy) {
+        !selkie_node_election(elections->context->member->node, election->name, &state) ||
+        state.candidacy == election->candidacy) {
         return;
     }
     election->candidacy = state.candidacy;
     if (state.candidacy == SELKIE_CANDIDACY_NO_INSTANCE || state.candidacy == SELKIE_CANDIDACY_SEVERAL_INSTANCES) {
         log_write(
-            &agent->options.log, SELKIE_LOG_WARNING,
+            elections->context->log, SELKIE_LOG_WARNING,
             "election %s: this member is not a candidate: service=%s must match exactly one of its instances, and "
             "matches %s",
-            election->name, setting->service, state.candidacy == SELKIE_CANDIDACY_NO_INSTANCE ? "none" : "several");
+            election->name, setting->service,
+            state.candidacy == SELKIE_CANDIDACY_NO_INSTANCE
+                ? "none: elections see only member data, which lacks instances without a port, at a host name, "
+                  "or that did not fit"
+                : "several");
     }
 }
 
 /* ---- The leader's work ---- */
 
-void elections_fail(struct agent *agent, struct election *election, uint64_t term, const char *work) {
+void elections_fail(struct elections *elections, struct election *election, uint64_t term, const char *work) {
     if (election->is_voter && term != election->failed_term &&
-        selkie_node_step_down(agent->member.node, election->name, term) == 0) {
+        selkie_node_step_down(elections->context->member->node, election->name, term) == 0) {
         election->failed_term = term;
         election->failures++;
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "election %s: stepping down and backing off, because %s",
+        log_write(elections->context->log, SELKIE_LOG_WARNING, "election %s: stepping down and backing off, because %s",
                   election->name, work);
     }
 }
 
 /* The unnamed election keeps its leader after a failed start, as in version 0.2. */
-static void on_duty_failed(struct agent *agent, const struct agent_event *event, const char *program) {
-    struct election *election = elections_find(&agent->elections, event->election);
+static void on_duty_failed(void *context, const struct agent_event *event, const char *program) {
+    struct elections *elections = context;
+    struct election *election = elections_find(elections, event->election);
     char label[LABEL_SIZE];
     if (event->member.is_self) {
         if (election != NULL && election->name[0] != '\0') {
-            elections_fail(agent, election, event->term, "a handler failed to start the leader's work");
+            elections_fail(elections, election, event->term, "a handler failed to start the leader's work");
         }
         return;
     }
     struct error why;
     error_set(&why, "the handler %s failed to stop the leader's work", program);
-    warn_of_running_service(agent, event->election, why.text);
+    warn_of_running_service(elections, event->election, why.text);
     if (election != NULL) {
         election->stop_error = why;
     }
-    if (agent->context.is_leaving) {
-        error_set(&agent->elections.stop_error, "%s%s", label_of(event->election, label), why.text);
+    if (elections->context->is_leaving) {
+        error_set(&elections->stop_error, "%s%s", label_of(event->election, label), why.text);
     }
 }
 
-const char *elections_stop_error(const struct agent *agent, const struct selkie_node_election *state) {
-    const struct election *election = elections_find(&agent->elections, state->name);
+const char *elections_stop_error(const struct elections *elections, const struct selkie_node_election *state) {
+    const struct election *election = elections_find(elections, state->name);
     if (election == NULL) {
         return NULL;
     }
@@ -324,26 +330,26 @@ const char *elections_stop_error(const struct agent *agent, const struct selkie_
     return election->stopping_term != 0 && !state->is_self ? still_stopping : NULL;
 }
 
-static void confirm_stop(struct agent *agent, struct election *election) {
+static void confirm_stop(struct elections *elections, struct election *election) {
     uint64_t term = election->stopping_term;
-    if (term != 0 && !handlers_have_duty(&agent->handlers, election->name) &&
+    if (term != 0 && !handlers_have_duty(elections->handlers, election->name) &&
         !supervision_has_grant(&election->supervision, selkie_clock_with_sleep_us(NULL))) {
         election->stopping_term = 0;
-        selkie_node_confirm_stop(agent->member.node, election->name, term);
+        selkie_node_confirm_stop(elections->context->member->node, election->name, term);
     }
 }
 
-void elections_review(struct agent *agent) {
-    LIST_EACH (election, &agent->elections.list, struct election, link) {
-        review_candidacy(agent, election);
-        confirm_stop(agent, election);
+void elections_review(struct elections *elections) {
+    LIST_EACH (election, &elections->list, struct election, link) {
+        review_candidacy(elections, election);
+        confirm_stop(elections, election);
     }
 }
 
 /* Returns an election in which this member's work may be running although it should stop, or NULL. */
-static const struct election *find_stopping(const struct agent *agent) {
-    LIST_EACH (election, &agent->elections.list, const struct election, link) {
-        if (election->stopping_term != 0 || (agent->context.is_leaving && election->notified.is_self)) {
+static const struct election *find_stopping(const struct elections *elections) {
+    LIST_EACH (election, &elections->list, const struct election, link) {
+        if (election->stopping_term != 0 || (elections->context->is_leaving && election->notified.is_self)) {
             return election;
         }
     }
@@ -352,30 +358,29 @@ static const struct election *find_stopping(const struct agent *agent) {
 
 /* ---- Leaving ---- */
 
-static void finish_leaving(struct agent *agent, const struct election *unfinished) {
-    struct elections *elections = &agent->elections;
-    void (*ended)(struct agent * agent) = elections->ended;
+static void finish_leaving(struct elections *elections, const struct election *unfinished) {
+    void (*ended)(void *host) = elections->ended;
     char label[LABEL_SIZE];
     if (unfinished != NULL) {
         error_set(&elections->stop_error, "%sthe leader's work has not stopped after %d s",
                   label_of(unfinished->name, label), STOP_TIMEOUT_S);
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "%s: leaving anyway", elections->stop_error.text);
+        log_write(elections->context->log, SELKIE_LOG_WARNING, "%s: leaving anyway", elections->stop_error.text);
     }
     elections->ended = NULL;
-    ended(agent);
+    ended(elections->host);
 }
 
-void elections_end(struct agent *agent, void (*ended)(struct agent *agent)) {
-    SELKIE_ASSERT(agent->context.is_leaving);
-    elections_review(agent);
-    if (find_stopping(agent) == NULL) {
-        ended(agent);
+void elections_end(struct elections *elections, void (*ended)(void *host)) {
+    SELKIE_ASSERT(elections->context->is_leaving);
+    elections_review(elections);
+    if (find_stopping(elections) == NULL) {
+        ended(elections->host);
         return;
     }
     systemd_notify("EXTEND_TIMEOUT_USEC=45000000"); /* for the leader's work, and for leaving */
-    agent->elections.ended = ended;
-    agent->elections.ends_ms = uv_now(&agent->loop) + SELKIE_S(STOP_TIMEOUT_S) / 1000;
-    tick_in(agent, 0);
+    elections->ended = ended;
+    elections->ends_ms = uv_now(elections->context->loop) + SELKIE_S(STOP_TIMEOUT_S) / 1000;
+    tick_in(elections, 0);
 }
 
 void elections_stop(struct elections *elections) {
@@ -390,26 +395,25 @@ void elections_stop(struct elections *elections) {
 /* ---- The timer ---- */
 
 static void on_tick(uv_timer_t *timer) {
-    struct agent *agent = timer->data;
-    struct elections *elections = &agent->elections;
+    struct elections *elections = timer->data;
     bool is_voter = false;
-    elections_review(agent);
+    elections_review(elections);
     free_unused(elections);
     LIST_EACH (election, &elections->list, struct election, link) {
-        warn_of_instances(agent, election);
+        warn_of_instances(elections, election);
         is_voter = is_voter || election->is_voter;
     }
-    const struct election *stopping = find_stopping(agent);
-    if (elections->ended != NULL && (stopping == NULL || uv_now(&agent->loop) >= elections->ends_ms)) {
-        finish_leaving(agent, stopping);
+    const struct election *stopping = find_stopping(elections);
+    if (elections->ended != NULL && (stopping == NULL || uv_now(elections->context->loop) >= elections->ends_ms)) {
+        finish_leaving(elections, stopping);
     } else if (stopping != NULL || is_voter) {
-        tick_in(agent, stopping != NULL ? STOPPING_TICK_MS : IDLE_TICK_MS);
+        tick_in(elections, stopping != NULL ? STOPPING_TICK_MS : IDLE_TICK_MS);
     }
 }
 
 /* ---- Settings ---- */
 
-static int join_election(struct agent *agent, const struct election_setting *setting) {
+static int join_election(struct elections *elections, const struct election_setting *setting) {
     const struct selkie_node_election_options options = {.struct_size = sizeof options,
                                                          .name = setting->name,
                                                          .quorum = setting->quorum,
@@ -418,54 +422,56 @@ static int join_election(struct agent *agent, const struct election_setting *set
                                                          .stop_timeout_us = SELKIE_S(STOP_TIMEOUT_S)};
     int failed;
     do {
-        failed = selkie_node_join_election(agent->member.node, &options);
-    } while (failed == SELKIE_NODE_E_TOO_LARGE && services_make_room(agent));
+        failed = selkie_node_join_election(elections->context->member->node, &options);
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && elections->free_member_data(elections->host));
     if (failed == 0) {
-        struct election *election = find_or_add(&agent->elections, setting->name);
+        struct election *election = find_or_add(elections, setting->name);
         election->is_voter = true;
         election->is_supervised = setting->is_supervised;
     }
     return failed;
 }
 
-void elections_leave_removed(struct agent *agent, const struct agent_options *options) {
-    LIST_EACH (election, &agent->elections.list, struct election, link) {
+void elections_leave_removed(struct elections *elections, const struct agent_options *options) {
+    LIST_EACH (election, &elections->list, struct election, link) {
         bool stays = election->name[0] == '\0' ? options->lead
                                                : election_settings_find(&options->elections, election->name) != NULL;
-        if (election->is_voter && !stays && selkie_node_leave_election(agent->member.node, election->name) == 0) {
+        if (election->is_voter && !stays &&
+            selkie_node_leave_election(elections->context->member->node, election->name) == 0) {
             election->is_voter = election->is_supervised = election->is_suspended = false;
         }
     }
 }
 
 /* A term that has ended cannot be rolled back, so elections are left early only to make room. */
-static bool use_setting(struct agent *agent, const struct agent_options *options,
+static bool use_setting(struct elections *elections, const struct agent_options *options,
                         const struct election_setting *setting, struct error *error) {
-    int failed = join_election(agent, setting);
+    int failed = join_election(elections, setting);
     if (failed == SELKIE_NODE_E_TOO_MANY) {
-        elections_leave_removed(agent, options);
-        failed = join_election(agent, setting);
+        elections_leave_removed(elections, options);
+        failed = join_election(elections, setting);
     }
     const char *why =
         failed == SELKIE_NODE_E_TOO_MANY
             ? "this member still leads an election that was removed: reload again when that term has ended"
-            : own_strerror(agent->member.node, failed);
+            : own_strerror(elections->context->member->node, failed);
     return failed == 0 ||
            error_set(error, "%s%s: %s", setting->name[0] != '\0' ? "--election " : "--lead", setting->name, why);
 }
 
-bool elections_use_settings(struct agent *agent, const struct agent_options *options, struct error *error) {
+bool elections_use_settings(struct elections *elections, const struct agent_options *options, struct error *error) {
     const struct election_setting unnamed = {.quorum = options->quorum};
-    agent->handlers.duty_failed = on_duty_failed;
-    (void)find_or_add(&agent->elections, "");
-    bool good = !options->lead || use_setting(agent, options, &unnamed, error);
+    elections->handlers->duty_failed = on_duty_failed;
+    elections->handlers->elections = elections;
+    (void)find_or_add(elections, "");
+    bool good = !options->lead || use_setting(elections, options, &unnamed, error);
     for (size_t i = 0; i < options->elections.count && good; i++) {
-        good = use_setting(agent, options, &options->elections.items[i], error);
+        good = use_setting(elections, options, &options->elections.items[i], error);
     }
     if (good) {
-        elections_leave_removed(agent, options);
+        elections_leave_removed(elections, options);
     }
-    elections_review(agent);
-    tick_in(agent, 0);
+    elections_review(elections);
+    tick_in(elections, 0);
     return good;
 }

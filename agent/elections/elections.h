@@ -6,6 +6,7 @@
 #ifndef SELKIE_AGENT_ELECTIONS_ELECTIONS_H
 #define SELKIE_AGENT_ELECTIONS_ELECTIONS_H
 
+#include "agent/base/context.h"
 #include "agent/events/event.h"
 #include "base/list.h"
 #include "cli/error.h"
@@ -48,9 +49,6 @@ bool supervision_grant(struct supervision *supervision, const struct supervisor_
 
 /* ---- Elections ---- */
 
-struct agent;
-struct agent_options;
-
 /* An election that has a leader, or in which this member has a part. The unnamed election always has an entry. */
 struct election {
     struct list_link link;
@@ -68,40 +66,47 @@ struct election {
 };
 
 struct elections {
+    const struct agent_context *context;
+    struct handlers *handlers;
+    void *host; /* the argument of the callbacks */
+    void (*deliver)(void *host, const struct agent_event *event);
+    bool (*free_member_data)(void *host); /* returns false if nothing can make way for an election */
+
+    /* These start as zeros. */
     struct list list;
     uv_timer_t timer;
     bool has_timer;
-    void (*ended)(struct agent *agent); /* set while the agent waits to leave */
-    uint64_t ends_ms;                   /* the deadline of that wait */
-    struct error stop_error;            /* why the leader's work may outlive the agent; "": it has stopped */
+    void (*ended)(void *host); /* set while the agent waits to leave */
+    uint64_t ends_ms;          /* the deadline of that wait */
+    struct error stop_error;   /* why the leader's work may outlive the agent; "": it has stopped */
 };
 
 /* Applies --lead, --quorum and --election. After an error, call it again with the previous options. */
-bool elections_use_settings(struct agent *agent, const struct agent_options *options, struct error *error);
+bool elections_use_settings(struct elections *elections, const struct agent_options *options, struct error *error);
 
 /* The last step of elections_use_settings: leaves the elections that are not in these settings. */
-void elections_leave_removed(struct agent *agent, const struct agent_options *options);
+void elections_leave_removed(struct elections *elections, const struct agent_options *options);
 
 /* The node's callback. */
-void elections_notify(struct agent *agent, const struct selkie_node_election *state);
+void elections_notify(struct elections *elections, const struct selkie_node_election *state);
 
 /* Brings the node up to date: call it when maintenance has changed. It is idempotent. */
-void elections_review(struct agent *agent);
+void elections_review(struct elections *elections);
 
 /* Ignores case. Returns NULL if there is no entry. */
 struct election *elections_find(const struct elections *elections, const char *name);
 
 /* The leader's work has failed in this term: steps down, and backs off. `work` is for the log. */
-void elections_fail(struct agent *agent, struct election *election, uint64_t term, const char *work);
+void elections_fail(struct elections *elections, struct election *election, uint64_t term, const char *work);
 
 /* Returns this member's part in an election, as docs/api.md lists them: "candidate", "leader" and so on. */
-const char *elections_state_name(const struct agent *agent, const struct selkie_node_election *state);
+const char *elections_state_name(const struct elections *elections, const struct selkie_node_election *state);
 
 /* Returns why the work of this member's latest term may have outlived that term, or NULL. */
-const char *elections_stop_error(const struct agent *agent, const struct selkie_node_election *state);
+const char *elections_stop_error(const struct elections *elections, const struct selkie_node_election *state);
 
 /* The agent is leaving: ends its terms, and calls `ended` when the leader's work has stopped. */
-void elections_end(struct agent *agent, void (*ended)(struct agent *agent));
+void elections_end(struct elections *elections, void (*ended)(void *host));
 
 void elections_stop(struct elections *elections);
 

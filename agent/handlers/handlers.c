@@ -344,7 +344,7 @@ static void report_failure(const struct run *run, const struct program_end *end)
     }
     handlers->counts.failed++;
     if (is_start || run->is_stop) {
-        handlers->duty_failed(run->agent, event, run->invocation.name);
+        handlers->duty_failed(handlers->elections, event, run->invocation.name);
     }
 }
 

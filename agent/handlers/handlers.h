@@ -30,7 +30,8 @@ struct handlers {
     uv_signal_t reaper;
     bool has_begun, has_stopped;
     /* A run that starts or stops the leader's work has failed. */
-    void (*duty_failed)(struct agent *agent, const struct agent_event *event, const char *program);
+    void (*duty_failed)(void *elections, const struct agent_event *event, const char *program);
+    void *elections;
 };
 
 /* Applies the configured handlers, at startup and after each reload. New handlers receive the present members. Missing

@@ -53,7 +53,7 @@ struct kv_handler {
 static void add_changes(struct kv_handler *handler) {
     struct kv_run *run = &handler->run;
     while (run->changes_left > 0 && handler->feed.state == KV_FEED_RECORDING && !kv_chunk_is_full(&run->chunk)) {
-        kv_chunk_add_line(&run->chunk, kv_describe_change(handler->agent, run->next_change));
+        kv_chunk_add_line(&run->chunk, kv_describe_change(&handler->agent->kv, run->next_change));
         run->next_change = LIST_AFTER(run->next_change, struct kv_change, link);
         run->changes_left--;
     }
@@ -68,7 +68,7 @@ static const char *next_input(void *context) {
         return NULL;
     }
     if (run->is_full) {
-        kv_chunk_add_walk(&run->chunk, &handler->walk, handler->agent);
+        kv_chunk_add_walk(&run->chunk, &handler->walk, &handler->agent->kv);
     } else {
         add_changes(handler);
     }
@@ -135,7 +135,7 @@ static struct kv_handler *new_kv_handler(struct agent *agent, const char *text) 
     handler->text = memory_copy(text);
     (void)handler_kv_prefix(text, handler->walk.prefix);
     handler->feed = (struct kv_feed){.prefix = handler->walk.prefix, .notify = schedule_run, .context = handler};
-    kv_feed_open(agent, &handler->feed);
+    kv_feed_open(&agent->kv, &handler->feed);
     (void)uv_timer_init(&agent->loop, &handler->timer);
     (void)uv_idle_init(&agent->loop, &handler->next_step);
     handler->timer.data = handler->next_step.data = handler;
@@ -156,7 +156,7 @@ static void close_kv_handler_timer(uv_handle_t *next_step) {
 
 static void remove_kv_handler(struct kv_handler *handler) {
     list_remove(&handler->agent->kv.handlers, &handler->link);
-    kv_feed_close(handler->agent, &handler->feed);
+    kv_feed_close(&handler->agent->kv, &handler->feed);
     (void)uv_timer_stop(&handler->timer);
     uv_close((uv_handle_t *)&handler->next_step, close_kv_handler_timer);
 }
@@ -239,7 +239,7 @@ static void begin_full_run(struct kv_handler *handler) {
     }
     handler->has_all_entries = false;
     handler->walk.position = KV_WALK_AT_START;
-    kv_feed_restart(handler->agent, &handler->feed);
+    kv_feed_restart(&handler->agent->kv, &handler->feed);
 }
 
 static void on_time_to_run(uv_timer_t *timer) {

@@ -1,7 +1,7 @@
 #include "agent/jobs/job_store.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/rights.h"
+#include "agent/jobs/jobs.h"
 #include "agent/kv/store.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
@@ -17,18 +17,18 @@ enum { CLOCK_SKEW_MS = 60000, FUTURE_TIMES_MAX = 6 * JOBS_MAX };
 /* ---- Entries ---- */
 
 /* Moves the cursor, which starts as zeros, to the next entry with the prefix. */
-static bool next_entry(const struct agent *agent, const char *prefix, struct selkie_kv_entry *cursor) {
-    return kv_is_on(agent) &&
-           selkie_node_kv_next(agent->member.node, prefix, cursor->key != NULL ? cursor : NULL, cursor);
+static bool next_entry(const struct jobs *jobs, const char *prefix, struct selkie_kv_entry *cursor) {
+    return kv_is_on(jobs->store) &&
+           selkie_node_kv_next(jobs->context->member->node, prefix, cursor->key != NULL ? cursor : NULL, cursor);
 }
 
-static bool get_entry(const struct agent *agent, const char *name, const char *suffix, struct selkie_kv_entry *entry) {
+static bool get_entry(const struct jobs *jobs, const char *name, const char *suffix, struct selkie_kv_entry *entry) {
     char key[JOB_KEY_SIZE];
-    return kv_is_on(agent) && selkie_node_kv_get(agent->member.node, job_key(key, name, suffix), entry);
+    return kv_is_on(jobs->store) && selkie_node_kv_get(jobs->context->member->node, job_key(key, name, suffix), entry);
 }
 
 /* Frees the value. */
-static bool set_entry(struct agent *agent, const char *key, char *value, bool is_claim, struct error *error) {
+static bool set_entry(struct jobs *jobs, const char *key, char *value, bool is_claim, struct error *error) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = key,
                                           .value = value,
@@ -37,10 +37,11 @@ static bool set_entry(struct agent *agent, const char *key, char *value, bool is
                                           .is_ephemeral = is_claim,
                                           .may_be_reserved = true};
     char text[SELKIE_ERRMSG_SIZE];
-    int failed = kv_is_on(agent) ? selkie_node_kv_set(agent->member.node, &entry) : 0;
-    const char *errmsg = failed != 0 ? selkie_node_kv_validate(agent->member.node, &entry, text) : NULL;
+    int failed = kv_is_on(jobs->store) ? selkie_node_kv_set(jobs->context->member->node, &entry) : 0;
+    const char *errmsg = failed != 0 ? selkie_node_kv_validate(jobs->context->member->node, &entry, text) : NULL;
     free(value);
-    return failed == 0 || error_set(error, "%s", errmsg != NULL ? errmsg : own_strerror(agent->member.node, failed));
+    return failed == 0 ||
+           error_set(error, "%s", errmsg != NULL ? errmsg : own_strerror(jobs->context->member->node, failed));
 }
 
 /* ---- Reading a job ---- */
@@ -75,31 +76,31 @@ static bool parse_definition(const struct selkie_kv_entry *entry, struct job *jo
 }
 
 /* That flag outlasts an upgrade until the job is next due. It can be true only if a member has no store. */
-static bool trusts_flag_of_version_0_3(const struct agent *agent) {
+static bool trusts_flag_of_version_0_3(const struct jobs *jobs) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    while (selkie_node_next(agent->member.node, &cursor, &member)) {
+    while (selkie_node_next(jobs->context->member->node, &cursor, &member)) {
         const bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
-        if (is_live && selkie_node_kv_is_off_at(agent->member.node, &member.address)) {
+        if (is_live && selkie_node_kv_is_off_at(jobs->context->member->node, &member.address)) {
             return true;
         }
     }
     return false;
 }
 
-static struct job_run get_run(const struct agent *agent, const char *name, const char *suffix) {
+static struct job_run get_run(const struct jobs *jobs, const char *name, const char *suffix) {
     struct selkie_kv_entry entry;
     struct job_run run;
-    bool is_there = get_entry(agent, name, suffix, &entry) && job_run_parse(&run, entry.value, entry.value_size) &&
+    bool is_there = get_entry(jobs, name, suffix, &entry) && job_run_parse(&run, entry.value, entry.value_size) &&
                     run.state != JOB_STARTING;
     return is_there ? run : (struct job_run){.state = JOB_NEVER_RAN};
 }
 
-bool job_store_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
+bool job_store_next_claim(const struct jobs *jobs, const char *name, struct selkie_kv_entry *cursor,
                           struct job_run *run) {
     char prefix[JOB_KEY_SIZE];
     job_key(prefix, name, "run/");
-    while (next_entry(agent, prefix, cursor)) {
+    while (next_entry(jobs, prefix, cursor)) {
         if (cursor->is_ephemeral && job_run_parse(run, cursor->value, cursor->value_size) &&
             (run->state == JOB_STARTING || run->state == JOB_RUNNING)) {
             return true;
@@ -110,43 +111,43 @@ bool job_store_next_claim(const struct agent *agent, const char *name, struct se
 
 /* An agent records the end of each of its runs. So a run goes on while the process that recorded it is a member, even
  * if a full reserved space refused its claim. */
-static bool is_recorder_active(const struct agent *agent, const struct job_run *run) {
+static bool is_recorder_active(const struct jobs *jobs, const struct job_run *run) {
     struct selkie_node_member member;
-    return selkie_node_find(agent->member.node, &run->address, &member) &&
+    return selkie_node_find(jobs->context->member->node, &run->address, &member) &&
            selkie_inet_generation(&member.address) == selkie_inet_generation(&run->address) &&
            (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT);
 }
 
-static void read_runs(const struct agent *agent, const char *name, struct job *job) {
+static void read_runs(const struct jobs *jobs, const char *name, struct job *job) {
     struct job_run claim;
     bool is_last_claimed = false;
-    job->last = get_run(agent, name, "last");
-    job->success = job->last.state == JOB_SUCCEEDED ? job->last : get_run(agent, name, "success");
+    job->last = get_run(jobs, name, "last");
+    job->success = job->last.state == JOB_SUCCEEDED ? job->last : get_run(jobs, name, "success");
     job->success_end_ms = job->success.started_ms + job->success.duration_ms;
     job->latest_start_ms = max_u64(job->last.started_ms, job->last.latest_start_ms);
-    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(agent, name, &cursor, &claim);) {
+    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(jobs, name, &cursor, &claim);) {
         job->claim_count += claim.state == JOB_RUNNING;
         job->latest_start_ms = max_u64(job->latest_start_ms, claim.state == JOB_RUNNING ? claim.started_ms : 0);
         is_last_claimed = is_last_claimed || strcmp(claim.id, job->last.id) == 0;
     }
-    if (job->last.state == JOB_RUNNING && !is_last_claimed && !is_recorder_active(agent, &job->last)) {
+    if (job->last.state == JOB_RUNNING && !is_last_claimed && !is_recorder_active(jobs, &job->last)) {
         job->last.state = JOB_LOST;
     }
 }
 
-static bool find_definition(const struct agent *agent, const char *name, struct job *job) {
+static bool find_definition(const struct jobs *jobs, const char *name, struct job *job) {
     struct selkie_kv_entry entry;
     *job = (struct job){.name = NULL};
-    bool has_entry = get_entry(agent, name, "job", &entry) || get_entry(agent, name, "seen", &entry);
+    bool has_entry = get_entry(jobs, name, "job", &entry) || get_entry(jobs, name, "seen", &entry);
     bool is_known = has_entry && parse_definition(&entry, job);
     free(job->name);
     job->name = NULL;
     return is_known;
 }
 
-bool job_store_find(const struct agent *agent, const char *name, struct job *job) {
-    bool is_known = find_definition(agent, name, job);
-    read_runs(agent, name, job);
+bool job_store_find(const struct jobs *jobs, const char *name, struct job *job) {
+    bool is_known = find_definition(jobs, name, job);
+    read_runs(jobs, name, job);
     return is_known;
 }
 
@@ -182,39 +183,39 @@ static bool is_in_future(uint64_t time_ms) {
 
 /* A time in the future would silence the alert until then, so it counts as the moment when this agent first read it.
  * The record stays as it is, because the wrong clock may be ours. */
-static uint64_t correct_time(struct agent *agent, uint64_t time_ms) {
+static uint64_t correct_time(struct jobs *jobs, uint64_t time_ms) {
     char key[sizeof "18446744073709551615"];
     if (!is_in_future(time_ms)) {
         return time_ms;
     }
-    if (agent->job_future_times == NULL || json_object_size(agent->job_future_times) > FUTURE_TIMES_MAX) {
-        json_decref(agent->job_future_times);
-        agent->job_future_times = json_object();
+    if (jobs->future_times == NULL || json_object_size(jobs->future_times) > FUTURE_TIMES_MAX) {
+        json_decref(jobs->future_times);
+        jobs->future_times = json_object();
     }
     snprintf(key, sizeof key, "%" PRIu64, time_ms);
-    if (json_object_get(agent->job_future_times, key) == NULL) {
-        json_put(agent->job_future_times, key, json_count(job_clock_ms()));
+    if (json_object_get(jobs->future_times, key) == NULL) {
+        json_put(jobs->future_times, key, json_count(job_clock_ms()));
     }
-    return json_count_of(agent->job_future_times, key);
+    return json_count_of(jobs->future_times, key);
 }
 
-static void correct_times(struct agent *agent, struct job *job) {
-    job->first_seen_ms = correct_time(agent, job->first_seen_ms);
-    job->latest_start_ms = correct_time(agent, job->latest_start_ms);
-    job->success_end_ms = correct_time(agent, job->success_end_ms);
+static void correct_times(struct jobs *jobs, struct job *job) {
+    job->first_seen_ms = correct_time(jobs, job->first_seen_ms);
+    job->latest_start_ms = correct_time(jobs, job->latest_start_ms);
+    job->success_end_ms = correct_time(jobs, job->success_end_ms);
 }
 
-void job_store_stop(struct agent *agent) {
-    json_decref(agent->job_future_times);
-    agent->job_future_times = NULL;
+void job_store_stop(struct jobs *jobs) {
+    json_decref(jobs->future_times);
+    jobs->future_times = NULL;
 }
 
 /* ---- The list ---- */
 
 /* Moves the cursor to the definition of the next job. The key `job` comes before `seen`, and so hides it. */
-static bool next_definition(const struct agent *agent, struct selkie_kv_entry *cursor) {
+static bool next_definition(const struct jobs *jobs, struct selkie_kv_entry *cursor) {
     const char *previous = cursor->key != NULL ? cursor->key : "";
-    while (next_entry(agent, JOB_KEY_PREFIX, cursor)) {
+    while (next_entry(jobs, JOB_KEY_PREFIX, cursor)) {
         if (is_definition(cursor) && strncmp(cursor->key, previous, JOB_KEY_STEM_LENGTH) != 0) {
             return true;
         }
@@ -227,12 +228,12 @@ static int compare_names(const void *a, const void *b) {
 }
 
 /* It looks at the members once, and only if a job has the flag. */
-static void apply_flags_of_version_0_3(const struct agent *agent, struct job_list *list) {
+static void apply_flags_of_version_0_3(const struct jobs *jobs, struct job_list *list) {
     bool has_flag = false;
     for (size_t i = 0; i < list->count; i++) {
         has_flag = has_flag || list->jobs[i].may_be_unrecorded;
     }
-    if (!has_flag || !trusts_flag_of_version_0_3(agent)) {
+    if (!has_flag || !trusts_flag_of_version_0_3(jobs)) {
         return;
     }
     for (size_t i = 0; i < list->count; i++) {
@@ -240,27 +241,27 @@ static void apply_flags_of_version_0_3(const struct agent *agent, struct job_lis
     }
 }
 
-static enum job_list_state finish_list(const struct agent *agent, struct job_list *list) {
-    apply_flags_of_version_0_3(agent, list);
+static enum job_list_state finish_list(const struct jobs *jobs, struct job_list *list) {
+    apply_flags_of_version_0_3(jobs, list);
     if (list->count > 0) {
         qsort(list->jobs, list->count, sizeof *list->jobs, compare_names);
     }
     return JOB_LIST_COMPLETE;
 }
 
-enum job_list_state job_store_continue_list(struct agent *agent, struct job_list *list) {
+enum job_list_state job_store_continue_list(struct jobs *jobs, struct job_list *list) {
     struct selkie_kv_entry cursor = {.key = list->last_key[0] != '\0' ? list->last_key : NULL};
     struct job job;
     if (!memory_reserve(LIST_RESERVE)) {
         return JOB_LIST_NO_MEMORY;
     }
     for (unsigned i = 0; i < JOBS_PER_STEP; i++) {
-        if (list->count == JOBS_MAX || !next_definition(agent, &cursor)) {
-            return finish_list(agent, list);
+        if (list->count == JOBS_MAX || !next_definition(jobs, &cursor)) {
+            return finish_list(jobs, list);
         }
         if (parse_definition(&cursor, &job)) {
-            read_runs(agent, job.name, &job);
-            correct_times(agent, &job);
+            read_runs(jobs, job.name, &job);
+            correct_times(jobs, &job);
             list->jobs = memory_for_one_more(list->jobs, list->count, &list->capacity, sizeof job);
             list->jobs[list->count++] = job;
         }
@@ -279,13 +280,14 @@ void job_list_free(struct job_list *list) {
 /* ---- Adding and removing jobs ---- */
 
 /* The definition goes last, so a failure leaves no runs without a job. */
-bool job_store_forget(struct agent *agent, const char *name, struct error *error) {
+bool job_store_forget(struct jobs *jobs, const char *name, struct error *error) {
     static const char *const suffixes[] = {"success", "last", "seen", "job"};
     char key[JOB_KEY_SIZE];
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
-        int failed = selkie_node_kv_delete_reserved(agent->member.node, job_key(key, name, suffixes[i]), false);
+        int failed =
+            selkie_node_kv_delete_reserved(jobs->context->member->node, job_key(key, name, suffixes[i]), false);
         if (failed != 0) {
-            return error_set(error, "%s", own_strerror(agent->member.node, failed));
+            return error_set(error, "%s", own_strerror(jobs->context->member->node, failed));
         }
     }
     return true;
@@ -299,26 +301,26 @@ static bool has_interval(const struct selkie_kv_entry *definition) {
 }
 
 /* Returns the store's time of the job's last run, or else of its definition. */
-static uint64_t last_write_time(const struct agent *agent, const struct selkie_kv_entry *definition) {
+static uint64_t last_write_time(const struct jobs *jobs, const struct selkie_kv_entry *definition) {
     char key[JOB_KEY_SIZE];
     struct selkie_kv_entry last;
     snprintf(key, sizeof key, "%.*slast", JOB_KEY_STEM_LENGTH, definition->key);
-    return max_u64(definition->time, selkie_node_kv_get(agent->member.node, key, &last) ? last.time : 0);
+    return max_u64(definition->time, selkie_node_kv_get(jobs->context->member->node, key, &last) ? last.time : 0);
 }
 
 /* Returns the name of the job that has been idle for the longest time, which the caller frees, or NULL. A job with an
  * interval is never evicted: that would silence its alert. Parsing all jobs would hold the loop for too long, so it
  * parses only those that are older than the oldest so far. */
-static char *choose_evicted(const struct agent *agent) {
+static char *choose_evicted(const struct jobs *jobs) {
     char *oldest = NULL;
     uint64_t oldest_time = UINT64_MAX;
     struct job job;
-    for (struct selkie_kv_entry cursor = {0}; next_definition(agent, &cursor);) {
-        const uint64_t time = has_interval(&cursor) ? UINT64_MAX : last_write_time(agent, &cursor);
+    for (struct selkie_kv_entry cursor = {0}; next_definition(jobs, &cursor);) {
+        const uint64_t time = has_interval(&cursor) ? UINT64_MAX : last_write_time(jobs, &cursor);
         if (time >= oldest_time || !parse_definition(&cursor, &job)) {
             continue;
         }
-        read_runs(agent, job.name, &job);
+        read_runs(jobs, job.name, &job);
         if (job.interval_s == 0 && job_get_state(&job) != JOB_RUNNING) {
             free(oldest);
             oldest = job.name;
@@ -330,37 +332,37 @@ static char *choose_evicted(const struct agent *agent) {
     return oldest;
 }
 
-static size_t count_jobs(const struct agent *agent) {
+static size_t count_jobs(const struct jobs *jobs) {
     size_t count = 0;
-    for (struct selkie_kv_entry cursor = {0}; next_definition(agent, &cursor);) {
+    for (struct selkie_kv_entry cursor = {0}; next_definition(jobs, &cursor);) {
         count++;
     }
     return count;
 }
 
 /* Members that add jobs at the same moment can exceed the limit. Each further new job then evicts more than one. */
-static bool make_space(struct agent *agent, struct error *error) {
+static bool make_space(struct jobs *jobs, struct error *error) {
     bool good = true;
-    const size_t count = count_jobs(agent);
+    const size_t count = count_jobs(jobs);
     for (size_t evictions = 0; good && evictions < EVICTIONS_MAX && count - evictions >= JOBS_MAX; evictions++) {
-        char *evicted = choose_evicted(agent);
+        char *evicted = choose_evicted(jobs);
         if (evicted == NULL) {
             return error_set(error, "the limit of %d jobs is reached: see `selkie jobs forget`", JOBS_MAX);
         }
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "forgetting the job %s: the limit is %d jobs", evicted,
+        log_write(jobs->context->log, SELKIE_LOG_WARNING, "forgetting the job %s: the limit is %d jobs", evicted,
                   JOBS_MAX);
-        good = job_store_forget(agent, evicted, error);
+        good = job_store_forget(jobs, evicted, error);
         free(evicted);
     }
     return good;
 }
 
 /* After a time without records, the job counts as new: the alerts must not take that time for missed runs. */
-bool job_store_define(struct agent *agent, const struct job_definition *wanted, struct error *error) {
+bool job_store_define(struct jobs *jobs, const struct job_definition *wanted, struct error *error) {
     char key[JOB_KEY_SIZE];
     struct job job;
     struct job_definition definition = *wanted;
-    bool is_known = find_definition(agent, wanted->name, &job);
+    bool is_known = find_definition(jobs, wanted->name, &job);
     if (wanted->interval_s == JOB_INTERVAL_ABSENT) {
         definition.interval_s = job.interval_s;
     }
@@ -369,22 +371,22 @@ bool job_store_define(struct agent *agent, const struct job_definition *wanted, 
     if (has_valid_time && definition.interval_s == job.interval_s && has_same_flags) {
         return true;
     }
-    const bool was_unrecorded = job.is_unrecorded || (job.may_be_unrecorded && trusts_flag_of_version_0_3(agent));
+    const bool was_unrecorded = job.is_unrecorded || (job.may_be_unrecorded && trusts_flag_of_version_0_3(jobs));
     definition.first_seen_ms = has_valid_time && !was_unrecorded ? job.first_seen_ms : job_clock_ms();
     const bool is_only_seen = wanted->interval_s == JOB_INTERVAL_ABSENT && (!is_known || job.is_only_seen);
     job_key(key, wanted->name, is_only_seen ? "seen" : "job");
-    return (is_known || make_space(agent, error)) &&
-           set_entry(agent, key, job_definition_format(&definition), false, error);
+    return (is_known || make_space(jobs, error)) &&
+           set_entry(jobs, key, job_definition_format(&definition), false, error);
 }
 
 /* ---- Writing runs ---- */
 
-bool job_store_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
+bool job_store_record(struct jobs *jobs, const char *name, const struct job_run *run, struct error *error) {
     char key[JOB_KEY_SIZE];
     struct error ignored;
     struct job_run recorded = *run;
     struct job job;
-    (void)job_store_find(agent, name, &job);
+    (void)job_store_find(jobs, name, &job);
     bool is_same = strcmp(job.last.id, run->id) == 0;
     if (is_same && job_run_has_result(&job.last)) { /* a slow agent can get the requests of a run in any order */
         return true;
@@ -392,11 +394,11 @@ bool job_store_record(struct agent *agent, const char *name, const struct job_ru
     recorded.follows_failure = is_same ? job.last.follows_failure : job_is_failing(&job);
     uint64_t now_ms = job_clock_ms(); /* a start in the future, from a wrong clock, would silence the alert for good */
     recorded.latest_start_ms = min_u64(job.latest_start_ms, now_ms);
-    if (!set_entry(agent, job_key(key, name, "last"), job_run_format(&recorded), false, error)) {
+    if (!set_entry(jobs, job_key(key, name, "last"), job_run_format(&recorded), false, error)) {
         return false;
     }
     if (run->state == JOB_SUCCEEDED) { /* `last` says the same, until the next run */
-        (void)set_entry(agent, job_key(key, name, "success"), job_run_format(&recorded), false, &ignored);
+        (void)set_entry(jobs, job_key(key, name, "success"), job_run_format(&recorded), false, &ignored);
     }
     return true;
 }
@@ -407,16 +409,16 @@ static const char *claim_key(char key[JOB_KEY_SIZE], const char *name, const str
     return job_key(key, name, suffix);
 }
 
-bool job_store_claim(struct agent *agent, const char *name, const struct job_run *run, struct error *error) {
+bool job_store_claim(struct jobs *jobs, const char *name, const struct job_run *run, struct error *error) {
     char key[JOB_KEY_SIZE];
-    return set_entry(agent, claim_key(key, name, run), job_run_format(run), true, error);
+    return set_entry(jobs, claim_key(key, name, run), job_run_format(run), true, error);
 }
 
 /* If the delete fails, the claim expires. */
-void job_store_release(struct agent *agent, const char *name, const struct job_run *run) {
+void job_store_release(struct jobs *jobs, const char *name, const struct job_run *run) {
     char key[JOB_KEY_SIZE];
-    if (kv_is_on(agent)) {
-        int ignored = selkie_node_kv_delete_reserved(agent->member.node, claim_key(key, name, run), true);
+    if (kv_is_on(jobs->store)) {
+        int ignored = selkie_node_kv_delete_reserved(jobs->context->member->node, claim_key(key, name, run), true);
         (void)ignored;
     }
 }

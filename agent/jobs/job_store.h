@@ -6,7 +6,7 @@
 #include "agent/jobs/record.h"
 #include "selkie/kv.h"
 
-struct agent;
+struct jobs;
 
 enum { JOBS_MAX = 1000 };
 
@@ -36,11 +36,11 @@ enum job_list_state { JOB_LIST_PARTIAL, JOB_LIST_COMPLETE, JOB_LIST_NO_MEMORY };
 
 /* Adds a few more jobs, up to JOBS_MAX, and corrects their times that are in the future. Reading all at once would hold
  * the loop for too long. The store may change between two calls. */
-enum job_list_state job_store_continue_list(struct agent *agent, struct job_list *list);
+enum job_list_state job_store_continue_list(struct jobs *jobs, struct job_list *list);
 void job_list_free(struct job_list *list);
 
 /* Returns false if the job is not known. job->name is not set. */
-bool job_store_find(const struct agent *agent, const char *name, struct job *job);
+bool job_store_find(const struct jobs *jobs, const char *name, struct job *job);
 
 enum job_state job_get_state(const struct job *job);
 
@@ -52,20 +52,20 @@ bool job_is_failing(const struct job *job);
 bool job_is_overdue(const struct job *job, uint64_t now_ms);
 
 /* Iterates over the claims of a job. Start with a cursor of zeros, and do not write meanwhile. */
-bool job_store_next_claim(const struct agent *agent, const char *name, struct selkie_kv_entry *cursor,
+bool job_store_next_claim(const struct jobs *jobs, const char *name, struct selkie_kv_entry *cursor,
                           struct job_run *run);
 
 /* Adds the job or updates it, if necessary. Ignores first_seen_ms. */
-bool job_store_define(struct agent *agent, const struct job_definition *wanted, struct error *error);
+bool job_store_define(struct jobs *jobs, const struct job_definition *wanted, struct error *error);
 
 /* Records the start or the end of a run. */
-bool job_store_record(struct agent *agent, const char *name, const struct job_run *run, struct error *error);
+bool job_store_record(struct jobs *jobs, const char *name, const struct job_run *run, struct error *error);
 
-bool job_store_claim(struct agent *agent, const char *name, const struct job_run *run, struct error *error);
-void job_store_release(struct agent *agent, const char *name, const struct job_run *run);
+bool job_store_claim(struct jobs *jobs, const char *name, const struct job_run *run, struct error *error);
+void job_store_release(struct jobs *jobs, const char *name, const struct job_run *run);
 
-bool job_store_forget(struct agent *agent, const char *name, struct error *error);
+bool job_store_forget(struct jobs *jobs, const char *name, struct error *error);
 
-void job_store_stop(struct agent *agent);
+void job_store_stop(struct jobs *jobs);
 
 #endif

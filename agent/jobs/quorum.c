@@ -1,7 +1,7 @@
 #include "agent/jobs/quorum.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/own_member.h"
+#include "agent/jobs/jobs.h"
 #include "cli/memory.h"
 #include "selkie/schedule.h"
 
@@ -54,15 +54,15 @@ static bool lacks_answer(const struct quorum_check *check, const selkie_node *no
     return check->answering < check->quorum && !is_counted && selkie_node_can_own_jobs(node, member, check->among);
 }
 
-void job_quorum_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us) {
-    const selkie_node *node = agent->member.node;
+void job_quorum_answered(struct jobs *jobs, const struct selkie_inet *address, uint64_t round_trip_us) {
+    const selkie_node *node = jobs->context->member->node;
     struct selkie_node_member member;
     uint32_t slot;
-    if (agent->job_quorum == NULL || !selkie_node_find(node, address, &member) || !find_slot(node, &member, &slot)) {
+    if (jobs->quorum == NULL || !selkie_node_find(node, address, &member) || !find_slot(node, &member, &slot)) {
         return;
     }
     const uint64_t now_us = selkie_clock_us();
-    LIST_EACH (check, &agent->job_quorum->list, struct quorum_check, link) {
+    LIST_EACH (check, &jobs->quorum->list, struct quorum_check, link) {
         const bool is_fresh = round_trip_us <= now_us - check->began_us;
         if (is_fresh && lacks_answer(check, node, &member, slot)) {
             check->counted[slot / CHAR_BIT] |= (unsigned char)(1U << slot % CHAR_BIT);
@@ -73,33 +73,33 @@ void job_quorum_answered(struct agent *agent, const struct selkie_inet *address,
 
 /* ---- Pinging ---- */
 
-static bool needs_ping(const struct agent *agent, const struct selkie_node_member *member) {
+static bool needs_ping(const struct jobs *jobs, const struct selkie_node_member *member) {
     uint32_t slot;
-    if (!find_slot(agent->member.node, member, &slot)) {
+    if (!find_slot(jobs->context->member->node, member, &slot)) {
         return false;
     }
-    LIST_EACH (check, &agent->job_quorum->list, const struct quorum_check, link) {
-        if (lacks_answer(check, agent->member.node, member, slot)) {
+    LIST_EACH (check, &jobs->quorum->list, const struct quorum_check, link) {
+        if (lacks_answer(check, jobs->context->member->node, member, slot)) {
             return true;
         }
     }
     return false;
 }
 
-static void continue_round(struct agent *agent) {
-    struct job_quorum *checks = agent->job_quorum;
+static void continue_round(struct jobs *jobs) {
+    struct job_quorum *checks = jobs->quorum;
     struct selkie_node_member member;
-    if (!checks->is_in_round && uv_now(&agent->loop) >= checks->next_round_ms) {
+    if (!checks->is_in_round && uv_now(jobs->context->loop) >= checks->next_round_ms) {
         checks->is_in_round = true;
         checks->cursor = (struct selkie_cursor){0};
-        checks->next_round_ms = uv_now(&agent->loop) + ROUND_MS;
+        checks->next_round_ms = uv_now(jobs->context->loop) + ROUND_MS;
     }
     size_t pings = 0;
     for (size_t pairs = 0; checks->is_in_round && pings < PINGS_PER_TICK && pairs < PAIRS_PER_TICK;
          pairs += checks->count) {
-        checks->is_in_round = selkie_node_next(agent->member.node, &checks->cursor, &member);
-        if (checks->is_in_round && needs_ping(agent, &member)) {
-            (void)selkie_node_ping(agent->member.node, &member.address); /* a failure is like a lost packet */
+        checks->is_in_round = selkie_node_next(jobs->context->member->node, &checks->cursor, &member);
+        if (checks->is_in_round && needs_ping(jobs, &member)) {
+            (void)selkie_node_ping(jobs->context->member->node, &member.address); /* a failure is like a lost packet */
             pings++;
         }
     }
@@ -118,22 +118,22 @@ static void free_checks(uv_handle_t *timer) {
     free(timer->data);
 }
 
-void job_quorum_stop(struct agent *agent) {
-    struct job_quorum *checks = agent->job_quorum;
+void job_quorum_stop(struct jobs *jobs) {
+    struct job_quorum *checks = jobs->quorum;
     if (checks == NULL) {
         return;
     }
     while (!list_is_empty(&checks->list)) {
         finish_check(checks, LIST_FRONT(&checks->list, struct quorum_check, link));
     }
-    agent->job_quorum = NULL;
+    jobs->quorum = NULL;
     checks->timer.data = checks;
     uv_close((uv_handle_t *)&checks->timer, free_checks);
 }
 
 static void on_tick(uv_timer_t *timer) {
-    struct agent *agent = timer->data;
-    struct job_quorum *checks = agent->job_quorum;
+    struct jobs *jobs = timer->data;
+    struct job_quorum *checks = jobs->quorum;
     const uint64_t now_us = selkie_clock_us();
     unsigned results = 0;
     LIST_EACH_SAFE (check, &checks->list, struct quorum_check, link) {
@@ -144,32 +144,32 @@ static void on_tick(uv_timer_t *timer) {
         }
     }
     if (list_is_empty(&checks->list)) {
-        job_quorum_stop(agent);
+        job_quorum_stop(jobs);
     } else {
-        continue_round(agent);
+        continue_round(jobs);
     }
 }
 
-static struct job_quorum *checks_of(struct agent *agent) {
-    if (agent->job_quorum == NULL) {
-        agent->job_quorum = memory_zeroed(1, sizeof *agent->job_quorum);
-        (void)uv_timer_init(&agent->loop, &agent->job_quorum->timer);
-        agent->job_quorum->timer.data = agent;
-        (void)uv_timer_start(&agent->job_quorum->timer, on_tick, 0, TICK_MS);
+static struct job_quorum *checks_of(struct jobs *jobs) {
+    if (jobs->quorum == NULL) {
+        jobs->quorum = memory_zeroed(1, sizeof *jobs->quorum);
+        (void)uv_timer_init(jobs->context->loop, &jobs->quorum->timer);
+        jobs->quorum->timer.data = jobs;
+        (void)uv_timer_start(&jobs->quorum->timer, on_tick, 0, TICK_MS);
     }
-    return agent->job_quorum;
+    return jobs->quorum;
 }
 
-bool job_quorum_check(struct agent *agent, const char *among, size_t quorum, job_quorum_cb *done, void *context) {
-    struct job_quorum *checks = checks_of(agent);
+bool job_quorum_check(struct jobs *jobs, const char *among, size_t quorum, job_quorum_cb *done, void *context) {
+    struct job_quorum *checks = checks_of(jobs);
     if (checks->count == JOB_QUORUM_CHECKS_MAX) {
         return false;
     }
-    const struct selkie_node_member self = own_member(agent->member.node);
+    const struct selkie_node_member self = own_member(jobs->context->member->node);
     struct quorum_check *check = memory_zeroed(1, sizeof *check);
     *check = (struct quorum_check){.among = among,
                                    .quorum = quorum,
-                                   .answering = selkie_node_can_own_jobs(agent->member.node, &self, among),
+                                   .answering = selkie_node_can_own_jobs(jobs->context->member->node, &self, among),
                                    .began_us = selkie_clock_us(),
                                    .done = done,
                                    .context = context};

@@ -11,7 +11,7 @@
 
 #include "selkie/inet.h"
 
-struct agent;
+struct jobs;
 
 enum { JOB_QUORUM_MS = 3000, JOB_QUORUM_MAX = 16384, JOB_QUORUM_CHECKS_MAX = 1024 };
 
@@ -20,12 +20,12 @@ typedef void job_quorum_cb(void *context, size_t answering);
 
 /* Calls `done` once, later. `among` is as for selkie_node_job_owners, and must be valid until then. Returns false if
  * there are too many checks. */
-bool job_quorum_check(struct agent *agent, const char *among, size_t quorum, job_quorum_cb *done, void *context);
+bool job_quorum_check(struct jobs *jobs, const char *among, size_t quorum, job_quorum_cb *done, void *context);
 
 /* Call this for host.ping_reply. */
-void job_quorum_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us);
+void job_quorum_answered(struct jobs *jobs, const struct selkie_inet *address, uint64_t round_trip_us);
 
 /* Ends all checks. */
-void job_quorum_stop(struct agent *agent);
+void job_quorum_stop(struct jobs *jobs);
 
 #endif

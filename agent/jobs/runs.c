@@ -1,9 +1,9 @@
 #include "agent/jobs/runs.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/own_member.h"
 #include "agent/http/respond.h"
 #include "agent/jobs/job_store.h"
+#include "agent/jobs/jobs.h"
 #include "agent/kv/store.h"
 #include "cli/memory.h"
 
@@ -21,7 +21,7 @@ enum run_phase { RUN_WAITING, RUN_CLAIMING, RUN_RUNNING };
 
 struct local_run {
     struct list_link link;
-    struct agent *agent;
+    struct jobs *jobs;
     struct http_request *request;
     char *name;
     uint64_t interval_s;
@@ -42,13 +42,13 @@ static void on_timer(uv_timer_t *timer);
 
 /* ---- The list ---- */
 
-static struct job_runs *runs_of(struct agent *agent) {
-    if (agent->job_runs == NULL) {
-        agent->job_runs = memory_zeroed(1, sizeof *agent->job_runs);
-        (void)uv_timer_init(&agent->loop, &agent->job_runs->timer);
-        agent->job_runs->timer.data = agent;
+static struct job_runs *runs_of(struct jobs *jobs) {
+    if (jobs->runs == NULL) {
+        jobs->runs = memory_zeroed(1, sizeof *jobs->runs);
+        (void)uv_timer_init(jobs->context->loop, &jobs->runs->timer);
+        jobs->runs->timer.data = jobs;
     }
-    return agent->job_runs;
+    return jobs->runs;
 }
 
 static struct local_run *find_run(const struct job_runs *runs, const char *id) {
@@ -73,22 +73,22 @@ static void schedule(struct job_runs *runs) {
 }
 
 static void remove_run(struct local_run *local) {
-    list_remove(&local->agent->job_runs->list, &local->link);
+    list_remove(&local->jobs->runs->list, &local->link);
     free(local->name);
     free(local);
 }
 
 static void release_and_remove(struct local_run *local) {
     if (local->phase != RUN_WAITING) {
-        job_store_release(local->agent, local->name, &local->run);
+        job_store_release(local->jobs, local->name, &local->run);
     }
     remove_run(local);
 }
 
 /* ---- Records ---- */
 
-static struct job_run complete_run(const struct agent *agent, const struct job_run *reported, enum job_state state) {
-    struct selkie_node_member self = own_member(agent->member.node);
+static struct job_run complete_run(const struct jobs *jobs, const struct job_run *reported, enum job_state state) {
+    struct selkie_node_member self = own_member(jobs->context->member->node);
     struct job_run run = *reported;
     run.state = state;
     run.address = self.address;
@@ -96,21 +96,21 @@ static struct job_run complete_run(const struct agent *agent, const struct job_r
     return run;
 }
 
-static bool record(struct agent *agent, const char *name, uint64_t interval_s, const struct job_run *run,
+static bool record(struct jobs *jobs, const char *name, uint64_t interval_s, const struct job_run *run,
                    struct error *error) {
     struct job ignored;
     const struct job_definition definition = {.name = name, .interval_s = interval_s};
-    bool is_recorded = (job_store_define(agent, &definition, error) || job_store_find(agent, name, &ignored)) &&
-                       job_store_record(agent, name, run, error);
+    bool is_recorded = (job_store_define(jobs, &definition, error) || job_store_find(jobs, name, &ignored)) &&
+                       job_store_record(jobs, name, run, error);
     if (!is_recorded) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot record a run of the job %s: %s", name, error->text);
+        log_write(jobs->context->log, SELKIE_LOG_WARNING, "cannot record a run of the job %s: %s", name, error->text);
     }
     return is_recorded;
 }
 
 static bool claim(struct local_run *local) {
-    local->claimed_ms = uv_now(&local->agent->loop);
-    return job_store_claim(local->agent, local->name, &local->run, &local->warning);
+    local->claimed_ms = uv_now(local->jobs->context->loop);
+    return job_store_claim(local->jobs, local->name, &local->run, &local->warning);
 }
 
 json_t *job_run_describe(const struct job_run *run) {
@@ -139,16 +139,16 @@ static void on_detached(void *context) {
     struct error ignored;
     if (local->phase == RUN_RUNNING) {
         local->run.state = JOB_LOST;
-        (void)record(local->agent, local->name, local->interval_s, &local->run, &ignored);
+        (void)record(local->jobs, local->name, local->interval_s, &local->run, &ignored);
     }
     release_and_remove(local);
 }
 
-bool job_runs_finish(struct agent *agent, const struct job_report *report, struct error *error) {
+bool job_runs_finish(struct jobs *jobs, const struct job_report *report, struct error *error) {
     bool has_succeeded = report->run.exit_status == 0 && report->run.signal == 0;
-    const struct job_run run = complete_run(agent, &report->run, has_succeeded ? JOB_SUCCEEDED : JOB_FAILED);
-    bool is_recorded = record(agent, report->job.name, report->job.interval_s, &run, error);
-    struct local_run *local = find_run(runs_of(agent), run.id);
+    const struct job_run run = complete_run(jobs, &report->run, has_succeeded ? JOB_SUCCEEDED : JOB_FAILED);
+    bool is_recorded = record(jobs, report->job.name, report->job.interval_s, &run, error);
+    struct local_run *local = find_run(runs_of(jobs), run.id);
     if (local != NULL) {
         http_end_lines(local->request);
         release_and_remove(local);
@@ -157,20 +157,20 @@ bool job_runs_finish(struct agent *agent, const struct job_report *report, struc
 }
 
 static void free_runs(uv_handle_t *timer) {
-    struct agent *agent = timer->data;
-    free(agent->job_runs);
-    agent->job_runs = NULL;
+    struct jobs *jobs = timer->data;
+    free(jobs->runs);
+    jobs->runs = NULL;
 }
 
-void job_runs_stop(struct agent *agent) {
-    if (agent->job_runs == NULL) {
+void job_runs_stop(struct jobs *jobs) {
+    if (jobs->runs == NULL) {
         return;
     }
-    LIST_EACH_SAFE (each, &agent->job_runs->list, struct local_run, link) {
+    LIST_EACH_SAFE (each, &jobs->runs->list, struct local_run, link) {
         http_end_lines(each->request);
         remove_run(each);
     }
-    uv_close((uv_handle_t *)&agent->job_runs->timer, free_runs);
+    uv_close((uv_handle_t *)&jobs->runs->timer, free_runs);
 }
 
 /* ---- Admission. Both outcomes may free the run. ---- */
@@ -178,8 +178,8 @@ void job_runs_stop(struct agent *agent) {
 static void admit(struct local_run *local) {
     struct error ignored;
     local->phase = RUN_RUNNING;
-    local->run = complete_run(local->agent, &local->run, JOB_RUNNING);
-    (void)record(local->agent, local->name, local->interval_s, &local->run, &ignored);
+    local->run = complete_run(local->jobs, &local->run, JOB_RUNNING);
+    (void)record(local->jobs, local->name, local->interval_s, &local->run, &ignored);
     (void)claim(local);
     json_t *line = json_object();
     json_put(line, "event", json_text("started"));
@@ -194,9 +194,9 @@ static void skip(struct local_run *local, const struct job_run *other) {
     json_put(line, "event", json_text("skipped"));
     json_put(line, "other", job_run_describe(other));
     char *text = json_line(line);
-    log_write(&local->agent->options.log, SELKIE_LOG_WARNING, "the job %s does not start: it is still running on %s",
+    log_write(local->jobs->context->log, SELKIE_LOG_WARNING, "the job %s does not start: it is still running on %s",
               local->name, other->member);
-    struct job_runs *runs = local->agent->job_runs;
+    struct job_runs *runs = local->jobs->runs;
     size_t count = list_length(&runs->list);
     (void)http_send_line(local->request, text);
     free(text);
@@ -212,14 +212,14 @@ enum rival { RIVAL_NONE, RIVAL_YIELDS /* unless it has just been admitted */, RI
 static enum rival find_rival(const struct local_run *local, struct job_run *other) {
     enum rival rival = RIVAL_NONE;
     bool is_older = true;
-    LIST_EACH (each, &local->agent->job_runs->list, const struct local_run, link) {
+    LIST_EACH (each, &local->jobs->runs->list, const struct local_run, link) {
         is_older = is_older && each != local;
         if (strcmp(each->name, local->name) == 0 && (is_older || each->phase == RUN_RUNNING)) {
             *other = each->run;
             return RIVAL_WINS;
         }
     }
-    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(local->agent, local->name, &cursor, other);) {
+    for (struct selkie_kv_entry cursor = {0}; job_store_next_claim(local->jobs, local->name, &cursor, other);) {
         if (selkie_inet_same_address(&cursor.member, &local->run.address)) {
             continue;
         }
@@ -232,36 +232,38 @@ static enum rival find_rival(const struct local_run *local, struct job_run *othe
 }
 
 /* A member that is alone is synced only after a long wait, and has nobody to learn from. */
-static bool is_informed(const struct agent *agent) {
-    const selkie_node *node = agent->member.node;
-    return !kv_is_on(agent) || selkie_node_kv_is_synced(node) || selkie_node_get_state(node) == SELKIE_NODE_STATE_ALONE;
+static bool is_informed(const struct jobs *jobs) {
+    const selkie_node *node = jobs->context->member->node;
+    return !kv_is_on(jobs->store) || selkie_node_kv_is_synced(node) ||
+           selkie_node_get_state(node) == SELKIE_NODE_STATE_ALONE;
 }
 
 static void begin_claiming(struct local_run *local) {
-    if (!is_informed(local->agent)) {
+    if (!is_informed(local->jobs)) {
         error_set(&local->warning, "the agent's store is not synced yet");
     }
     local->phase = RUN_CLAIMING;
-    if (!kv_is_on(local->agent)) {
+    if (!kv_is_on(local->jobs->store)) {
         error_set(&local->warning, "the agent has %s, and knows only the runs on this machine",
-                  local->agent->is_store_waiting ? "no store until it restarts" : "--kv off");
+                  local->jobs->store->awaits_restart ? "no store until it restarts" : "--kv off");
         admit(local);
     } else if (!claim(local)) {
         admit(local);
-    } else if (selkie_node_kv_wait(local->agent->member.node, SELKIE_MS(JOB_ADMISSION_MS), &local->wait) != 0) {
+    } else if (selkie_node_kv_wait(local->jobs->context->member->node, SELKIE_MS(JOB_ADMISSION_MS), &local->wait) !=
+               0) {
         local->wait = 0; /* the run is admitted at its deadline */
     }
 }
 
 static void advance(struct local_run *local) {
     struct job_run other;
-    const struct agent *agent = local->agent;
-    uint64_t now_ms = uv_now(&agent->loop), waited_ms = now_ms - local->asked_ms;
+    const struct jobs *jobs = local->jobs;
+    uint64_t now_ms = uv_now(jobs->context->loop), waited_ms = now_ms - local->asked_ms;
     enum rival rival = find_rival(local, &other);
     if (rival == RIVAL_WINS) {
         skip(local, &other);
     } else if (local->phase == RUN_WAITING) {
-        if (now_ms - agent->context.start_ms >= RESUME_MS && (is_informed(agent) || waited_ms >= SYNC_MS)) {
+        if (now_ms - jobs->context->start_ms >= RESUME_MS && (is_informed(jobs) || waited_ms >= SYNC_MS)) {
             begin_claiming(local);
         }
     } else if (rival == RIVAL_NONE && local->is_confirmed) {
@@ -274,54 +276,54 @@ static void advance(struct local_run *local) {
 
 /* Renewing also retries a claim that the store has refused. */
 static void on_timer(uv_timer_t *timer) {
-    struct agent *agent = timer->data;
-    LIST_EACH_SAFE (each, &agent->job_runs->list, struct local_run, link) {
+    struct jobs *jobs = timer->data;
+    LIST_EACH_SAFE (each, &jobs->runs->list, struct local_run, link) {
         if (each->phase != RUN_RUNNING) {
             advance(each);
-        } else if (uv_now(&agent->loop) - each->claimed_ms >= RENEW_MS / 2) {
+        } else if (uv_now(jobs->context->loop) - each->claimed_ms >= RENEW_MS / 2) {
             (void)claim(each);
         }
     }
-    schedule(agent->job_runs);
+    schedule(jobs->runs);
 }
 
-void job_runs_waited(struct agent *agent, const struct selkie_kv_wait_result *result) {
-    if (agent->job_runs == NULL) {
+void job_runs_waited(struct jobs *jobs, const struct selkie_kv_wait_result *result) {
+    if (jobs->runs == NULL) {
         return;
     }
-    LIST_EACH (each, &agent->job_runs->list, struct local_run, link) {
+    LIST_EACH (each, &jobs->runs->list, struct local_run, link) {
         each->is_confirmed = each->is_confirmed || (each->wait == result->wait && result->error == 0);
     }
 }
 
 /* The run starts anyway, and keeps trying to resume. Only its first request is logged. */
-static void refuse_beyond_limit(struct agent *agent, const struct job_report *report, struct http_request *request) {
+static void refuse_beyond_limit(struct jobs *jobs, const struct job_report *report, struct http_request *request) {
     struct error error;
     error_set(&error, "this machine has reached the limit of %d runs at a time", JOB_RUNS_MAX);
     if (!report->is_resumed) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot record the start of the job %s: %s",
-                  report->job.name, error.text);
+        log_write(jobs->context->log, SELKIE_LOG_WARNING, "cannot record the start of the job %s: %s", report->job.name,
+                  error.text);
     }
     respond_error(request, 503, error.text);
 }
 
-void job_runs_start(struct agent *agent, const struct job_report *report, struct http_request *request) {
-    struct job_runs *runs = runs_of(agent);
+void job_runs_start(struct jobs *jobs, const struct job_report *report, struct http_request *request) {
+    struct job_runs *runs = runs_of(jobs);
     if (find_run(runs, report->run.id) != NULL) {
         respond_error(request, 503, "this run is attached already");
         return;
     }
     if (list_length(&runs->list) == JOB_RUNS_MAX) {
-        refuse_beyond_limit(agent, report, request);
+        refuse_beyond_limit(jobs, report, request);
         return;
     }
     struct local_run *local = memory_zeroed(1, sizeof *local);
-    *local = (struct local_run){.agent = agent,
+    *local = (struct local_run){.jobs = jobs,
                                 .request = request,
                                 .name = memory_copy(report->job.name),
                                 .interval_s = report->job.interval_s,
-                                .run = complete_run(agent, &report->run, JOB_STARTING),
-                                .asked_ms = uv_now(&agent->loop)};
+                                .run = complete_run(jobs, &report->run, JOB_STARTING),
+                                .asked_ms = uv_now(jobs->context->loop)};
     list_append(&runs->list, &local->link);
     http_begin_lines(request, "application/x-ndjson", "", on_detached, local); /* may call on_detached */
     local = find_run(runs, report->run.id);

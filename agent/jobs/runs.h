@@ -15,7 +15,7 @@
 
 #include "agent/jobs/record.h"
 
-struct agent;
+struct jobs;
 struct http_request;
 struct selkie_kv_wait_result;
 
@@ -30,16 +30,16 @@ struct job_report {
 };
 
 /* Responds with a stream. Its only line is {"event": "started", "warning"} or {"event": "skipped", "other"}. */
-void job_runs_start(struct agent *agent, const struct job_report *report, struct http_request *request);
+void job_runs_start(struct jobs *jobs, const struct job_report *report, struct http_request *request);
 
 /* Records the result, also of a run that is not attached. */
-bool job_runs_finish(struct agent *agent, const struct job_report *report, struct error *error);
+bool job_runs_finish(struct jobs *jobs, const struct job_report *report, struct error *error);
 
 /* Call this for host.kv_waited. */
-void job_runs_waited(struct agent *agent, const struct selkie_kv_wait_result *result);
+void job_runs_waited(struct jobs *jobs, const struct selkie_kv_wait_result *result);
 
 /* Call this before the server stops. The commands go on, and resume their runs with the next agent. */
-void job_runs_stop(struct agent *agent);
+void job_runs_stop(struct jobs *jobs);
 
 /* A run as the API shows it. */
 json_t *job_run_describe(const struct job_run *run);

@@ -1,9 +1,9 @@
 #include "agent/join/seed_search.h"
 
-#include "agent/agent_state.h"
 #include "agent/programs/environment.h"
 #include "agent/programs/invocation.h"
 #include "agent/programs/program.h"
+#include "agent/settings/options.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 
@@ -19,7 +19,7 @@ enum { PAUSE_FIRST_MS = 1000, PAUSE_MAX_MS = 60000 };
 
 /* One per command. It lives until the agent stops, to remember when the command last ran. */
 struct seed_search {
-    struct agent *agent;
+    struct seed_searches *searches;
     struct list_link link;
     char name[SEED_COMMAND_NAME_SIZE];
     uint32_t lookup;  /* the lookup that the node waits for */
@@ -58,17 +58,17 @@ static void report_to_node(const struct seed_search *search, const struct progra
     char problem[FAILURE_SIZE];
     if (check(problem, &search->invocation, end)) {
         char *hosts = memory_copy_part(end->output->first, end->output->first_size);
-        selkie_uv_resolved(&search->agent->member, search->lookup, hosts);
+        selkie_uv_resolved(search->searches->context->member, search->lookup, hosts);
         free(hosts);
     } else {
-        selkie_node_resolve_failed(search->agent->member.node, search->lookup, problem);
+        selkie_node_resolve_failed(search->searches->context->member->node, search->lookup, problem);
     }
 }
 
 static void on_ended(void *context, const struct program_end *end) {
     struct seed_search *search = context;
     search->run = NULL;
-    search->next_ms = uv_now(&search->agent->loop) + search->pause_ms;
+    search->next_ms = uv_now(search->searches->context->loop) + search->pause_ms;
     search->pause_ms = min_u64(2 * search->pause_ms, PAUSE_MAX_MS);
     if (!search->is_stopped) {
         report_to_node(search, end);
@@ -85,10 +85,10 @@ static void on_ended(void *context, const struct program_end *end) {
 /* The settings may have changed since the node asked. */
 static void on_due(uv_timer_t *timer) {
     struct seed_search *search = timer->data;
-    const struct agent_options *options = &search->agent->options;
+    const struct agent_options *options = search->searches->context->options;
     const char *command = seed_commands_find(&options->seed_commands, search->name);
     if (command == NULL) {
-        selkie_node_resolve_failed(search->agent->member.node, search->lookup,
+        selkie_node_resolve_failed(search->searches->context->member->node, search->lookup,
                                    "the program is no longer in the settings");
         return;
     }
@@ -102,11 +102,11 @@ static void on_due(uv_timer_t *timer) {
                                     .ends_children = true,
                                     .ended = on_ended,
                                     .context = search};
-    search->run = program_start(&search->agent->loop, &program);
+    search->run = program_start(search->searches->context->loop, &program);
 }
 
-static struct seed_search *find(struct agent *agent, const char *name) {
-    LIST_EACH (search, &agent->searches, struct seed_search, link) {
+static struct seed_search *find(struct seed_searches *searches, const char *name) {
+    LIST_EACH (search, &searches->list, struct seed_search, link) {
         if (strcmp(search->name, name) == 0) {
             return search;
         }
@@ -114,20 +114,20 @@ static struct seed_search *find(struct agent *agent, const char *name) {
     return NULL;
 }
 
-static struct seed_search *add(struct agent *agent, const char *name) {
+static struct seed_search *add(struct seed_searches *searches, const char *name) {
     struct seed_search *search = memory_zeroed(1, sizeof *search);
-    search->agent = agent;
+    search->searches = searches;
     snprintf(search->name, sizeof search->name, "%s", name);
-    list_prepend(&agent->searches, &search->link);
-    (void)uv_timer_init(&agent->loop, &search->timer);
+    list_prepend(&searches->list, &search->link);
+    (void)uv_timer_init(searches->context->loop, &search->timer);
     search->timer.data = search;
     return search;
 }
 
-void seed_search_start(struct agent *agent, uint32_t lookup, const char *name) {
-    struct seed_search *search = find(agent, name);
-    uint64_t now_ms = uv_now(&agent->loop);
-    search = search != NULL ? search : add(agent, name);
+void seed_search_start(struct seed_searches *searches, uint32_t lookup, const char *name) {
+    struct seed_search *search = find(searches, name);
+    uint64_t now_ms = uv_now(searches->context->loop);
+    search = search != NULL ? search : add(searches, name);
     search->lookup = lookup;
     if (search->run != NULL || uv_is_active((uv_handle_t *)&search->timer)) {
         return;
@@ -148,8 +148,8 @@ static void on_closed(uv_handle_t *timer) {
     }
 }
 
-void seed_search_stop(struct agent *agent) {
-    for (struct seed_search *search; (search = LIST_POP(&agent->searches, struct seed_search, link)) != NULL;) {
+void seed_search_stop(struct seed_searches *searches) {
+    for (struct seed_search *search; (search = LIST_POP(&searches->list, struct seed_search, link)) != NULL;) {
         search->is_stopped = true;
         if (search->run != NULL) {
             program_stop(search->run);

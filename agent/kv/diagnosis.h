@@ -6,13 +6,13 @@
 #include "cli/json.h"
 #include "selkie/node.h"
 
-struct agent;
+struct kv_store;
 
 /* Says why the store is not synced yet. */
-void kv_explain_unsynced(const struct agent *agent, struct error *reason);
+void kv_explain_unsynced(const struct kv_store *store, struct error *reason);
 
 /* Says why a wait has failed. `missing` has the names of result->missing. */
-void kv_explain_failed_wait(const struct agent *agent, const struct selkie_kv_wait_result *result,
+void kv_explain_failed_wait(const struct kv_store *store, const struct selkie_kv_wait_result *result,
                             const json_t *missing, struct error *reason);
 
 /* Returns true, and says why, if a delete finds no entry while the store has entries that the user may have meant. */
@@ -22,6 +22,6 @@ bool kv_explain_missed_delete(const selkie_node *node, const char *key, bool is_
 void kv_add_warning(json_t *response, const char *warning);
 
 /* Returns the size and the state of the store, without any key or value; null if it is off. */
-json_t *kv_describe_status(const struct agent *agent);
+json_t *kv_describe_status(const struct kv_store *store);
 
 #endif

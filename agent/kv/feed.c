@@ -1,6 +1,8 @@
 #include "agent/kv/feed.h"
 
-#include "agent/agent_state.h"
+#include "agent/instances/record.h"
+#include "agent/kv/store.h"
+#include "agent/settings/options.h"
 #include "base/fnv.h"
 #include "base/panic.h"
 #include "cli/memory.h"
@@ -134,44 +136,44 @@ static void kv_change_set_clear(struct kv_change_set *set, uv_loop_t *loop) {
 
 #define BUDGET_MIN (UINT64_C(1) << 20)
 
-void kv_feed_open(struct agent *agent, struct kv_feed *feed) {
+void kv_feed_open(struct kv_store *store, struct kv_feed *feed) {
     feed->state = KV_FEED_WAITING;
     feed->changes = (struct kv_change_set){.size = 0};
     feed->needs_notification = false;
-    list_prepend(&agent->kv.feeds, &feed->link);
+    list_prepend(&store->feeds, &feed->link);
 }
 
-void kv_feed_close(struct agent *agent, struct kv_feed *feed) {
-    list_remove(&agent->kv.feeds, &feed->link);
-    kv_change_set_clear(&feed->changes, &agent->loop);
+void kv_feed_close(struct kv_store *store, struct kv_feed *feed) {
+    list_remove(&store->feeds, &feed->link);
+    kv_change_set_clear(&feed->changes, store->context->loop);
 }
 
-void kv_feed_restart(struct agent *agent, struct kv_feed *feed) {
-    kv_change_set_clear(&feed->changes, &agent->loop);
+void kv_feed_restart(struct kv_store *store, struct kv_feed *feed) {
+    kv_change_set_clear(&feed->changes, store->context->loop);
     feed->state = KV_FEED_RECORDING;
 }
 
-static void lose_changes(struct agent *agent, struct kv_feed *feed) {
-    kv_change_set_clear(&feed->changes, &agent->loop);
+static void lose_changes(struct kv_store *store, struct kv_feed *feed) {
+    kv_change_set_clear(&feed->changes, store->context->loop);
     feed->state = KV_FEED_LOST;
     feed->needs_notification = true;
 }
 
 /* A change takes less than its entry counts, so one reader can fall behind by a whole store that is replaced. */
-static void enforce_budget(struct agent *agent) {
-    uint64_t size = 0, budget = 2 * agent->options.kv.size;
-    struct kv_feed *largest = LIST_FRONT(&agent->kv.feeds, struct kv_feed, link);
-    LIST_EACH (feed, &agent->kv.feeds, struct kv_feed, link) {
+static void enforce_budget(struct kv_store *store) {
+    uint64_t size = 0, budget = 2 * store->context->options->kv.size;
+    struct kv_feed *largest = LIST_FRONT(&store->feeds, struct kv_feed, link);
+    LIST_EACH (feed, &store->feeds, struct kv_feed, link) {
         size += feed->changes.size;
         largest = feed->changes.size > largest->changes.size ? feed : largest;
     }
     if (largest != NULL && size > budget && size > BUDGET_MIN) {
-        lose_changes(agent, largest);
+        lose_changes(store, largest);
     }
 }
 
-static void notify_feeds(const struct agent *agent) {
-    LIST_EACH_SAFE (feed, &agent->kv.feeds, struct kv_feed, link) {
+static void notify_feeds(const struct kv_store *store) {
+    LIST_EACH_SAFE (feed, &store->feeds, struct kv_feed, link) {
         if (feed->needs_notification) {
             feed->needs_notification = false;
             feed->notify(feed->context);
@@ -179,25 +181,25 @@ static void notify_feeds(const struct agent *agent) {
     }
 }
 
-void kv_feeds_record(struct agent *agent, const struct selkie_kv_entry *entry) {
+void kv_feeds_record(struct kv_store *store, const struct selkie_kv_entry *entry) {
     if (record_is_entry(entry)) { /* as in kv_walk_next */
         return;
     }
-    LIST_EACH (feed, &agent->kv.feeds, struct kv_feed, link) {
+    LIST_EACH (feed, &store->feeds, struct kv_feed, link) {
         if (feed->state == KV_FEED_RECORDING && strncmp(entry->key, feed->prefix, strlen(feed->prefix)) == 0) {
             feed->needs_notification = true;
             if (!kv_change_set_add(&feed->changes, entry)) {
-                lose_changes(agent, feed);
+                lose_changes(store, feed);
             }
         }
     }
-    enforce_budget(agent);
-    notify_feeds(agent);
+    enforce_budget(store);
+    notify_feeds(store);
 }
 
-void kv_feeds_notify_synced(struct agent *agent) {
-    LIST_EACH (feed, &agent->kv.feeds, struct kv_feed, link) {
+void kv_feeds_notify_synced(struct kv_store *store) {
+    LIST_EACH (feed, &store->feeds, struct kv_feed, link) {
         feed->needs_notification = true;
     }
-    notify_feeds(agent);
+    notify_feeds(store);
 }

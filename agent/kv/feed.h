@@ -52,7 +52,7 @@ void kv_change_set_rotate(struct kv_change_set *set);
 
 /* ---- Feeds ---- */
 
-struct agent;
+struct kv_store;
 
 enum kv_feed_state {
     KV_FEED_WAITING,   /* the reader has yet to begin with all entries, so changes do not matter */
@@ -73,14 +73,14 @@ struct kv_feed {
 };
 
 /* The feed must not move until it is closed. */
-void kv_feed_open(struct agent *agent, struct kv_feed *feed);
-void kv_feed_close(struct agent *agent, struct kv_feed *feed);
+void kv_feed_open(struct kv_store *store, struct kv_feed *feed);
+void kv_feed_close(struct kv_store *store, struct kv_feed *feed);
 
 /* The reader begins to read all entries: drops the changes so far, and records from now on. */
-void kv_feed_restart(struct agent *agent, struct kv_feed *feed);
+void kv_feed_restart(struct kv_store *store, struct kv_feed *feed);
 
 /* For the node's callbacks. */
-void kv_feeds_record(struct agent *agent, const struct selkie_kv_entry *entry);
-void kv_feeds_notify_synced(struct agent *agent);
+void kv_feeds_record(struct kv_store *store, const struct selkie_kv_entry *entry);
+void kv_feeds_notify_synced(struct kv_store *store);
 
 #endif

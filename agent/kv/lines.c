@@ -1,6 +1,8 @@
 #include "agent/kv/lines.h"
 
-#include "agent/agent_state.h"
+#include "agent/base/own_member.h"
+#include "agent/instances/record.h"
+#include "agent/kv/store.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -44,11 +46,11 @@ static json_t *describe_key(const char *kind, const char *key) {
 
 /* The node forgets a name when its member restarts or moves, but the delete of an entry must have the name that the
  * entry had. The object keeps its keys in the order of insertion, so the first is the least recently used. */
-static void remember_owner_name(struct agent *agent, const char *address, const char *name) {
-    if (agent->kv.owner_names == NULL) {
-        agent->kv.owner_names = json_object();
+static void remember_owner_name(struct kv_store *store, const char *address, const char *name) {
+    if (store->owner_names == NULL) {
+        store->owner_names = json_object();
     }
-    json_t *names = agent->kv.owner_names;
+    json_t *names = store->owner_names;
     (void)json_object_del(names, address);
     json_put(names, address, json_text(name));
     if (json_object_size(names) > OWNER_NAMES_MAX) {
@@ -56,16 +58,16 @@ static void remember_owner_name(struct agent *agent, const char *address, const 
     }
 }
 
-static json_t *describe_owner(struct agent *agent, const struct selkie_inet *identity, bool is_delete) {
+static json_t *describe_owner(struct kv_store *store, const struct selkie_inet *identity, bool is_delete) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct selkie_node_member member;
     selkie_inet_format(identity, address);
-    const char *name = selkie_node_find(agent->member.node, identity, &member) ? member.name : "";
-    const char *remembered = json_string_value(json_object_get(agent->kv.owner_names, address));
+    const char *name = selkie_node_find(store->context->member->node, identity, &member) ? member.name : "";
+    const char *remembered = json_string_value(json_object_get(store->owner_names, address));
     if (is_delete && remembered != NULL) {
         name = remembered;
     } else if (name[0] != '\0') {
-        remember_owner_name(agent, address, name);
+        remember_owner_name(store, address, name);
     }
     json_t *owner = json_object();
     json_put(owner, "name", json_text(name));
@@ -74,8 +76,8 @@ static json_t *describe_owner(struct agent *agent, const struct selkie_inet *ide
 }
 
 /* Clusters with a shared key get none of these fields. */
-static void put_author(json_t *object, const struct agent *agent, const char *author, const char *endorser) {
-    if (author != NULL || credential_has_certificate(&agent->credential.info)) {
+static void put_author(json_t *object, const struct kv_store *store, const char *author, const char *endorser) {
+    if (author != NULL || own_member(store->context->member->node).certified_name != NULL) {
         json_put(object, "author", author != NULL ? json_text(author) : json_null());
     }
     if (endorser != NULL) {
@@ -83,13 +85,13 @@ static void put_author(json_t *object, const struct agent *agent, const char *au
     }
 }
 
-json_t *kv_describe_entry(struct agent *agent, const char *kind, const struct selkie_kv_entry *entry) {
+json_t *kv_describe_entry(struct kv_store *store, const char *kind, const struct selkie_kv_entry *entry) {
     json_t *object = describe_key(kind, entry->key);
     kv_value_put(object, entry->value, entry->value_size);
     json_put(object, "ttl_s", entry->ttl_us > 0 ? json_seconds(entry->ttl_us) : json_null());
     json_put(object, "ephemeral", json_boolean(entry->is_ephemeral));
-    json_put(object, "member", entry->is_ephemeral ? describe_owner(agent, &entry->member, false) : json_null());
-    put_author(object, agent, entry->author, entry->endorser);
+    json_put(object, "member", entry->is_ephemeral ? describe_owner(store, &entry->member, false) : json_null());
+    put_author(object, store, entry->author, entry->endorser);
     if (entry->is_orphan) {
         json_put(object, "orphan", json_true());
     }
@@ -106,16 +108,16 @@ static bool find_ephemeral(const selkie_node *node, const struct kv_change *chan
            selkie_inet_same_address(&entry->member, &change->member);
 }
 
-json_t *kv_describe_change(struct agent *agent, const struct kv_change *change) {
-    const selkie_node *node = agent->member.node;
+json_t *kv_describe_change(struct kv_store *store, const struct kv_change *change) {
+    const selkie_node *node = store->context->member->node;
     struct selkie_kv_entry entry;
     if (change->is_ephemeral ? find_ephemeral(node, change, &entry) : selkie_node_kv_get(node, change->key, &entry)) {
-        return kv_describe_entry(agent, "set", &entry);
+        return kv_describe_entry(store, "set", &entry);
     }
     json_t *object = describe_key("delete", change->key);
     json_put(object, "ephemeral", json_boolean(change->is_ephemeral));
-    json_put(object, "member", change->is_ephemeral ? describe_owner(agent, &change->member, true) : json_null());
-    put_author(object, agent, change->author, change->endorser);
+    json_put(object, "member", change->is_ephemeral ? describe_owner(store, &change->member, true) : json_null());
+    put_author(object, store, change->author, change->endorser);
     return object;
 }
 
@@ -142,9 +144,9 @@ bool kv_chunk_is_full(const struct kv_chunk *chunk) {
     return chunk->size >= CHUNK_SIZE;
 }
 
-void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, struct agent *agent) {
+void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, struct kv_store *store) {
     struct selkie_kv_entry entry;
-    while (!kv_chunk_is_full(chunk) && kv_walk_next(walk, agent->member.node, &entry)) {
-        kv_chunk_add_line(chunk, kv_describe_entry(agent, "set", &entry));
+    while (!kv_chunk_is_full(chunk) && kv_walk_next(walk, store->context->member->node, &entry)) {
+        kv_chunk_add_line(chunk, kv_describe_entry(store, "set", &entry));
     }
 }

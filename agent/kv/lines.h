@@ -7,7 +7,7 @@
 #include "agent/kv/feed.h"
 #include "selkie/node.h"
 
-struct agent;
+struct kv_store;
 
 /* A position among the entries with a prefix. It stays valid while the store changes. */
 struct kv_walk {
@@ -22,10 +22,10 @@ struct kv_walk {
 bool kv_walk_next(struct kv_walk *walk, const selkie_node *node, struct selkie_kv_entry *entry);
 
 /* `kind` is "set" for a change, and NULL for a plain entry. */
-json_t *kv_describe_entry(struct agent *agent, const char *kind, const struct selkie_kv_entry *entry);
+json_t *kv_describe_entry(struct kv_store *store, const char *kind, const struct selkie_kv_entry *entry);
 
 /* Describes the entry as it is now: as "set" or as "delete". */
-json_t *kv_describe_change(struct agent *agent, const struct kv_change *change);
+json_t *kv_describe_change(struct kv_store *store, const struct kv_change *change);
 
 /* All zeros is an empty chunk. The caller frees `text`. */
 struct kv_chunk {
@@ -38,6 +38,6 @@ void kv_chunk_add_line(struct kv_chunk *chunk, json_t *object); /* frees the obj
 bool kv_chunk_is_full(const struct kv_chunk *chunk);
 
 /* Adds the next entries as changes, until the chunk is full or the walk is at its end. */
-void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, struct agent *agent);
+void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, struct kv_store *store);
 
 #endif

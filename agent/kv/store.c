@@ -1,8 +1,8 @@
 #include "agent/kv/store.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/kv_entry.h"
 #include "agent/base/rights.h"
+#include "agent/settings/options.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -12,23 +12,24 @@
 enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20, FILES_ASIDE_MAX = 100 };
 
 /* A reload can take the right away from a running store. */
-bool kv_is_on(const struct agent *agent) {
-    return agent->options.kv.is_on && selkie_rights_allow(own_rights(agent->member.node).text, "store-read");
+bool kv_is_on(const struct kv_store *store) {
+    return store->context->options->kv.is_on &&
+           selkie_rights_allow(own_rights(store->context->member->node).text, "store-read");
 }
 
 /* Loading, catching up, presence and the agents' own records would drown the changes that people make. */
-void kv_log_change(struct agent *agent, const struct selkie_kv_entry *entry) {
-    struct kv_log_limit *limit = &agent->kv.log_limit;
-    const struct log *log = &agent->options.log;
+void kv_log_change(struct kv_store *store, const struct selkie_kv_entry *entry) {
+    struct kv_log_limit *limit = &store->log_limit;
+    const struct log *log = store->context->log;
     if (entry->author == NULL || entry->is_ephemeral || kv_key_is_reserved(entry->key) || !limit->is_synced) {
         return;
     }
-    if (uv_now(&agent->loop) >= limit->period_ends_ms) {
+    if (uv_now(store->context->loop) >= limit->period_ends_ms) {
         if (limit->count > LOG_LINES_PER_PERIOD) {
             log_write(log, SELKIE_LOG_INFO, "store: %" PRIu64 " further changes were not logged",
                       limit->count - LOG_LINES_PER_PERIOD);
         }
-        limit->period_ends_ms = uv_now(&agent->loop) + LOG_PERIOD_MS;
+        limit->period_ends_ms = uv_now(store->context->loop) + LOG_PERIOD_MS;
         limit->count = 0;
     }
     if (++limit->count <= LOG_LINES_PER_PERIOD) {
@@ -40,9 +41,9 @@ void kv_log_change(struct agent *agent, const struct selkie_kv_entry *entry) {
     }
 }
 
-struct selkie_kv_status kv_status_of(const struct agent *agent) {
+struct selkie_kv_status kv_status_of(const struct kv_store *store) {
     struct selkie_kv_status status;
-    selkie_node_kv_get_status(agent->member.node, &status);
+    selkie_node_kv_get_status(store->context->member->node, &status);
     return status;
 }
 
@@ -93,14 +94,14 @@ static unsigned search_files_aside(const char *file, unsigned last_number, json_
     return highest;
 }
 
-void kv_find_files_aside(struct agent *agent) {
+void kv_find_files_aside(struct kv_store *store) {
     json_t *paths = json_array();
-    agent->kv.last_aside_number = search_files_aside(agent->options.kv.file, FILES_ASIDE_MAX, paths);
+    store->last_aside_number = search_files_aside(store->context->options->kv.file, FILES_ASIDE_MAX, paths);
     json_decref(paths);
 }
 
-json_t *kv_list_files_aside(const struct agent *agent) {
+json_t *kv_list_files_aside(const struct kv_store *store) {
     json_t *paths = json_array();
-    (void)search_files_aside(agent->options.kv.file, agent->kv.last_aside_number, paths);
+    (void)search_files_aside(store->context->options->kv.file, store->last_aside_number, paths);
     return paths;
 }

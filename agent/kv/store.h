@@ -2,15 +2,16 @@
 #ifndef SELKIE_AGENT_KV_STORE_H
 #define SELKIE_AGENT_KV_STORE_H
 
+#include "agent/base/context.h"
 #include "base/list.h"
 #include "cli/json.h"
 #include "selkie/kv.h"
 #include "selkie/node.h"
 
-struct agent;
-
-/* All zeros at the start. */
-struct kv_readers {
+/* Set `context`, and leave the rest zero. */
+struct kv_store {
+    const struct agent_context *context;
+    bool awaits_restart;  /* a reload has turned the store on, which takes a restart */
     struct list feeds;    /* feed.h */
     struct list waits;    /* waits.h */
     struct list handlers; /* handlers/kv_handlers.h */
@@ -23,11 +24,11 @@ struct kv_readers {
     } log_limit;
 };
 
-bool kv_is_on(const struct agent *agent);
-struct selkie_kv_status kv_status_of(const struct agent *agent);
+bool kv_is_on(const struct kv_store *store);
+struct selkie_kv_status kv_status_of(const struct kv_store *store);
 
 /* Logs who has changed a shared entry, without its value. */
-void kv_log_change(struct agent *agent, const struct selkie_kv_entry *entry);
+void kv_log_change(struct kv_store *store, const struct selkie_kv_entry *entry);
 
 /* Returns true if the key has ephemeral entries, but no shared entry. */
 bool kv_has_only_ephemeral(const selkie_node *node, const char *key);
@@ -36,9 +37,9 @@ bool kv_has_only_ephemeral(const selkie_node *node, const char *key);
 json_t *kv_list_orphan_holders(const selkie_node *node);
 
 /* Only a start sets a file aside. So this searches once, and an agent without such a file never looks again. */
-void kv_find_files_aside(struct agent *agent);
+void kv_find_files_aside(struct kv_store *store);
 
 /* Returns the paths of those files that still exist. */
-json_t *kv_list_files_aside(const struct agent *agent);
+json_t *kv_list_files_aside(const struct kv_store *store);
 
 #endif

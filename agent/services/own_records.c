@@ -141,7 +141,7 @@ int record_publish(struct agent *agent, const struct instance_record *record, st
         !own_rights_require(agent->member.node, "store-read", "", error)) {
         return own_is_revoked(agent->member.node) ? SELKIE_NODE_E_REVOKED : SELKIE_NODE_E_NOT_ALLOWED;
     }
-    if (!kv_is_on(agent)) {
+    if (!kv_is_on(&agent->kv)) {
         error_set(error, "the instance needs a record in the key-value store, which is off: set `kv on`");
         return SELKIE_NODE_E_NO_KV;
     }

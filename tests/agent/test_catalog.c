@@ -135,9 +135,9 @@ static void a_full_reserved_space_takes_changes_of_status_but_no_new_record(void
 static void an_unchanged_record_is_not_written_again(void **state) {
     (void)state;
     assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
-    const uint64_t digest = kv_status_of(agent).digest;
+    const uint64_t digest = kv_status_of(&agent->kv).digest;
     assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
-    assert_int_equal(kv_status_of(agent).digest, digest);
+    assert_int_equal(kv_status_of(&agent->kv).digest, digest);
 }
 
 static void write_raw(const char *key, const void *value, size_t size, bool is_ephemeral) {

@@ -136,7 +136,7 @@ class Commands(Case):
         for flags in "--tag role=here", "--tag role=there", "--tag role=here --no-overlap", "--quorum 2":
             code, out, err = _selkie.run("run", "--socket", self.web.socket, "--one", "a", *flags.split(), "echo", "b")
             self.assertEqual((code, out), (1, ""), flags)
-            self.assertRegex(err, r"^selkie run: a does not run: jobs need the control socket.*\n$")
+            self.assertRegex(err, r"^selkie run: a does not run: .* the control socket.*\n$")
 
     def test_advice_suits_a_client(self):
         self.assertIn("if this is a client socket, ask the operator", self.run_through(self.web, "members")[2])

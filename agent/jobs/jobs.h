@@ -1,0 +1,16 @@
+/* The state that the files of this module share. */
+#ifndef SELKIE_AGENT_JOBS_JOBS_H
+#define SELKIE_AGENT_JOBS_JOBS_H
+
+#include "agent/kv/store.h"
+
+/* Set the first two fields, and leave the rest zero. */
+struct jobs {
+    const struct agent_context *context;
+    const struct kv_store *store;
+    struct job_runs *runs;     /* NULL: not used yet */
+    struct job_quorum *quorum; /* NULL: no quorum is being checked */
+    json_t *future_times;      /* when each time from a wrong clock was first read; or NULL */
+};
+
+#endif
