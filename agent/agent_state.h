@@ -33,13 +33,6 @@ struct reachability_matrix;
 struct dns;
 struct watchdog;
 
-/* An address of --http or --consul-api. It has no server if a wildcard address with the same port covers it. */
-struct http_listener {
-    struct selkie_inet address;
-    bool has_server;
-    struct http_server server;
-};
-
 /* A socket of --client-socket. It is the context of its server. */
 struct client_socket {
     struct agent *agent;

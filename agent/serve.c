@@ -167,12 +167,14 @@ static bool serve_http(struct agent *agent, struct error *error) {
                                           HTTP_PORT,
                                           {.handler = api_handle_remote, .on_error = on_remote_accept_error},
                                           log_http_address};
-    const struct listener_setting consul = {
-        "consul-api",
-        agent->options.consul_api,
-        CONSUL_PORT,
-        {.handler = consul_handle, .on_error = on_consul_accept_error, .has_plain_errors = true},
-        log_consul_address};
+    const struct listener_setting consul = {"consul-api",
+                                            agent->options.consul_api,
+                                            CONSUL_PORT,
+                                            {.handler = consul_handle,
+                                             .on_error = on_consul_accept_error,
+                                             .has_plain_errors = true,
+                                             .expects_bursts = true},
+                                            log_consul_address};
     return http_tokens_read(&agent->options, &agent->keys, &agent->http_tokens, error) &&
            start_listeners(agent, &http, agent->http_listeners, &agent->http_listener_count, error) &&
            start_listeners(agent, &consul, agent->consul_listeners, &agent->consul_listener_count, error);

@@ -1,9 +1,10 @@
 /* Routes each request of the Consul-compatible API to its handler, unless it is denied or refused. */
-#include "agent/api/access.h"
+#include "agent/agent_state.h"
 #include "agent/base/reserve.h"
 #include "agent/consul/discovery.h"
 #include "agent/consul/kv_routes.h"
 #include "agent/consul/registration.h"
+#include "agent/http/access.h"
 
 #include <strings.h>
 
@@ -182,9 +183,9 @@ static bool check_access(const struct consul_call *call, enum consul_access acce
     if (access_is_cross_site(call->request)) {
         return error_set(error, "Permission denied: requests from the pages of other sites are refused");
     }
-    return access_has_address_as_host(call->request) ||
-           error_set(error,
-                     "Permission denied: without the token, the host in the URL must be an IP address or localhost");
+    return access_has_local_host(call->request, is_loopback) ||
+           error_set(error, "Permission denied: without the token, the host in the URL must be an IP address or %s",
+                     is_loopback ? "localhost" : "a name without a dot");
 }
 
 /* ---- Routing ---- */

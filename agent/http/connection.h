@@ -49,6 +49,8 @@ struct http_connection {
     bool has_last_line;
     uint64_t written, sent; /* bytes that were given to libuv, and that it had sent at the last look */
     uint64_t idle_since_ms; /* the start of the phase, or when the client was last seen to read */
+    uint64_t deadline_ms;   /* for reading the response */
+    uint64_t credited;      /* bytes that have postponed that deadline */
 };
 
 void http_connection_mark_active(struct http_connection *connection);

@@ -13,15 +13,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 enum {
+    CONNECTIONS_MAX = 64, /* a further client takes the slot of an idle connection, or waits */
+    BURST_CONNECTIONS_MAX = 1024,
+    FILES_PER_CONNECTION = 8, /* a burst leaves the others to long polls, checks and handlers */
+    RETRY_MS = 20,
+    READ_BYTES_PER_MS = 15, /* a client that reads 16 KB/s never times out */
     BODY_MAX = 65536,
     READ_SIZE = 16384,
     REQUEST_MS = 4000,   /* the timeout for a complete request */
-    RESPONSE_MS = 10000, /* the timeout for reading the response, or any more of a stream */
+    RESPONSE_MS = 10000, /* the timeout for reading any more of a response or a stream */
     LINGER_MS = 1000,    /* how long to wait for the client to close its end */
-    POLL_MS = 500,       /* the interval for checking that a half-closed client is still there, and a stream is read */
+    POLL_MS = 500,       /* the interval for checking that a half-closed client is still there, and output is read */
 
     /* How long a connection must be idle before it may be evicted. A TCP client sends its request right after the
      * handshake, and silent connections must not delay a load balancer's health check. A local command may first have to
@@ -48,6 +55,17 @@ static uint64_t measure_idle_ms(struct http_connection *connection) {
     return uv_now(connection->server->loop) - connection->idle_since_ms;
 }
 
+/* Linux buffers megabytes, and accepts more only when a third of them is gone, so writes do not show that a slow client
+ * reads. Where the ioctl fails, the buffer is small: see socket_expose_stalls. */
+static uint64_t count_delivered(const struct http_connection *connection) {
+    const uint64_t sent = connection->written - uv_stream_get_write_queue_size(&connection->client.stream);
+    int file, buffered = 0;
+    if (uv_fileno((const uv_handle_t *)&connection->client.stream, &file) == 0) {
+        (void)ioctl(file, TIOCOUTQ, &buffered);
+    }
+    return sent - min_u64(sent, (uint64_t)buffered);
+}
+
 /* Returns how long the connection has held a slot and waited for its client, or 0 if it may not be evicted. */
 static uint64_t evictable_idle_ms(struct http_connection *connection) {
     if (!connection->holds_slot || connection->is_closing || connection->phase == PHASE_HANDLER) {
@@ -65,7 +83,19 @@ static bool is_gone(const struct http_connection *connection) {
            (poll(&client, 1, 0) > 0 && (client.revents & (POLLHUP | POLLERR)) != 0);
 }
 
-/* ---- Closing ---- */
+/* ---- Slots ---- */
+
+static bool has_free_slot(const struct http_server *server) {
+    struct rlimit files;
+    return server->count < CONNECTIONS_MAX ||
+           (server->expects_bursts && server->count < BURST_CONNECTIONS_MAX && getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+            server->count < files.rlim_cur / FILES_PER_CONNECTION);
+}
+
+static void take_slot(struct http_connection *connection) {
+    connection->holds_slot = true;
+    connection->server->count++;
+}
 
 static void release_slot(struct http_connection *connection) {
     if (connection->holds_slot) {
@@ -74,6 +104,8 @@ static void release_slot(struct http_connection *connection) {
         resume_accepting(connection->server);
     }
 }
+
+/* ---- Closing ---- */
 
 static void free_if_done(struct http_connection *connection) {
     if (connection->open_handles > 0 || connection->phase == PHASE_HANDLER) {
@@ -123,8 +155,41 @@ static void on_timeout(uv_timer_t *timer) {
     http_connection_close(timer->data);
 }
 
+/* Closes the connection of a client that is too slow, and frees its slot at once. */
+static void evict_connection(struct http_connection *connection) {
+    connection->server->evictions++;
+    release_slot(connection);
+    http_connection_close(connection);
+}
+
+static void on_request_timeout(uv_timer_t *timer) {
+    evict_connection(timer->data);
+}
+
+/* What the client reads postpones the deadline. Something other than time must then bound the memory of responses: the
+ * slots, or the owner of a borrowed body. A slow client must not keep the agent from stopping. */
+static void on_response_poll(uv_timer_t *timer) {
+    struct http_connection *connection = timer->data;
+    const uint64_t now_ms = uv_now(timer->loop), delivered = count_delivered(connection);
+    const bool is_borrowed = connection->release != NULL;
+    if (!is_borrowed && !connection->holds_slot && has_free_slot(connection->server)) {
+        take_slot(connection);
+        resume_accepting(connection->server);
+    }
+    if (delivered > connection->credited && (is_borrowed || connection->holds_slot) &&
+        !connection->server->has_stopped) {
+        const uint64_t earned_ms = (delivered - connection->credited) / READ_BYTES_PER_MS;
+        connection->deadline_ms = min_u64(connection->deadline_ms + earned_ms, now_ms + RESPONSE_MS);
+        connection->credited = delivered;
+    }
+    if (now_ms >= connection->deadline_ms) {
+        evict_connection(connection);
+    }
+}
+
 void http_connection_limit_response_time(struct http_connection *connection) {
-    (void)uv_timer_start(&connection->timer, on_timeout, RESPONSE_MS, 0);
+    connection->deadline_ms = uv_now(connection->server->loop) + RESPONSE_MS;
+    (void)uv_timer_start(&connection->timer, on_response_poll, POLL_MS, POLL_MS);
 }
 
 /* Runs while a half-closed client waits for its response, and while lines of a stream are unsent. */
@@ -411,8 +476,7 @@ static struct http_connection *new_connection(struct http_server *server) {
     connection->server = server;
     connection->message = message;
     list_prepend(&server->connections, &connection->link);
-    connection->holds_slot = true;
-    server->count++;
+    take_slot(connection);
     http_connection_mark_active(connection);
     uv_loop_t *loop = server->loop;
     if (server->is_tcp) {
@@ -446,7 +510,7 @@ static void open_connection(struct http_server *server, int client) {
     } else if (uv_read_start(&connection->client.stream, provide_buffer, on_bytes) != 0) {
         http_connection_close(connection);
     } else {
-        (void)uv_timer_start(&connection->timer, on_timeout, REQUEST_MS, 0);
+        (void)uv_timer_start(&connection->timer, on_request_timeout, REQUEST_MS, 0);
     }
 }
 
@@ -467,23 +531,15 @@ static void abort_if_pending(struct http_connection *connection) {
     }
 }
 
-/* Closes an idle connection, and frees its slot at once. */
-static void evict_connection(struct http_connection *connection) {
-    release_slot(connection);
-    http_connection_close(connection);
-}
-
 /* ---- The server ---- */
 
-enum {
-    CONNECTIONS_MAX = 64, /* a further client takes the slot of an idle connection, or waits */
-    RETRY_MS = 20
-};
-
-/* Returns NULL if no connection is idle. */
+/* Returns NULL if no connection may be evicted. */
 static struct http_connection *find_longest_idle(const struct http_server *server) {
     struct http_connection *found = NULL;
     uint64_t longest_ms = 0;
+    if (server->expects_bursts) {
+        return NULL;
+    }
     LIST_EACH (other, &server->connections, struct http_connection, link) {
         uint64_t idle_ms = evictable_idle_ms(other);
         if (idle_ms > 0 && idle_ms >= longest_ms) {
@@ -496,7 +552,7 @@ static struct http_connection *find_longest_idle(const struct http_server *serve
 
 static void on_client(void *context, int client) {
     struct http_server *server = context;
-    struct http_connection *idle = server->count >= CONNECTIONS_MAX ? find_longest_idle(server) : NULL;
+    struct http_connection *idle = has_free_slot(server) ? NULL : find_longest_idle(server);
     if (idle != NULL) {
         evict_connection(idle);
     }
@@ -515,7 +571,7 @@ static void on_retry(uv_timer_t *timer) {
 
 /* Resumes accepting if the server is below its connection limit, or a connection is idle. */
 static void resume_accepting(struct http_server *server) {
-    bool has_slot = server->count < CONNECTIONS_MAX || find_longest_idle(server) != NULL;
+    bool has_slot = has_free_slot(server) || find_longest_idle(server) != NULL;
     acceptor_open(&server->clients, has_slot);
     if (!has_slot && !server->has_stopped) {
         (void)uv_timer_start(&server->retry, on_retry, RETRY_MS, 0);

@@ -48,7 +48,9 @@ struct http_server {
     bool is_tcp;                /* otherwise it is a Unix socket */
     bool is_client_socket;      /* streams and deferred requests count towards its limit too */
     bool has_plain_errors;      /* http_refuse sends plain text instead of JSON */
+    bool expects_bursts;        /* it has many more slots, and a new client never takes the slot of an idle one */
     struct selkie_inet address; /* with is_tcp: the address that it listens on */
+    uint64_t evictions;         /* connections that it closed for a late request or an unread response */
     /* The remaining fields are private. */
     uv_loop_t *loop;
     struct acceptor clients;
@@ -59,6 +61,13 @@ struct http_server {
     uv_idle_t next_slice;    /* runs while that queue is not empty */
     struct http_turns turns;
     bool has_stopped;
+};
+
+/* An address of --http or --consul-api. It has no server if a wildcard address with the same port covers it. */
+struct http_listener {
+    struct selkie_inet address;
+    bool has_server;
+    struct http_server server;
 };
 
 /* Serves a listening socket, and takes ownership of it. The server must not move until the loop ends. Returns 0 or a

@@ -1,6 +1,5 @@
 #include "agent/settings/token.h"
 
-#include "agent/base/base64.h"
 #include "agent/settings/options.h"
 #include "cli/plain_text.h"
 #include "cli/text_file.h"
@@ -8,12 +7,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 enum { TOKEN_MIN = 16 };
-
-/* ---- The file ---- */
 
 static bool is_key(const char *text, const struct cluster_keys *keys) {
     struct cluster_keys found;
@@ -92,36 +88,4 @@ bool http_tokens_read(const struct agent_options *options, const struct cluster_
     }
     *tokens = found;
     return true;
-}
-
-bool http_tokens_are_set(const struct http_tokens *tokens) {
-    return tokens->full[0] != '\0' || tokens->view[0] != '\0';
-}
-
-/* ---- Requests ---- */
-
-bool http_token_equals(const char *token, const char *given) {
-    size_t length = strlen(token), given_length = strlen(given);
-    unsigned char difference = length != given_length;
-    for (size_t i = 0; i < given_length; i++) {
-        difference |= (unsigned char)(token[i % (length + 1)] ^ given[i]);
-    }
-    return difference == 0 && length > 0;
-}
-
-bool http_token_matches(const char *token, const char *authorization) {
-    char pair[512];
-    const char *value = authorization + strcspn(authorization, " ");
-    value += strspn(value, " ");
-    if (token[0] == '\0' || strlen(value) >= sizeof pair) {
-        return false;
-    }
-    if (strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0) {
-        return http_token_equals(token, value);
-    }
-    size_t size;
-    pair[base64_decode(value, pair, sizeof pair - 1, &size) ? size : 0] = '\0';
-    const char *colon = strchr(pair, ':');
-    return strncasecmp(authorization, "Basic ", strlen("Basic ")) == 0 && colon != NULL &&
-           http_token_equals(token, colon + 1);
 }

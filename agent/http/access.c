@@ -1,8 +1,10 @@
-/* Who may use the API over TCP. Besides the token, this guards against DNS rebinding and cross-site requests. Any web page can send requests to every address that the browser reaches. It cannot
+/* Who may use the API over TCP. Besides the token, this guards against DNS rebinding and cross-site requests.
+ *
+ * Any web page can send requests to every address that the browser reaches. It cannot
  * read the responses, because they have no CORS headers. But if the page's host name resolves to this machine, the
  * browser treats the agent as the same origin, and the Host header then has that name. With a token, any name is safe:
  * a browser sends the token only to the host for which somebody typed it. */
-#include "agent/api/access.h"
+#include "agent/http/access.h"
 
 #include "agent/http/respond.h"
 
@@ -15,7 +17,7 @@
     "Content-Security-Policy: frame-ancestors 'none'\r\n"                                                              \
     "Cross-Origin-Resource-Policy: same-origin\r\n"
 
-bool access_has_address_as_host(const struct http_request *request) {
+static bool has_address_as_host(const struct http_request *request) {
     const char *host = http_request_field(request, HTTP_HOST);
     unsigned char address[16];
     char text[INET6_ADDRSTRLEN] = "";
@@ -26,6 +28,13 @@ bool access_has_address_as_host(const struct http_request *request) {
     }
     memcpy(text, host + is_v6, length);
     return strcasecmp(text, "localhost") == 0 || uv_inet_pton(is_v6 ? AF_INET6 : AF_INET, text, address) == 0;
+}
+
+/* A browser always sends a Host. Others in the local network can answer for a name without a dot, and so must not get
+ * at a loopback address with it. */
+bool access_has_local_host(const struct http_request *request, bool is_loopback) {
+    const char *host = http_request_field(request, HTTP_HOST);
+    return host[0] == '\0' || has_address_as_host(request) || (!is_loopback && strchr(host, '.') == NULL);
 }
 
 /* A wildcard address does not count, also if the client used 127.0.0.1: a local proxy may forward remote clients. */
@@ -46,9 +55,9 @@ static bool has_token(const struct http_request *request, const char *token) {
     return http_token_matches(token, http_request_field(request, HTTP_AUTHORIZATION));
 }
 
-static bool authenticate(const struct agent *agent, struct http_request *request) {
-    if (http_tokens_are_set(&agent->http_tokens)) {
-        if (has_token(request, agent->http_tokens.full) || has_token(request, agent->http_tokens.view)) {
+static bool authenticate(const struct http_tokens *tokens, bool is_loopback, struct http_request *request) {
+    if (http_tokens_are_set(tokens)) {
+        if (has_token(request, tokens->full) || has_token(request, tokens->view)) {
             return true;
         }
         request->fields = COMMON_FIELDS "WWW-Authenticate: Basic realm=\"selkie\", charset=\"UTF-8\"\r\n";
@@ -57,13 +66,13 @@ static bool authenticate(const struct agent *agent, struct http_request *request
                       "as \"Bearer TOKEN\"");
         return false;
     }
-    if (!access_is_at_loopback(agent->http_listeners, agent->http_listener_count, request)) {
+    if (!is_loopback) {
         respond_error(request, 403,
                       "this address of --http is not a loopback address: only /metrics and /healthz are served without "
                       "--http-token or --http-view-token. For local clients, add --http 127.0.0.1 with the same port");
         return false;
     }
-    if (!access_has_address_as_host(request)) {
+    if (!has_address_as_host(request)) {
         respond_error(request, 403, "without --http-token, the host in the URL must be an IP address or localhost");
         return false;
     }
@@ -100,16 +109,17 @@ bool access_is_cross_site(const struct http_request *request) {
 }
 
 /* Any site may link to the web UI. A browser never adds a bearer token by itself, so whoever sends one knows it. */
-bool access_authorize(const struct agent *agent, struct http_request *request) {
-    bool has_bearer = http_tokens_are_set(&agent->http_tokens) && field_begins(request, HTTP_AUTHORIZATION, "Bearer ");
+bool access_authorize(const struct http_tokens *tokens, const struct http_listener *listeners, size_t count,
+                      struct http_request *request) {
+    bool has_bearer = http_tokens_are_set(tokens) && field_begins(request, HTTP_AUTHORIZATION, "Bearer ");
     request->fields = COMMON_FIELDS;
     if (strcmp(request->path, "/") != 0 && !has_bearer && access_is_cross_site(request)) {
         respond_error(request, 403, "requests from the pages of other sites are refused");
         return false;
     }
-    return authenticate(agent, request);
+    return authenticate(tokens, access_is_at_loopback(listeners, count, request), request);
 }
 
-bool access_may_read_store(const struct agent *agent, const struct http_request *request) {
-    return has_token(request, agent->http_tokens.full);
+bool access_may_read_store(const struct http_tokens *tokens, const struct http_request *request) {
+    return has_token(request, tokens->full);
 }
