@@ -358,6 +358,8 @@ def http_check() -> Seeds:
     yield "too-large", b"HTTP/1.1 500 No\r\nContent-Length: 99999999\r\n\r\n"
     yield "not-http", b"SSH-2.0-OpenSSH_9.2\r\n"
     yield "truncated", b"HTTP/1.1 200"
+    for number, location in enumerate((b"e/../ \xff/.?f#g ", b"http://a:80", b"//b/", b"https://a/")):
+        yield f"redirect-{number}", b"HTTP/1.1 302 Found\r\nLocation: %s\r\n\r\n" % location
 
 
 # ---- program_output: what a check or handler prints ----

@@ -35,6 +35,7 @@ OTHERS: list[Any] = [
     {"ServiceID": "a", **TTL},
     {"Status": "passing", "Output": "fine"},
     2 * [{"name": "a"}],
+    {"ID": "c", "ServiceID": "a", **HTTPS, "Method": "get", "DisableRedirects": True},
 ]
 
 

@@ -4,6 +4,8 @@
 #include <sys/socket.h>
 
 #include "agent/checks/connection.h"
+#include "agent/checks/redirect.h"
+#include "agent/checks/response.h"
 #include "fuzz/input.h"
 #include "fuzz/loopback.h"
 
@@ -24,6 +26,17 @@ static void on_ended(void *context, enum health_result outcome, const char *erro
     FUZZ_MUST(error == NULL || (error[0] != '\0' && strstr(error, SECRET) == NULL && strpbrk(error, "\r\n") == NULL));
 }
 
+/* The path becomes part of a request, so it must not be able to end its line. */
+static void try_redirect(const uint8_t *bytes, size_t size) {
+    const struct target target = {.host = "a", .port = 80, .path = "/b/c?d", .path_length = strlen("/b/c?d")};
+    struct check_response response = {.message = http_message_new(HTTP_IS_RESPONSE, RESPONSE_MAX)};
+    (void)check_response_read(&response, (const char *)bytes, size);
+    char *path = redirect_path(&target, http_message_status(response.message), response.location);
+    FUZZ_MUST(path == NULL || (path[0] == '/' && strpbrk(path, " \t\r\n#") == NULL));
+    free(path);
+    http_message_free(response.message);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     char url[100];
     struct target target;
@@ -40,5 +53,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     FUZZ_MUST(result.count == 1 && uv_loop_close(&loop) == 0);
     FUZZ_MUST(!result.has_passed || memchr(bytes, '2', size) != NULL);
     loopback_close(service);
+    try_redirect(bytes, size);
     return 0;
 }

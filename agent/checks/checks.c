@@ -44,6 +44,7 @@ struct check {
     uint64_t starting_ms;    /* when the grace period started */
     uint64_t failing_ms;     /* when the check started to fail */
     bool is_hindered;        /* the agent could not carry out the last run */
+    bool has_warned;         /* of a run that passed and proved little */
     bool is_counted;         /* in the named_count of the host */
     bool is_closed;          /* the timer */
     char *reason;            /* of the last failure or warning, or NULL */
@@ -113,6 +114,17 @@ static void log_hindrance(const struct check *check, const char *failure) {
               label, failure);
 }
 
+static void warn_once(struct check *check, const char *warning) {
+    const struct checks *checks = check->checks;
+    char label[INSTANCE_ID_SIZE];
+    if (!check->has_warned) {
+        check->has_warned = true;
+        checks->host->label(checks->context, label);
+        log_write(checks->host->log, SELKIE_LOG_WARNING, "the check %s of the service %s passes, but %s", check->id,
+                  label, warning);
+    }
+}
+
 /* "tcp:10.0.0.5:8080: connection refused". The log, clients over TCP and other members see it. */
 static void set_reason(struct check *check, const char *failure) {
     char reason[REASON_SIZE], *name = target_public_name(check->resolved != NULL ? check->resolved : &check->target);
@@ -140,6 +152,9 @@ static void record_result(struct check *check, enum health_result result, const 
     }
     if (result == RESULT_WARNED) {
         set_reason(check, failure);
+    }
+    if (result == RESULT_PASSED && failure != NULL) {
+        warn_once(check, failure);
     }
     if (health_add(&check->health, result, check->target.options.failures, check->target.options.successes)) {
         note_change(check);
@@ -499,11 +514,16 @@ static void close_checks(struct list *list) {
     }
 }
 
-void checks_replace(struct checks *checks, const struct check_set *set, uint64_t delay_ms) {
-    size_t target_count = 0, named_count = json_array_size(set->named);
-    while (set->targets[target_count] != NULL) {
-        target_count++;
+static size_t count_set_targets(const struct check_set *set) {
+    size_t count = 0;
+    while (set->targets[count] != NULL) {
+        count++;
     }
+    return count;
+}
+
+void checks_replace(struct checks *checks, const struct check_set *set, uint64_t delay_ms) {
+    const size_t target_count = count_set_targets(set), named_count = json_array_size(set->named);
     struct replacement replacement = {checks, set, checks->list, delay_ms,
                                       target_count + named_count == 1 ? SIZE_MAX : 0};
     SELKIE_ASSERT(set->defaults.every_ms > 0);
@@ -515,6 +535,22 @@ void checks_replace(struct checks *checks, const struct check_set *set, uint64_t
         add_check(&replacement, NULL, json_array_get(set->named, i));
     }
     close_checks(&replacement.before);
+}
+
+void checks_preview(const struct check_set *set, void (*visit)(void *context, struct check_view view), void *context) {
+    const size_t target_count = count_set_targets(set);
+    const size_t count = target_count + json_array_size(set->named);
+    struct replacement replacement = {.set = set, .number = count == 1 ? SIZE_MAX : 0};
+    for (size_t i = 0; i < count; i++) {
+        struct check check = {.text = i < target_count ? memory_copy(set->targets[i]) : NULL,
+                              .object = i < target_count ? NULL : json_array_get(set->named, i - target_count)};
+        check.id = make_id(&replacement, json_text_of(check.object, "id"));
+        read_target(&check, set);
+        check.health.state = check.target.initial_state;
+        visit(context, check_describe(&check));
+        free(check.id);
+        free(check.text);
+    }
 }
 
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, bool is_of_client,

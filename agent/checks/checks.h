@@ -84,6 +84,9 @@ struct check *checks_find(const struct checks *checks, const char *id);
 
 struct check_view check_describe(const struct check *check);
 
+/* Describes the checks that a set would have, in their initial state. A view is valid during the call. */
+void checks_preview(const struct check_set *set, void (*visit)(void *context, struct check_view view), void *context);
+
 /* Sets the state of a TTL check, which is not UNKNOWN, and restarts its TTL. Keeps CHECK_OUTPUT_MAX bytes of `output`,
  * which may be NULL. Calls `checked`. Fails for other types of checks. */
 bool check_report(struct check *check, enum health_state state, const char *output, struct error *error);

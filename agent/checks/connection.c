@@ -3,7 +3,8 @@
 #include "agent/base/background.h"
 #include "agent/base/redact.h"
 #include "agent/checks/curl.h"
-#include "agent/http/parser.h"
+#include "agent/checks/redirect.h"
+#include "agent/checks/response.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 
@@ -14,7 +15,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { ADDRESSES_MAX = 8, BODY_MAX = 1 << 20, FAILURE_SIZE = 300, LINE_SIZE_MAX = 100 };
+enum { ADDRESSES_MAX = 8, BODY_MAX = 1 << 20, FAILURE_SIZE = 300, LINE_SIZE_MAX = 100, REDIRECTS_MAX = 10 };
 enum { BODY_WAIT_MS = 250 /* how long the body can take after the status */ };
 
 /* The addresses of a host, as the resolver thread returns them. */
@@ -28,7 +29,9 @@ struct found {
 _Static_assert(sizeof(struct found) <= BACKGROUND_RESULT_MAX, "the addresses of a host fit into a result");
 
 struct connection {
-    const struct target *target;
+    struct target target; /* with the path of the current request */
+    char *path;           /* from the last redirect, or NULL */
+    unsigned redirects;
     check_ended *ended;
     void *context;
     struct found found;
@@ -40,9 +43,10 @@ struct connection {
     struct program_run *curl; /* while it runs. It uses no socket of the connection */
     bool has_host_name;       /* and not an address or localhost */
     char *request;
-    struct http_message *response;
+    struct check_response response;
     enum health_result result;
     bool is_stopped;
+    const char *warning; /* about a check that passes, or NULL */
     char failure[FAILURE_SIZE];
     char bytes[4096];
 };
@@ -63,7 +67,8 @@ static void on_timer_closed(uv_handle_t *timer) {
 
 static void on_closed(uv_handle_t *handle) {
     struct connection *connection = handle->data;
-    bool is_over = connection->result != RESULT_FAILED || connection->is_stopped || connection->response != NULL;
+    bool is_over =
+        connection->result != RESULT_FAILED || connection->is_stopped || connection->response.message != NULL;
     if (!is_over && connection->next < connection->found.count) {
         (void)uv_tcp_init(handle->loop, &connection->tcp);
         try_next(connection);
@@ -71,9 +76,10 @@ static void on_closed(uv_handle_t *handle) {
     }
     uv_close((uv_handle_t *)&connection->body_timer, on_timer_closed);
     connection->ended(connection->context, connection->result,
-                      connection->result == RESULT_PASSED ? NULL : connection->failure);
-    http_message_free(connection->response);
+                      connection->result == RESULT_PASSED ? connection->warning : connection->failure);
+    http_message_free(connection->response.message);
     free(connection->request);
+    free(connection->path);
 }
 
 static void finish(struct connection *connection) {
@@ -110,8 +116,35 @@ static char *reason_in_body(const struct target *target, const char *body) {
     return reason;
 }
 
-static void evaluate_status(struct connection *connection, unsigned status, const char *body) {
-    const struct target *target = connection->target;
+/* Without a response, on_closed tries the next address: that is now the address that has just responded, and no other.
+ * Takes ownership of the path. */
+static void follow_redirect(struct connection *connection, char *path) {
+    free(connection->path);
+    connection->target.path = connection->path = path;
+    connection->target.path_length = strlen(path);
+    connection->target.hides_body = true; /* it may repeat the query of an earlier request */
+    connection->failure[0] = '\0';
+    if (++connection->redirects > REDIRECTS_MAX) {
+        fail(connection, "too many redirects");
+        return;
+    }
+    http_message_free(connection->response.message);
+    connection->response = (struct check_response){.message = NULL};
+    connection->found.count = connection->next--;
+    finish(connection);
+}
+
+static void evaluate_status(struct connection *connection, unsigned status, const char *location, const char *body) {
+    const struct target *target = &connection->target;
+    if (target->follows_redirects && status / 100 == 3) {
+        char *path = redirect_path(target, status, location);
+        if (path != NULL) {
+            follow_redirect(connection, path);
+            return;
+        }
+        connection->warning = "it got a redirect that does not lead to the same scheme, host and port, and is not "
+                              "followed: give the check the final URL";
+    }
     char *reason = reason_in_body(target, target->hides_body ? "" : body);
     connection->result = check_options_accept(&target->options, status) ? RESULT_PASSED : RESULT_FAILED;
     connection->result = check_options_warn(&target->options, status) ? RESULT_WARNED : connection->result;
@@ -123,13 +156,8 @@ static void evaluate_status(struct connection *connection, unsigned status, cons
 
 static void evaluate_response(struct connection *connection) {
     size_t size;
-    evaluate_status(connection, http_message_status(connection->response),
-                    http_message_body(connection->response, &size));
-}
-
-/* An interim response, such as 103, decides nothing. */
-static bool has_status(const struct connection *connection) {
-    return connection->response != NULL && http_message_status(connection->response) >= 200;
+    evaluate_status(connection, http_message_status(connection->response.message), connection->response.location,
+                    http_message_body(connection->response.message, &size));
 }
 
 static void on_body_timeout(uv_timer_t *timer) {
@@ -142,15 +170,15 @@ static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
     struct connection *connection = stream->data;
     enum http_progress progress = HTTP_INCOMPLETE;
     if (size > 0) {
-        progress = http_message_read(connection->response, buffer->base, (size_t)size);
+        progress = check_response_read(&connection->response, buffer->base, (size_t)size);
     }
     if (size >= 0 && progress == HTTP_INCOMPLETE) {
-        if (has_status(connection) && !uv_is_active((uv_handle_t *)&connection->body_timer)) {
+        if (check_response_has_status(&connection->response) && !uv_is_active((uv_handle_t *)&connection->body_timer)) {
             (void)uv_timer_start(&connection->body_timer, on_body_timeout, BODY_WAIT_MS, 0);
         }
         return;
     }
-    if (http_message_status(connection->response) != 0) {
+    if (http_message_status(connection->response.message) != 0) {
         evaluate_response(connection);
     } else if (progress == HTTP_REFUSED) {
         fail(connection, "the response is not HTTP");
@@ -178,9 +206,9 @@ static void put_header_line(char **request, const char *name, const char *value)
 }
 
 static void send_request(struct connection *connection) {
-    const struct target *target = connection->target;
+    const struct target *target = &connection->target;
     size_t size = sizeof "HEAD / HTTP/1.1" + target->path_length;
-    connection->request = memory_resize(NULL, size, 1);
+    connection->request = memory_resize(connection->request, size, 1);
     snprintf(connection->request, size, "%s %s%.*s HTTP/1.1",
              target->options.method[0] != '\0' ? target->options.method : "GET", target->path[0] == '/' ? "" : "/",
              (int)target->path_length, target->path);
@@ -188,8 +216,8 @@ static void send_request(struct connection *connection) {
     memory_append(&connection->request, "\r\n", "Connection: close\r\n\r\n");
     uv_buf_t request = uv_buf_init(connection->request, (unsigned)strlen(connection->request));
     uv_stream_t *stream = (uv_stream_t *)&connection->tcp;
-    connection->response = http_message_new(HTTP_IS_RESPONSE, BODY_MAX);
-    int failed = connection->response == NULL ? UV_ENOMEM : uv_read_start(stream, provide_buffer, on_response);
+    connection->response.message = http_message_new(HTTP_IS_RESPONSE, BODY_MAX);
+    int failed = connection->response.message == NULL ? UV_ENOMEM : uv_read_start(stream, provide_buffer, on_response);
     if (failed == 0) {
         failed = uv_write(&connection->write, stream, &request, 1, on_written);
     }
@@ -204,12 +232,12 @@ static void on_curl_done(void *context, const struct curl_end *end) {
     struct connection *connection = context;
     connection->curl = NULL;
     if (!end->is_unreachable) {
-        connection->next = connection->found.count;
+        connection->found.count = connection->next;
     }
     if (end->error != 0) {
         fail_with_error(connection, end->error);
     } else if (end->status != 0) {
-        evaluate_status(connection, end->status, "");
+        evaluate_status(connection, end->status, end->location, "");
     } else {
         fail(connection, end->failure);
     }
@@ -217,7 +245,7 @@ static void on_curl_done(void *context, const struct curl_end *end) {
 
 /* Certificates rarely name an address, so the Host header stands in for one. */
 static void start_curl(struct connection *connection, const struct sockaddr_storage *address) {
-    const struct target *target = connection->target;
+    const struct target *target = &connection->target;
     char authority[TARGET_AUTHORITY_SIZE];
     bool uses_header = !connection->has_host_name && target->options.host[0] != '\0';
     const char *name = uses_header ? target->options.host : target_authority(target, authority);
@@ -244,7 +272,7 @@ static void on_connected(uv_connect_t *connect, int status) {
     }
     if (status != 0) {
         fail_with_error(connection, status);
-    } else if (connection->target->kind == TARGET_HTTP) {
+    } else if (connection->target.kind == TARGET_HTTP) {
         send_request(connection);
     } else {
         connection->result = RESULT_PASSED;
@@ -256,9 +284,9 @@ static void try_next(struct connection *connection) {
     const struct sockaddr_storage *address = &connection->found.addresses[connection->next++];
     int failed = 0;
     connection->tcp.data = connection->connect.data = connection;
-    if (connection->target->is_restricted && target_refuses_address(address)) {
+    if (connection->target.is_restricted && target_refuses_address(address)) {
         fail(connection, TARGET_REFUSAL);
-    } else if (connection->target->uses_tls) {
+    } else if (connection->target.uses_tls) {
         start_curl(connection, address);
     } else {
         failed = uv_tcp_connect(&connection->connect, &connection->tcp, (const struct sockaddr *)address, on_connected);
@@ -329,7 +357,7 @@ static bool is_known(struct found *found, const struct target *target) {
 
 struct connection *connection_start(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context) {
     struct connection *connection = memory_zeroed(1, sizeof *connection);
-    connection->target = target;
+    connection->target = *target;
     connection->ended = ended;
     connection->context = context;
     (void)uv_tcp_init(loop, &connection->tcp);
@@ -351,10 +379,10 @@ struct connection *connection_start(uv_loop_t *loop, const struct target *target
 }
 
 bool connection_conclude(struct connection *connection) {
-    if (has_status(connection)) {
+    if (check_response_has_status(&connection->response)) {
         evaluate_response(connection);
     }
-    return has_status(connection);
+    return check_response_has_status(&connection->response);
 }
 
 void connection_stop(struct connection *connection) {

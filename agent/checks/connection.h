@@ -7,7 +7,8 @@
 
 #include <uv.h>
 
-/* Called once, later. Unless the result is RESULT_PASSED, `failure` is the reason, and may quote the service. */
+/* Called once, later. Unless the result is RESULT_PASSED, `failure` is the reason, and may quote the service.
+ * Otherwise it is NULL, or says why the result proves little. */
 typedef void check_ended(void *context, enum health_result result, const char *failure);
 
 /* Returns RESULT_NONE for a libuv error that means that the agent lacks resources, and otherwise RESULT_FAILED. */

@@ -1,5 +1,6 @@
 #include "agent/checks/curl.h"
 
+#include "agent/checks/response.h"
 #include "agent/programs/environment.h"
 #include "agent/supervisor/executable.h"
 #include "cli/memory.h"
@@ -12,8 +13,9 @@ enum { EXIT_CANNOT_CONNECT = 7 };
 
 /* The status decides, so curl gives up on a long body, and still prints the status. It follows no redirects unless
  * asked to. */
-static const char fixed_options[] = "silent\nshow-error\ngloboff\npath-as-is\nproto = \"=https\"\nnoproxy = \"*\"\n"
-                                    "output = /dev/null\nmax-filesize = 1048576\nwrite-out = \"%{http_code}\"";
+static const char fixed_options[] =
+    "silent\nshow-error\ngloboff\npath-as-is\nproto = \"=https\"\nnoproxy = \"*\"\n"
+    "output = /dev/null\nmax-filesize = 1048576\nwrite-out = \"%{http_code} %{redirect_url}\"";
 
 struct curl {
     curl_ended *ended;
@@ -79,7 +81,9 @@ static char *make_options(const struct target *target, const char *name, const s
 static void on_curl_ended(void *context, const struct program_end *end) {
     struct curl *curl = context;
     char *printed = memory_copy_part(end->output->first, end->output->first_size);
+    const char *space = strchr(printed, ' ');
     struct curl_end result = {.status = (unsigned)strtoul(printed, NULL, 10),
+                              .location = space != NULL && end->output->size <= RESPONSE_LINE_SIZE ? space + 1 : "",
                               .error = end->error,
                               .is_unreachable = end->exit_code == EXIT_CANNOT_CONNECT,
                               .failure = end->output->error[0] != '\0' ? end->output->error : "curl got no response"};
@@ -103,6 +107,7 @@ struct program_run *curl_start(uv_loop_t *loop, const struct target *target, con
                                     .environment = curl->environment.variables,
                                     .input = curl->options,
                                     .input_size = strlen(curl->options),
+                                    .answer_max = RESPONSE_LINE_SIZE,
                                     .ends_children = true,
                                     .ended = on_curl_ended,
                                     .context = curl};

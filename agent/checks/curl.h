@@ -6,10 +6,11 @@
 #include "agent/programs/program.h"
 
 struct curl_end {
-    unsigned status;     /* of the response; 0: there is none */
-    int error;           /* the libuv error if curl did not start */
-    bool is_unreachable; /* curl could not connect, so another address of the host is worth trying */
-    const char *failure; /* why there is no response */
+    unsigned status;      /* of the response; 0: there is none */
+    const char *location; /* of a redirect, or "" */
+    int error;            /* the libuv error if curl did not start */
+    bool is_unreachable;  /* curl could not connect, so another address of the host is worth trying */
+    const char *failure;  /* why there is no response */
 };
 
 typedef void curl_ended(void *context, const struct curl_end *end);

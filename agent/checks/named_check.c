@@ -264,6 +264,8 @@ bool named_check_read(struct target *target, json_t *object, struct error *error
     if (target->kind != TARGET_HTTP && (target->headers != NULL || check_options_need_http(&target->options))) {
         return error_set(error, "a method, headers, statuses and \"verify_tls\" only apply to HTTP checks");
     }
+    target->follows_redirects = strcmp(target->options.statuses, CHECK_FOLLOWING_STATUS) == 0 &&
+                                strcmp(target->options.warning_statuses, CHECK_FOLLOWING_WARNING_STATUS) == 0;
     return !target_has_refused_host(target) || error_set(error, "%s: " TARGET_REFUSAL, target->host);
 }
 

@@ -10,6 +10,11 @@
 enum { NAMED_CHECKS_MAX = 1024, NAMED_HTTPS_MAX = 128 /* if their servers hang, each keeps a curl running */ };
 enum { CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
 
+/* A check with exactly these statuses follows redirects, as in Consul. A field of its own would make version 0.4 refuse
+ * the stored registration after a rollback. */
+#define CHECK_FOLLOWING_STATUS "200-399"
+#define CHECK_FOLLOWING_WARNING_STATUS "429"
+
 /* Validates a list, which may be NULL or null. The result does not depend on the machine; see checks_admit. */
 bool named_checks_validate(json_t *list, struct error *error);
 

@@ -30,9 +30,10 @@ struct target {
     const char *path;            /* with the query of the URL, `path_length` bytes long; "": / */
     size_t path_length;
     bool uses_tls;
-    json_t *headers;    /* lists of values by name, or NULL. The Host header is in the options */
-    bool hides_body;    /* the result must not quote the response */
-    bool is_restricted; /* see target_refuses_address */
+    bool follows_redirects; /* see redirect.h */
+    json_t *headers;        /* lists of values by name, or NULL. The Host header is in the options */
+    bool hides_body;        /* the result must not quote the response */
+    bool is_restricted;     /* see target_refuses_address */
     struct check_options options;
 };
 

@@ -27,7 +27,8 @@ struct consul_field {
 
 bool consul_field_name_is(const char *written, const char *name);
 
-/* Returns an object with the fields that are not empty, under the names of the table, or NULL after an error. */
+/* Returns an object with the fields that are not empty, under the names of the table, or NULL after an error. For a
+ * refused field, the error's code is its position in the table, from 1. */
 json_t *consul_fields_read(json_t *object, const struct consul_field *fields, struct error *error);
 
 #endif

@@ -1,5 +1,6 @@
 #include "agent/consul/translate.h"
 
+#include "agent/checks/named_check.h"
 #include "base/minmax.h"
 
 #include <ctype.h>
@@ -59,7 +60,7 @@ static const struct consul_field check_fields[] = {
     {"namespace", CONSUL_TEXT, NULL},
     {"partition", CONSUL_TEXT, NULL},
     {"failures_before_warning", CONSUL_IGNORED, NULL},
-    {"disable_redirects", CONSUL_IGNORED, NULL},
+    {"disable_redirects", CONSUL_SWITCH, NULL},
     {"output_max_size", CONSUL_IGNORED, NULL},
     {"token", CONSUL_IGNORED, NULL},
     {"shell", CONSUL_IGNORED, NULL},
@@ -78,6 +79,9 @@ static const struct consul_field check_fields[] = {
     {"tcp_use_tls", CONSUL_REFUSED, "selkie's TCP checks do not use TLS: use a plain TCP check, or HTTPS"},
     {"body", CONSUL_REFUSED, "selkie's checks send no body: use a GET request, or a TTL check"},
     {NULL, CONSUL_IGNORED, NULL}};
+
+/* The codes of errors are those of consul_fields_read, with the fields of checks after those of services. */
+enum { CODE_NO_SERVICE = -1, CODE_CHECK_FIELDS = sizeof service_fields / sizeof *service_fields };
 
 /* ---- Helpers ---- */
 
@@ -165,15 +169,13 @@ json_t *consul_parse_json(const char *text, size_t size, struct error *error) {
 
 const struct consul_field *consul_find_refusal(const struct error *error) {
     static const struct consul_field missing_service = {"service_id", CONSUL_REFUSED, NO_NODE_CHECKS};
-    static const struct consul_field *const tables[] = {service_fields, check_fields};
-    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
-        for (const struct consul_field *field = tables[i]; field->name != NULL; field++) {
-            if (field->refusal != NULL && strstr(error->text, field->refusal) != NULL) {
-                return field;
-            }
-        }
+    if (error->code == CODE_NO_SERVICE) {
+        return &missing_service;
     }
-    return strstr(error->text, NO_NODE_CHECKS) != NULL ? &missing_service : NULL;
+    if (error->code > CODE_CHECK_FIELDS) {
+        return &check_fields[error->code - CODE_CHECK_FIELDS - 1];
+    }
+    return error->code > 0 ? &service_fields[error->code - 1] : NULL;
 }
 
 void consul_reword_error(struct error *error) {
@@ -198,12 +200,33 @@ void consul_reword_error(struct error *error) {
 
 /* ---- Checks ---- */
 
+static json_t *read_check_fields(json_t *check, struct error *error) {
+    json_t *fields = consul_fields_read(check, check_fields, error);
+    if (fields == NULL && error->code != 0) {
+        error->code += CODE_CHECK_FIELDS;
+    }
+    return fields;
+}
+
+static bool refuse_node_check(struct error *error) {
+    error_set(error, NO_NODE_CHECKS);
+    error->code = CODE_NO_SERVICE;
+    return false;
+}
+
 static void put_http_options(json_t *check, const json_t *fields) {
+    const char *method = json_text_of(fields, "method");
     copy_field(check, "http", fields, "http");
     copy_field(check, "method", fields, "method");
+    if (strcasecmp(method, "GET") == 0) {
+        json_put(check, "method", json_text("GET"));
+    } else if (strcasecmp(method, "HEAD") == 0) {
+        json_put(check, "method", json_text("HEAD"));
+    }
     copy_field(check, "headers", fields, "header");
-    json_put(check, "status", json_text("200-399"));
-    json_put(check, "warning_status", json_text("429"));
+    json_put(check, "status",
+             json_text(has_field(fields, "disable_redirects") ? "200-299,300-399" : CHECK_FOLLOWING_STATUS));
+    json_put(check, "warning_status", json_text(CHECK_FOLLOWING_WARNING_STATUS));
     if (has_field(fields, "tls_skip_verify") && strncasecmp(json_text_of(fields, "http"), "https:", 6) == 0) {
         json_put(check, "verify_tls", json_false());
     }
@@ -248,9 +271,9 @@ static json_t *build_check(const json_t *fields, const char *default_id, const c
 }
 
 json_t *consul_translate_check(json_t *check, struct error *error) {
-    json_t *fields = consul_fields_read(check, check_fields, error), *result = json_object();
+    json_t *fields = read_check_fields(check, error), *result = json_object();
     const char *name = text_or(fields, "name", text_or(fields, "id", json_text_of(fields, "check_id")));
-    const bool is_valid = fields != NULL && (has_field(fields, "service_id") || error_set(error, NO_NODE_CHECKS)) &&
+    const bool is_valid = fields != NULL && (has_field(fields, "service_id") || refuse_node_check(error)) &&
                           (name[0] != '\0' || error_set(error, "the check needs a \"name\" or an \"id\""));
     json_t *built = is_valid ? build_check(fields, name, name, error) : NULL;
     if (built != NULL) {
@@ -283,7 +306,7 @@ static bool refuse_zero_ttl(json_t *check, struct error *error) {
 static bool read_embedded_checks(json_t *all_fields, const json_t *checks, struct error *error) {
     for (size_t i = 0; i < json_array_size(checks); i++) {
         json_t *check = json_array_get(checks, i);
-        json_t *fields = json_is_null(check) ? json_object() : consul_fields_read(check, check_fields, error);
+        json_t *fields = json_is_null(check) ? json_object() : read_check_fields(check, error);
         if (fields == NULL || (json_object_size(fields) == 0 && !refuse_zero_ttl(check, error))) {
             json_decref(fields);
             error_prefix(error, "check %zu: ", json_array_size(all_fields) + 1);

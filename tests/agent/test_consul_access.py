@@ -1,5 +1,6 @@
 """The settings of the Consul-compatible API, who may use it, and what it refuses."""
 
+import socket
 import unittest
 
 import _consul_api
@@ -42,6 +43,20 @@ class Access(_consul_api.Case):
         self.assertEqual(ask(agent, f"agent/self?token={TOKEN.replace('+', '%2B')}").status, 200)
         self.assertEqual(ask(agent, f"absent?token={TOKEN}").status, 501)
         self.assertNotIn(TOKEN[:16], agent.text())
+
+    def test_a_request_without_a_host_is_allowed_unless_it_is_cross_site(self):
+        address = ("127.0.0.1", _consul_api.port_of(self.start("m0")))
+        for field, status in ((b"", b"200"), (b"Origin: http://evil.example\r\n", b"403")):
+            with socket.create_connection(address) as client:
+                client.sendall(b"GET /v1/agent/self HTTP/1.0\r\n%s\r\n" % field)
+                self.assertEqual(client.recv(12).split()[1], status)
+
+    def test_a_name_without_a_dot_is_allowed_except_on_loopback(self):
+        agent = self.agents.start("--consul-api", "0.0.0.0:0", "--consul-anonymous", "catalog")
+        for host, status in (("consul:8500", 200), ("consul", 200), ("consul.", 403), ("evil.example:8500", 403)):
+            self.assertEqual(ask(agent, "agent/self", Host=host).status, status, host)
+        self.assertEqual(ask(agent, "agent/self", Host="consul", Origin="http://evil.example").status, 403)
+        self.assertEqual(ask(self.start("m0"), "agent/self", Host="consul:8500").status, 403)
 
     def test_nothing_outside_the_anonymous_prefix_is_revealed(self):
         agent = self.start_with_store("--consul-anonymous", "kv:app/", "--consul-anonymous", "kv-write:inbox/")
@@ -103,6 +118,13 @@ class Access(_consul_api.Case):
         self.assertEqual(ask(agent, "kv/a?dc=dc1&ns=default&filter=&consistent").status, 404)
         self.assertEqual((agent.text().count("refused a request"), metric(agent, "refused_total")), (13, 26))
         self.assertEqual(metric(agent, "consistent_reads_total"), 1)
+
+    def test_an_error_that_quotes_a_refusal_is_not_a_refusal(self):
+        agent = self.start("m0", *_consul_api.EVERYTHING)
+        refusal = ask(agent, "agent/service/register", "PUT", {"Name": "a", "Check": {"GRPC": "x"}}).text.strip()
+        self.assertIn("no gRPC checks", refusal)
+        self.assertIn("unknown field", ask(agent, "agent/service/register", "PUT", {"Name": "a", refusal: 1}).text)
+        self.assertEqual(metric(agent, "refused_total"), 1)
 
     def test_validate_reports_wrong_and_risky_settings(self):
         token = self.write("token", TOKEN)

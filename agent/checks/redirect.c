@@ -1,0 +1,82 @@
+/* Resolves references as in RFC 3986, section 5.2. */
+#include "agent/checks/redirect.h"
+
+#include "cli/memory.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* Returns the length of HOST:PORT at the start of a text, without the port if that is the default. */
+static size_t authority_length(const struct target *target, const char *text) {
+    const char *port = target->uses_tls ? ":443" : ":80";
+    const size_t length = strcspn(text, "/?#"), port_length = strlen(port);
+    const bool is_default = length > port_length && strncmp(text + length - port_length, port, port_length) == 0;
+    return is_default ? length - port_length : length;
+}
+
+static bool is_same_authority(const struct target *target, const char *one, const char *other) {
+    const size_t length = authority_length(target, one);
+    return length > 0 && length == authority_length(target, other) && strncasecmp(one, other, length) == 0;
+}
+
+/* Returns what follows the authority, or NULL for another server. */
+static const char *skip_origin(const struct target *target, const char *location) {
+    const char *scheme = target->uses_tls ? "https://" : "http://";
+    char own[TARGET_AUTHORITY_SIZE];
+    if (strncasecmp(location, scheme, strlen(scheme)) != 0 && strncmp(location, "//", 2) != 0) {
+        return location[strcspn(location, ":/?#")] == ':' ? NULL : location;
+    }
+    const char *authority = location + strcspn(location, "/") + 2;
+    const bool is_same = is_same_authority(target, authority, target_authority(target, own)) ||
+                         is_same_authority(target, authority, target->options.host);
+    return is_same ? authority + strcspn(authority, "/?#") : NULL;
+}
+
+/* Returns how much of the target's path precedes a relative reference. */
+static size_t base_length(const struct target *target, const char *reference) {
+    size_t length = reference[0] == '#' ? target->path_length : target_query_offset(target);
+    while (strcspn(reference, "?#") > 0 && length > 0 && target->path[length - 1] != '/') {
+        length--;
+    }
+    return reference[0] == '/' ? 0 : length;
+}
+
+static void remove_dot_segments(char *path) {
+    char *end = path;
+    const char *rest = path;
+    for (size_t length; *rest == '/'; rest += length) {
+        length = 1 + strcspn(rest + 1, "/?");
+        if (length == 1 || strncmp(rest, "/..", length) != 0) {
+            memmove(end, rest, length);
+            end += length;
+            continue;
+        }
+        while (length == strlen("/..") && end > path && *--end != '/') {
+        }
+        if (rest[length] != '/') {
+            *end++ = '/';
+        }
+    }
+    memmove(end, rest, strlen(rest) + 1);
+}
+
+char *redirect_path(const struct target *target, unsigned status, const char *location) {
+    const bool is_redirect = (status >= 301 && status <= 303) || status == 307 || status == 308;
+    const char *rest = is_redirect && location[0] != '\0' ? skip_origin(target, location) : NULL;
+    if (rest == NULL) {
+        return NULL;
+    }
+    const size_t kept = rest == location ? base_length(target, rest) : 0;
+    char *path = memory_zeroed(sizeof "/" + kept + strlen("%20") * strlen(rest), 1), *end = path;
+    if ((kept > 0 ? target->path[0] : rest[0]) != '/') {
+        *end++ = '/';
+    }
+    memcpy(end, target->path, kept);
+    for (end += kept; *rest != '\0' && *rest != '#'; rest++) {
+        const unsigned char byte = (unsigned char)*rest;
+        end += snprintf(end, sizeof "%20", byte <= ' ' || byte > '~' ? "%%%02X" : "%c", byte);
+    }
+    remove_dot_segments(path);
+    return path;
+}

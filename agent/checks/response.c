@@ -1,0 +1,83 @@
+#include "agent/checks/response.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+enum { HEAD_SIZE_MAX = 65536 };
+
+bool check_response_has_status(const struct check_response *response) {
+    return response->message != NULL && http_message_status(response->message) >= 200;
+}
+
+/* Returns NULL for another header. `name` includes the colon. */
+static const char *header_value(const char *line, const char *name) {
+    const size_t length = strlen(name);
+    return strncasecmp(line, name, length) == 0 ? line + length + strspn(line + length, " \t") : NULL;
+}
+
+/* Transfer-Encoding overrides Content-Length (RFC 9112, section 6.3). */
+static void note_header(struct check_response *response, const char *line) {
+    const char *location = header_value(line, "Location:"), *length = header_value(line, "Content-Length:");
+    const char *encoding = header_value(line, "Transfer-Encoding:");
+    if (location != NULL) {
+        memcpy(response->location, location, strlen(location) + 1);
+    } else if (encoding != NULL && strcasecmp(encoding, "chunked") == 0) {
+        snprintf(response->framing, sizeof response->framing, "Transfer-Encoding: chunked\r\n");
+    } else if (length != NULL && response->framing[0] == '\0') {
+        const size_t digits = strspn(length, "0123456789");
+        if (digits > 0 && digits < 16) {
+            snprintf(response->framing, sizeof response->framing, "Content-Length: %.*s\r\n", (int)digits, length);
+        }
+    }
+}
+
+static enum http_progress end_head(struct check_response *response) {
+    char end[sizeof response->framing + 2];
+    snprintf(end, sizeof end, "%s\r\n", response->framing);
+    response->has_status_line = false;
+    return http_message_read(response->message, end, strlen(end));
+}
+
+static enum http_progress end_line(struct check_response *response) {
+    size_t length = response->line_length;
+    response->line_length = 0;
+    if (!response->has_status_line) {
+        response->has_status_line = length > 0;
+        response->location[0] = response->framing[0] = '\0';
+    } else if (length == 0) {
+        return end_head(response);
+    } else if (length < sizeof response->line) {
+        while (length > 0 && (response->line[length - 1] == ' ' || response->line[length - 1] == '\t')) {
+            length--;
+        }
+        response->line[length] = '\0';
+        note_header(response, response->line);
+    }
+    return HTTP_INCOMPLETE;
+}
+
+static enum http_progress read_head_byte(struct check_response *response, char byte) {
+    if (++response->head_size > HEAD_SIZE_MAX ||
+        (!response->has_status_line && http_message_read(response->message, &byte, 1) == HTTP_REFUSED)) {
+        return HTTP_REFUSED;
+    }
+    if (byte == '\n') {
+        return end_line(response);
+    }
+    if (byte != '\r' && response->line_length < sizeof response->line) {
+        response->line[response->line_length++] = byte;
+    }
+    return HTTP_INCOMPLETE;
+}
+
+enum http_progress check_response_read(struct check_response *response, const char *bytes, size_t size) {
+    enum http_progress progress = HTTP_INCOMPLETE;
+    for (size_t i = 0; i < size && progress == HTTP_INCOMPLETE; i++) {
+        if (check_response_has_status(response)) {
+            return http_message_read(response->message, bytes + i, size - i);
+        }
+        progress = read_head_byte(response, bytes[i]);
+    }
+    return progress;
+}

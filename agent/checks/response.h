@@ -1,0 +1,25 @@
+/* Reads the response to an HTTP check. Only the status decides, so headers that a strict parser refuses, such as a
+ * repeated Content-Length, must not fail the check. The parser gets only one header, which says where the body ends. */
+#ifndef SELKIE_AGENT_CHECKS_RESPONSE_H
+#define SELKIE_AGENT_CHECKS_RESPONSE_H
+
+#include "agent/http/parser.h"
+
+enum { RESPONSE_LINE_SIZE = 4096 };
+
+/* Start with a new message, and all other fields zero. */
+struct check_response {
+    struct http_message *message;      /* has the status and the body */
+    char location[RESPONSE_LINE_SIZE]; /* "": there is none, or it is too long */
+    /* The remaining fields are private. */
+    char line[RESPONSE_LINE_SIZE], framing[64];
+    size_t line_length, head_size;
+    bool has_status_line;
+};
+
+enum http_progress check_response_read(struct check_response *response, const char *bytes, size_t size);
+
+/* Returns true once the head is complete. An interim response, such as 103, does not count. */
+bool check_response_has_status(const struct check_response *response);
+
+#endif

@@ -1,0 +1,92 @@
+"""HTTP checks of Consul's clients follow redirects within their server."""
+
+import http.server
+import shutil
+import ssl
+import subprocess
+import threading
+import unittest
+import urllib.parse
+
+import _agents
+import _consul_api
+from _agents import until
+from _consul_api import ask
+
+
+class Page(http.server.BaseHTTPRequestHandler):
+    """/STATUS?LOCATION. /hops/N redirects N times."""
+
+    def do_GET(self):
+        self.server.keys.append(self.headers["X-Key"])
+        status, _, location = self.path[1:].partition("?")
+        if status.startswith("hops/"):
+            left = int(status[5:])
+            status, location = 307 if left else 200, str(left - 1)
+        self.send_response_only(int(status))
+        self.send_header("Content-Length", "0")
+        self.send_header("Content-Length", "0")
+        self.send_header("Location", urllib.parse.unquote(location))
+        self.end_headers()
+
+
+class Redirects(_consul_api.Case):
+    def serve(self, context=None):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Page))
+        server.socket.listen(64)
+        if context:
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+        server.keys, server.url = [], f"http{'s' if context else ''}://localhost:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return server
+
+    def expect(self, agent, server, passing, failing, **fields):
+        """Each check starts in the state that is not expected."""
+        fields = {"Interval": "1s", "Header": {"X-Key": ["hunter2"]}, "TLSSkipVerify": True, **fields}
+        checks = [{"HTTP": server.url + path, **fields} for path in passing]
+        checks += [{"HTTP": server.url + path, "Status": "passing", **fields} for path in failing]
+        self.put(agent, "agent/service/register", {"Name": "web", "Checks": checks})
+        expected = len(passing) * ["passing"] + len(failing) * ["critical"]
+        self.until(agent, "agent/checks", lambda got: [got[name]["Status"] for name in sorted(got)] == expected)
+
+    def check_redirects(self, context):
+        agent, server, other = self.start("m0", *_consul_api.EVERYTHING), self.serve(context), self.serve(context)
+        passing = ["/301?/200", f"/302?{other.url}/503?hunter2"]
+        self.expect(agent, server, passing, ["/301?/503", f"/308?{server.url}/503?{1500 * 'x'}"])
+        self.assertEqual(ask(agent, "agent/checks").text.count("HTTP 503"), 2)
+        until(lambda: len(server.keys) > 14)
+        self.assertEqual((set(server.keys), other.keys), ({"hunter2"}, []))
+        self.assertEqual(agent.text().count("passes, but it got a redirect"), 1)
+        self.assertNotIn("hunter2", agent.text())
+
+    def test_the_page_behind_a_redirect_decides_unless_another_server_has_it(self):
+        self.check_redirects(None)
+
+    @unittest.skipUnless(shutil.which("openssl") and shutil.which("curl"), "needs openssl and curl")
+    def test_the_same_holds_for_https(self):
+        command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -keyout k -out c"
+        subprocess.run(command.split(), cwd=self.agents.folder, check=True, capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.agents.folder / "c", self.agents.folder / "k")
+        self.check_redirects(context)
+
+    def test_ten_redirects_are_the_limit(self):
+        agent = self.start("m0", *_consul_api.EVERYTHING)
+        self.expect(agent, self.serve(), ["/hops/10"], ["/hops/11"])
+        self.assertIn("too many redirects", ask(agent, "agent/checks").text)
+
+    def test_the_method_may_be_in_lower_case(self):
+        self.expect(self.start("m0", *_consul_api.EVERYTHING), self.serve(), ["/200"], [], Method="get")
+
+    def test_redirects_can_be_disabled_and_other_checks_follow_none(self):
+        agent, server = self.start("m0", *_consul_api.EVERYTHING), self.serve()
+        self.expect(agent, server, ["/301?/503"], [], DisableRedirects=True)
+        check = {"id": "native", "http": f"{server.url}/301?/503", "status": "200-399"}
+        _agents.request(agent, "POST", "register", {"id": "a", "service": "a:80", "checks": [check]})
+        self.until(agent, "agent/checks", lambda checks: checks["native"]["Status"] == "passing")
+        self.assertNotIn("got a redirect", agent.text())
+
+
+if __name__ == "__main__":
+    unittest.main()
