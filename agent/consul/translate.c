@@ -414,7 +414,7 @@ json_t *consul_translate_service(json_t *service, struct error *error) {
     copy_field(definition, "tags", fields, "tags");
     copy_field(definition, "meta", fields, "meta");
     copy_field(definition, "tag_override", fields, "enable_tag_override");
-    json_put(definition, "strict", json_true());
+    json_put(definition, "strict", json_text("implied"));
     json_decref(fields);
     return keep_if(good, definition);
 }
