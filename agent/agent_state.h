@@ -5,6 +5,7 @@
 #include "agent/api/history.h"
 #include "agent/base/context.h"
 #include "agent/consul/consul.h"
+#include "agent/discovery/discovery.h"
 #include "agent/discovery/lost.h"
 #include "agent/elections/elections.h"
 #include "agent/events/accusers.h"
@@ -54,6 +55,8 @@ struct agent {
     uint64_t started_at;    /* in seconds since the Unix epoch */
     uv_loop_t loop;
     selkie_uv member;
+    struct discovery discovery;
+    struct catalog *catalog;                                 /* that of `discovery` */
     const struct selkie_host *host;                          /* the node's callbacks; agent_host, except in tests */
     struct http_server server;                               /* serves the control socket */
     struct http_listener http_listeners[HTTP_ADDRESSES_MAX]; /* of --http, in the order of the settings */
@@ -88,7 +91,7 @@ struct agent {
     struct lost_instances lost;
     struct own_records own_records;
     struct cluster_records *cluster_records; /* NULL: not used yet */
-    struct service_catalog *catalog;         /* NULL: not used yet */
+    struct service_catalog *old_catalog;     /* NULL: not used yet */
     struct kv_store kv;
     struct jobs jobs;
     struct list monitors;   /* clients that stream events */

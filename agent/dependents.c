@@ -1,6 +1,6 @@
 #include "agent/dependents.h"
 
-#include "agent/isolation.h"
+#include "agent/catalog/catalog.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -66,7 +66,7 @@ static bool check_joined(const struct agent *agent, struct trust before, struct 
         (accepts_unsigned(before) && !accepts_unsigned(after)) ||
         (credential_has_certificate(before.credential) && !credential_has_certificate(after.credential)) ||
         (after.credential->trusted_count > 0 && removes_authority(before, after));
-    return !may_cut_off || !agent_is_isolated(agent) ||
+    return !may_cut_off || !catalog_is_isolated(agent->catalog) ||
            error_set(error, ISOLATED_TEXT ", so it cannot tell whom this would cut off: wait for them, " FORCE_ADVICE);
 }
 

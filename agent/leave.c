@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/systemd.h"
+#include "agent/catalog/catalog.h"
 #include "agent/elections/elections.h"
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
@@ -16,6 +17,7 @@ static void leave(void *host) {
 void agent_leave(struct agent *agent) {
     if (!agent->context.is_leaving) {
         agent->context.is_leaving = true;
+        catalog_leave(agent->catalog);
         snapshot_lock_mark_leaving(&agent->snapshot_lock);
         systemd_notify("STOPPING=1");
         elections_end(&agent->elections, leave);

@@ -27,9 +27,7 @@ static struct agent *agent_of(void *member) {
 
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     struct agent *agent = agent_of(ctx);
-    if (change == SELKIE_NODE_JOINED) {
-        agent->context.member_joined_ms = uv_now(&agent->loop);
-    }
+    catalog_follow(agent->catalog, change, member);
     member_records_follow(agent, &member->address);
     service_catalog_follow(agent, &member->address);
     if (change == SELKIE_NODE_MOVED) {
@@ -94,6 +92,7 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     kv_log_change(&agent_of(ctx)->kv, entry);
+    catalog_follow_entry(agent_of(ctx)->catalog, entry);
     member_records_follow_entry(agent_of(ctx), entry);
     lost_follow_entry(agent_of(ctx), entry);
     kv_feeds_record(&agent_of(ctx)->kv, entry);
@@ -142,6 +141,7 @@ static void on_left(void *ctx, bool heard) {
     job_store_stop(&agent->jobs);
     serve_stop(agent);
     lost_free(agent);
+    discovery_close(&agent->discovery);
     service_catalog_stop(agent);
     own_records_free(&agent->own_records);
     watchdog_stop(agent->watchdog);

@@ -4,6 +4,7 @@
 #include "agent/api/api.h"
 #include "agent/base/own_member.h"
 #include "agent/catalog/catalog.h"
+#include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
 #include "cli/memory.h"
 
@@ -62,6 +63,7 @@ void notify_change(struct agent *agent, enum selkie_node_change change, const st
 
 void notify_own_data(struct agent *agent) {
     struct selkie_node_member self = own_member(agent->member.node);
+    (void)catalog_update(agent->catalog);
     service_catalog_follow(agent, &self.address);
     notify_change(agent, SELKIE_NODE_UPDATED, &self);
     lost_delete_obsolete(agent);

@@ -1,7 +1,7 @@
 #include "agent/own_files.h"
 
 #include "agent/base/path.h"
-#include "agent/catalog/saved_records.h"
+#include "agent/discovery/discovery.h"
 #include "agent/registry/file.h"
 #include "agent/revocations.h"
 #include "selkie/schedule.h"
@@ -54,7 +54,7 @@ static bool is_used_for(const char *path, const char *file) {
 static bool is_used_for_snapshot(const char *path, const char *snapshot) {
     return is_used_for(path, snapshot) || is_file_with_suffix(path, snapshot, REGISTRY_FILE_SUFFIX) ||
            is_file_with_suffix(path, snapshot, REGISTRY_COPY_SUFFIX) ||
-           is_file_with_suffix(path, snapshot, SAVED_RECORDS_SUFFIX) ||
+           is_file_with_suffix(path, snapshot, CATALOG_FILE_SUFFIX) ||
            is_file_with_suffix(path, snapshot, REVOCATIONS_SUFFIX);
 }
 

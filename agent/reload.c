@@ -3,6 +3,7 @@
 #include "agent/base/own_member.h"
 #include "agent/base/rights.h"
 #include "agent/base/text_list.h"
+#include "agent/catalog/catalog.h"
 #include "agent/consul/consul.h"
 #include "agent/dependents.h"
 #include "agent/dns/dns.h"
@@ -282,6 +283,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         agent_options_keep(options, &agent->options);
         change_access(agent, options, &http_tokens);
         agent->options = *options;
+        catalog_set_keep_failed(agent->catalog, options->dns_settings.keep_failed_us);
         consul_notify_catalog(agent);
         handlers_use_settings(agent);
     } else {

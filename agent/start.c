@@ -110,6 +110,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
     if (failed != 0) {
         return explain(agent, failed, error);
     }
+    agent->catalog = discovery_open(&agent->discovery, &agent->context);
     log_lower_data_limit(agent);
     return true;
 }
@@ -136,6 +137,7 @@ static bool start_joining(struct agent *agent, struct error *error) {
     if (!good) {
         error_prefix(error, "--join %s: ", agent->options.seeds);
     }
+    discovery_start(&agent->discovery);
     return good;
 }
 

@@ -1,6 +1,6 @@
 #include "commands/credential_view.h"
 
-#include "agent/isolation.h"
+#include "agent/catalog/catalog.h"
 
 #include <inttypes.h>
 #include <string.h>

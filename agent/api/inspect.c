@@ -2,9 +2,9 @@
 #include "agent/api/requests.h"
 #include "agent/base/own_member.h"
 #include "agent/base/path.h"
+#include "agent/catalog/catalog.h"
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
-#include "agent/isolation.h"
 #include "agent/kv/diagnosis.h"
 
 #include <inttypes.h>
@@ -188,7 +188,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
              json_boolean(agent->keys.count > 0 || credential_has_certificate(&agent->credential.info)));
     json_put(object, "credential", describe_credential(agent));
     json_put(object, "members", count_members(node));
-    json_put(object, "isolated", json_boolean(agent_is_isolated(agent)));
+    json_put(object, "isolated", json_boolean(catalog_is_isolated(agent->catalog)));
     json_put(object, "snapshot", describe_snapshot(agent));
     json_put(object, "kv", kv_describe_status(&agent->kv));
     json_put(object, "view", json_string(view));

@@ -2,19 +2,13 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/rights.h"
+#include "agent/catalog/catalog.h"
 #include "agent/http/respond.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-enum {
-    TIMEOUT_S = 20,
-    WAITS_MAX = 256,
-    TICK_MS = 50,
-    QUIET_MS = 150,     /* a long member list arrives in parts: it is complete when no member joins for this long */
-    QUIET_MAX_MS = 2000 /* in a busy cluster, members never stop joining */
-};
+enum { TIMEOUT_S = 20, WAITS_MAX = 256, TICK_MS = 50 };
 
 struct join_wait {
     struct list_link link;
@@ -25,24 +19,19 @@ struct join_wait {
     uint64_t deadline_ms;
 };
 
-/* `lan` does not say that anybody is there. */
 bool join_expects_members(const struct agent *agent) {
-    struct selkie_node_seed seed;
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_seed(agent->member.node, &cursor, &seed);) {
-        if (!seed.is_self && strcmp(seed.text, "lan") != 0) {
-            return true;
-        }
-    }
-    return agent->context.remembers_members && selkie_node_absent_count(agent->member.node, UINT64_MAX) > 0;
+    return catalog_expects_members(agent->catalog);
 }
 
 bool join_is_complete(const struct agent *agent) {
-    const uint64_t now_ms = uv_now(&agent->loop);
-    if (agent->context.has_joined) {
-        return now_ms - agent->context.member_joined_ms >= QUIET_MS ||
-               now_ms - agent->context.joined_ms >= QUIET_MAX_MS;
-    }
-    return !join_expects_members(agent) && selkie_node_get_state(agent->member.node) != SELKIE_NODE_STATE_JOINING;
+    const enum catalog_readiness readiness = catalog_update(agent->catalog)->readiness;
+    return readiness != CATALOG_JOINING && readiness != CATALOG_UNANSWERED;
+}
+
+/* The other reasons for which the catalog is not ready last longer than a request should wait. */
+static bool is_worth_waiting(const struct agent *agent) {
+    const enum catalog_readiness readiness = catalog_update(agent->catalog)->readiness;
+    return readiness == CATALOG_JOINING || readiness == CATALOG_UNANSWERED || readiness == CATALOG_ARRIVING;
 }
 
 static void free_wait(uv_handle_t *timer) {
@@ -55,17 +44,24 @@ static void remove_wait(struct join_wait *wait) {
     uv_close((uv_handle_t *)&wait->timer, free_wait);
 }
 
+static void answer(struct agent *agent, struct http_request *request, join_wait_ready *ready) {
+    if (catalog_view(agent->catalog)->readiness == CATALOG_REVOKED && !agent->context.has_joined) {
+        respond_error(request, 503, REVOKED_TEXT ", or use what the agent has with --stale");
+    } else {
+        ready(agent, request);
+    }
+}
+
 static void on_tick(uv_timer_t *timer) {
     struct join_wait *wait = timer->data;
     struct error error;
-    if (join_is_complete(wait->agent)) {
-        remove_wait(wait);
-        wait->ready(wait->agent, wait->request);
-    } else if (!wait->agent->context.has_joined && own_is_revoked(wait->agent->member.node)) {
-        remove_wait(wait);
-        respond_error(wait->request, 503, REVOKED_TEXT ", or use what the agent has with --stale");
-    } else if (!wait->agent->context.has_joined && uv_now(timer->loop) >= wait->deadline_ms) {
-        remove_wait(wait);
+    if (is_worth_waiting(wait->agent) && uv_now(timer->loop) < wait->deadline_ms) {
+        return;
+    }
+    remove_wait(wait);
+    if (catalog_view(wait->agent->catalog)->readiness != CATALOG_UNANSWERED) {
+        answer(wait->agent, wait->request, wait->ready);
+    } else {
         error_set(&error,
                   "the agent has not joined its cluster after %d s: no seed%s has answered. Check --join and the "
                   "network, or use what the agent has with --stale",
@@ -75,8 +71,8 @@ static void on_tick(uv_timer_t *timer) {
 }
 
 void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready) {
-    if (join_is_complete(agent)) {
-        ready(agent, request);
+    if (!is_worth_waiting(agent)) {
+        answer(agent, request, ready);
         return;
     }
     if (list_length(&agent->join_waits) == WAITS_MAX) {

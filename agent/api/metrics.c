@@ -4,6 +4,7 @@
 #include "agent/api/requests.h"
 #include "agent/base/own_member.h"
 #include "agent/base/rights.h"
+#include "agent/catalog/instance.h"
 #include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
 #include "agent/dns/dns.h"

@@ -1,6 +1,7 @@
 /* Routes that list services. */
 #include "agent/api/join_waits.h"
 #include "agent/api/requests.h"
+#include "agent/catalog/instance.h"
 #include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
 #include "agent/events/describe.h"

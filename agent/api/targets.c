@@ -1,7 +1,7 @@
 /* GET /v1/targets: the instances in the format of Prometheus's http_sd_configs. */
 #define _GNU_SOURCE /* FNM_CASEFOLD */
 #include "agent/api/requests.h"
-#include "agent/catalog/catalog.h"
+#include "agent/catalog/old_catalog.h"
 #include "agent/events/describe.h"
 #include "agent/http/target.h"
 #include "cli/memory.h"

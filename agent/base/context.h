@@ -10,11 +10,11 @@ struct agent_context {
     selkie_uv *member;
     const struct agent_options *options; /* a reload changes them in place */
     const struct log *log;
-    const char *snapshot_conflict;        /* why the agent does not use its --snapshot; or NULL */
-    uint64_t start_ms;                    /* in loop time */
-    uint64_t joined_ms, member_joined_ms; /* in loop time: when it first joined, and the latest other member */
-    bool remembers_members;               /* the snapshot had other members */
-    bool has_joined;                      /* at any time since the start */
+    const char *snapshot_conflict; /* why the agent does not use its --snapshot; or NULL */
+    uint64_t start_ms;             /* in loop time */
+    uint64_t joined_ms;            /* in loop time: when it first joined */
+    bool remembers_members;        /* the snapshot had other members */
+    bool has_joined;               /* at any time since the start */
     bool is_leaving, has_left;
 };
 

@@ -1,14 +1,55 @@
-/* The catalog: all members and service instances of the cluster, for readers that replace their configuration with the
- * answer. It starts with the first call of service_catalog_watch, _read or _unavailable, and costs nothing before. */
+/* The catalog: all members and service instances of the cluster, as this agent knows them. It is the only reader of
+ * other members and their records, so all that read it give the same answer. docs/discovery.md has the rules.
+ *
+ *     the node's reports ---- catalog_follow --------> at once ----------+--> observer.changed, for each member
+ *     the store's entries --- catalog_follow_entry --> catalog_update ---+
+ *     time ------------------ catalog_tick ------------------------------+--> observer.settled, once for all
+ *
+ * It does no I/O, and its clock is that of the node. A change costs in proportion to the instances of its member.
+ *
+ * Pointers are valid until the next call that takes a catalog that is not const; a member keeps its place in memory
+ * until it is removed. All versions come from one growing counter, and none is 0. */
 #ifndef SELKIE_AGENT_CATALOG_CATALOG_H
 #define SELKIE_AGENT_CATALOG_CATALOG_H
 
-#include "agent/catalog/instance.h"
+#include "agent/instances/record.h"
+#include "base/list.h"
 
 #define CATALOG_HELD_TEXT                                                                                              \
     "this member has failed, but so have others and the service has no passing instance left: gossip may be cut"
 
-struct agent;
+#define ISOLATED_TEXT "the agent has not joined its cluster, or all other members have failed"
+
+struct catalog;
+struct known_record;
+
+/* ---- Instances ---- */
+
+/* From best to worst. An instance of a failed member has the health that it had last. */
+enum instance_health {
+    INSTANCE_PASSING, /* also with a warning */
+    INSTANCE_STARTING,
+    INSTANCE_FAILING,
+    INSTANCE_DRAINING /* also in maintenance */
+};
+
+/* Merged from member data and a record. It never changes, but is replaced. */
+struct catalog_instance {
+    /* Without a record, it is made from member data, and has the one check `service:ID`. The status of its checks and
+     * `is_draining` already follow member data where that decides. Draining and maintenance are not among the checks. */
+    struct instance_record record;
+    const struct catalog_member *member;
+    const char *address;         /* record.host, or else the member's IP address: never empty */
+    struct known_record *source; /* private */
+    uint64_t digest;             /* of its member's address, and the record without checks and drain */
+    enum instance_health health;
+    enum record_status status;   /* the worst of record.checks */
+    struct selkie_inet endpoint; /* the port, and record.host if that is an IP address */
+    bool has_record;
+    bool is_in_member_data;
+    bool is_pending;  /* member data announces a record, which has not arrived */
+    bool is_withheld; /* readers that need records leave it out: the Consul API and the targets */
+};
 
 /* Sorted by service ignoring case, then by the name and address of the member, then by ID. */
 struct catalog_instances {
@@ -16,50 +57,201 @@ struct catalog_instances {
     size_t count;
 };
 
-/* A member that is alive, suspect or failed. A failed member has the data and the instances that it had last. */
+/* Returns "passing", "starting", "failing" or "draining". */
+const char *instance_health_name(enum instance_health health);
+
+/* Describes an instance as the node would, but without tags. A host name becomes the unspecified address. */
+struct selkie_node_instance catalog_describe_instance(const struct catalog_instance *instance);
+
+/* ---- Members ---- */
+
+/* A member that is alive, suspect or failed. One that has failed, or restarted and not sent its data yet, has the data
+ * and the instances that it had last. */
 struct catalog_member {
     struct selkie_inet address;
-    const char *name; /* never empty: a member without a name goes by its address */
+    bool is_self, is_suspect, is_failed;
+    bool is_doubted; /* it has failed recently and together with others, so perhaps only gossip is cut */
+    bool has_name;
+    bool has_duplicate_name; /* another member has its name. For a live member, only live members count */
+    const char *name;        /* never empty: a member without a name goes by its address */
     const char *ip;
-    const char *tags;        /* as in struct selkie_node_member */
-    const char *maintenance; /* the reason; NULL: not in maintenance */
-    bool is_self, is_failed;
+    const char *tags, *services; /* as in struct selkie_node_member */
+    const char *maintenance;     /* the reason; NULL: not in maintenance */
     struct catalog_instances instances;
+    uint64_t version; /* of itself and its instances, apart from suspicion */
+    void *names;      /* belongs to DNS, which may cast `const` away to set it */
+};
+
+/* Sorted by name, then by address. */
+struct catalog_members {
+    const struct catalog_member *const *items;
+    size_t count;
+};
+
+/* Has the name ("" if it has none), tags, services, address, status and is_self. */
+struct selkie_node_member catalog_describe_member(const struct catalog_member *member);
+
+/* Writes an IP address without port and brackets, and returns `text`. */
+const char *catalog_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]);
+
+/* ---- Services ---- */
+
+struct catalog_service {
+    const char *name;                   /* in lower case */
+    struct catalog_instances instances; /* never empty. With those that are withheld, and those of failed members */
+    size_t withheld_count;
+    uint64_t version; /* of its instances, their members' fields apart from suspicion, and what is kept */
+
+    /* Whether it keeps the passing instances of doubted members. They differ only for a strict instance with an ID. */
+    bool keeps, keeps_in_dns;
+};
+
+/* Sorted by name. */
+struct catalog_services {
+    const struct catalog_service *const *items;
+    size_t count;
+};
+
+/* Returns true if the instance counts as passing although its member has failed. */
+bool catalog_is_kept(const struct catalog *catalog, const struct catalog_instance *instance);
+bool catalog_is_kept_in_dns(const struct catalog *catalog, const struct catalog_instance *instance);
+
+/* ---- Reading ---- */
+
+/* Unless the catalog is ready, the absence of an instance proves nothing. */
+enum catalog_readiness {
+    CATALOG_READY,
+    CATALOG_JOINING,
+    CATALOG_UNANSWERED, /* it has been joining for 15 s. DNS answers as a cluster of one */
+    CATALOG_ARRIVING,   /* members, their data or their records are on their way */
+    CATALOG_RESTORING,  /* members from before the restart are neither back nor listed as failed */
+    CATALOG_MINORITY,   /* half or more of them are missing */
+    CATALOG_CUT_OFF,    /* all other members have failed */
+    CATALOG_REVOKED,
+    CATALOG_LEAVING
 };
 
 struct catalog_view {
-    const struct catalog_member *const *members; /* sorted by name, then by address */
-    size_t member_count;
-    struct catalog_instances instances;
-    uint64_t version; /* while it stays the same, so do the contents and all pointers */
+    struct catalog_members members;
+    struct catalog_services services;
+    const struct catalog_member *self;
+    enum catalog_readiness readiness;
+    size_t duplicate_count;       /* of the live members with has_duplicate_name */
+    uint64_t version;             /* of everything, also of what catalog_unavailable returns */
+    uint64_t members_version;     /* a member came or went, or its name, tags or has_duplicate_name changed */
+    uint64_t definitions_version; /* an instance came or went, or its digest or is_withheld changed */
 };
 
-/* Returns why a read of this service (NULL: of any list) may be incomplete and must fail, or NULL. The text is static. */
-const char *service_catalog_unavailable(struct agent *agent, const char *service);
+/* Applies the changes of this member and of records, and decides the readiness. Call it before each answer: it is cheap
+ * if nothing has changed. Inside observer.changed, it only returns the view. */
+const struct catalog_view *catalog_update(struct catalog *catalog);
 
-/* Brings the catalog up to date, which is cheap if nothing has changed. What the view points to is valid until the
- * next call of this function or service_catalog_unavailable, or until the loop runs: then compare `version`. */
-const struct catalog_view *service_catalog_read(struct agent *agent);
+/* The view has the same address for the life of the catalog. */
+const struct catalog_view *catalog_view(const struct catalog *catalog);
 
-/* Returns the instances of a service, whose name is compared without regard to case. */
-struct catalog_instances service_catalog_find(const struct catalog_view *view, const char *service);
+/* These take logarithmic time, and return NULL or an empty list if there is none. A service's case does not matter. */
+const struct catalog_service *catalog_find_service(const struct catalog *catalog, const char *name);
+const struct catalog_member *catalog_find_member(const struct catalog *catalog, const struct selkie_inet *address);
+struct catalog_members catalog_find_name(const struct catalog *catalog, const char *name);
 
-/* Returns NULL if no member has this name. Prefers a member that has not failed. */
-const struct catalog_member *service_catalog_find_member(const struct catalog_view *view, const char *name);
+/* Returns why the catalog is not ready, or NULL. The text is static. */
+const char *catalog_readiness_text(enum catalog_readiness readiness);
 
-/* The two orders of a view. They read only the service and the ID, and the name and the address of the member. */
-int service_catalog_compare_instances(const struct catalog_instance *a, const struct catalog_instance *b);
-int service_catalog_compare_members(const struct catalog_member *a, const struct catalog_member *b);
+/* The same for a reader that needs the records of this service (NULL: of any list), which can also be missing. */
+const char *catalog_unavailable(const struct catalog *catalog, const char *service);
 
-/* Sets the one callback, or removes it (NULL). It is called from the loop, soon after the catalog or its availability
- * may have changed. Call this at the start, so that the catalog has the records of members that fail later. */
-void service_catalog_watch(struct agent *agent, void (*changed)(struct agent *agent));
+/* Returns true if a seed or the snapshot says that there are other members. */
+bool catalog_expects_members(const struct catalog *catalog);
 
-/* ---- For the node's callbacks ---- */
+/* Returns true if no other member is live, although there should be some. */
+bool catalog_is_isolated(const struct catalog *catalog);
 
-/* The member at this address may have changed. It can be this member. */
-void service_catalog_follow(struct agent *agent, const struct selkie_inet *address);
+/* ---- Walking in steps ---- */
 
-void service_catalog_stop(struct agent *agent);
+/* The sort key of the last item of a step. The catalog may change before the next, so a position would skip or repeat
+ * items that stay. All zeros is before the first item. */
+struct catalog_bookmark {
+    char service[SERVICE_NAME_SIZE], name[SELKIE_DATA_MAX], id[RECORD_ID_MAX + 1];
+    struct selkie_inet address;
+};
+
+void catalog_mark_member(struct catalog_bookmark *bookmark, const struct catalog_member *member);
+void catalog_mark_instance(struct catalog_bookmark *bookmark, const struct catalog_instance *instance);
+
+/* These return the rest of a list. */
+struct catalog_members catalog_members_after(struct catalog_members list, const struct catalog_bookmark *bookmark);
+struct catalog_services catalog_services_after(struct catalog_services list, const struct catalog_bookmark *bookmark);
+struct catalog_instances catalog_instances_after(struct catalog_instances list,
+                                                 const struct catalog_bookmark *bookmark);
+
+/* Walks all instances: returns the rest of the marked service, or else the next service. Empty at the end. */
+struct catalog_instances catalog_next_instances(const struct catalog *catalog, const struct catalog_bookmark *bookmark);
+
+/* ---- Observing ---- */
+
+/* Each report of the node gives one change, even if nothing differs. MOVED gives two: that of the member at its new
+ * address, without `reported` and only if something differs, and then the removal of its former self. */
+struct catalog_change {
+    const struct selkie_node_member *reported; /* NULL: the cause is a record, this member's own data, or time */
+    enum selkie_node_change kind;              /* of the report; otherwise UPDATED */
+
+    /* `before` is a copy, or NULL for a new member. `after` is NULL for a removed one. An instance that has not
+     * changed is in both lists with the same pointer. No instance's `member` points to the copy. */
+    const struct catalog_member *before, *after;
+};
+
+/* Both callbacks are optional. */
+struct catalog_observer {
+    /* The catalog already has the change, and may be read. The callback must not change the node. */
+    void (*changed)(void *context, const struct catalog_change *change);
+
+    /* Called by catalog_tick, soon after view.version has changed. It may change the node. */
+    void (*settled)(void *context);
+    void *context;
+    struct list_link link; /* private */
+};
+
+/* Observers are called in the order in which they were added. A new one is not told of the present members. */
+void catalog_observe(struct catalog *catalog, struct catalog_observer *observer);
+void catalog_unobserve(struct catalog *catalog, struct catalog_observer *observer);
+
+/* ---- Driving it ---- */
+
+/* The callbacks are optional. */
+struct catalog_options {
+    const selkie_node *node;
+    bool has_store;              /* the node has one. The catalog checks the right to read it */
+    uint64_t keep_failed_us;     /* how long a failure stays doubted */
+    void (*wake)(void *context); /* asks for catalog_tick as soon as the present call into the node has returned */
+    void (*lacks_saved)(void *context, const char *member); /* a failed member's records did not outlast the restart */
+    void *context;
+};
+
+/* Create it before the node has other members or records. Freeing calls no observer, and does not use the node. */
+struct catalog *catalog_new(const struct catalog_options *options);
+void catalog_free(struct catalog *catalog);
+
+/* Call it once the node has its seeds: until then, the catalog is joining. `remembers_members`: the snapshot had some. */
+void catalog_start(struct catalog *catalog, bool remembers_members);
+
+void catalog_set_keep_failed(struct catalog *catalog, uint64_t keep_failed_us);
+
+/* For an agent that begins to leave before its node does. */
+void catalog_leave(struct catalog *catalog);
+
+/* For host.changed, with wants_moves, and host.kv_changed. Another member's data is taken from *member alone. */
+void catalog_follow(struct catalog *catalog, enum selkie_node_change kind, const struct selkie_node_member *member);
+void catalog_follow_entry(struct catalog *catalog, const struct selkie_kv_entry *entry);
+
+/* Does catalog_update, and what depends on time. Returns the milliseconds until the next call. */
+uint64_t catalog_tick(struct catalog *catalog);
+
+/* ---- Across a restart: see saved.c ---- */
+
+/* Takes what catalog_save returned in the previous run, before catalog_start. Returns NULL, or why it is unusable. */
+const char *catalog_load(struct catalog *catalog, const char *text, size_t size);
+
+/* Returns a text that the caller frees, or NULL while that of the previous run is still needed. */
+char *catalog_save(const struct catalog *catalog);
 
 #endif

@@ -9,13 +9,6 @@
 #include <string.h>
 #include <strings.h>
 
-const char *catalog_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]) {
-    selkie_inet_format(address, text);
-    *strrchr(text, ':') = '\0';
-    text[strcspn(text, "]")] = '\0';
-    return text[0] == '[' ? memmove(text, text + 1, strlen(text)) : text;
-}
-
 /* ---- Memory ---- */
 
 static void *own_block(struct member_instances *list, void *block) {

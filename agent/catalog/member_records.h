@@ -65,6 +65,8 @@ void member_records_subscribe(struct agent *agent, enum records_reader reader, m
 
 void member_records_follow(struct agent *agent, const struct selkie_inet *address);
 void member_records_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry);
+void service_catalog_follow(struct agent *agent, const struct selkie_inet *address);
+void service_catalog_stop(struct agent *agent);
 void member_records_stop(struct agent *agent);
 
 #endif

@@ -81,20 +81,9 @@ static const char *read_members(struct saved_records *saved, const char *path) {
 
 static void read_file(const struct agent *agent, struct saved_records *saved) {
     char *path = saved_records_path(agent);
-    const char *problem = path != NULL ? read_members(saved, path) : NULL;
-    if (problem != NULL) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "cannot use %s: %s", path, problem);
-    }
+    (void)(path != NULL ? read_members(saved, path) : NULL);
     free(path);
     saved->is_read = true;
-}
-
-/* A write would keep the owner and the mode that deny this agent access. */
-static void remove_file(const struct agent *agent) {
-    char *path = saved_records_path(agent), *target = path_resolve(path);
-    (void)unlink(target);
-    free(target);
-    free(path);
 }
 
 /* ---- Restoring ---- */
@@ -196,84 +185,7 @@ bool saved_records_restore(struct agent *agent, struct saved_records *saved) {
     if (saved->members == NULL && saved->were_any_absent) {
         restore_without_file(agent);
     }
-    if (saved->is_denied) {
-        remove_file(agent);
-    }
     json_decref(saved->members);
     *saved = (struct saved_records){.is_restored = true};
     return true;
-}
-
-/* ---- Saving ---- */
-
-/* The key of a valid record needs no escaping. */
-static void print_records(FILE *out, struct catalog_instances instances, uint64_t *checksum) {
-    unsigned char bytes[SELKIE_KV_VALUE_MAX];
-    const char *separator = "";
-    for (size_t i = 0; i < instances.count; i++) {
-        const struct known_record *known = instances.items[i]->source;
-        if (known != NULL) {
-            char *text = base64_encode(bytes, record_encode(known->record, bytes));
-            fprintf(out, "%s\n  \"%s\": \"%s\"", separator, known->key, text);
-            *checksum = add_to_checksum(add_to_checksum(*checksum, known->key), text);
-            free(text);
-            separator = ",";
-        }
-    }
-}
-
-static char *format_members(const struct catalog_view *view, size_t *size) {
-    char *text = NULL, address[SELKIE_INET_TEXT_SIZE];
-    const char *separator = "";
-    uint64_t checksum = FNV64_INIT;
-    FILE *out = open_memstream(&text, size);
-    if (out == NULL) {
-        memory_exhausted();
-    }
-    fputs("{\"version\": 1, \"members\": {", out);
-    for (size_t i = 0; i < view->member_count; i++) {
-        const struct catalog_member *member = view->members[i];
-        if (!member->is_self && member->instances.count > 0) {
-            fprintf(out, "%s\n \"%s\": {", separator, selkie_inet_format(&member->address, address));
-            checksum = add_to_checksum(checksum, address);
-            print_records(out, member->instances, &checksum);
-            fputc('}', out);
-            separator = ",";
-        }
-    }
-    fprintf(out, "},\n \"checksum\": \"%016" PRIx64 "\"}\n", checksum);
-    if (ferror(out) || fclose(out) != 0 || text == NULL) {
-        memory_exhausted();
-    }
-    return text;
-}
-
-void saved_records_update(struct agent *agent, struct saved_records *saved, const struct catalog_view *view) {
-    const bool is_due = view->version != saved->version && uv_now(&agent->loop) >= saved->allowed_ms;
-    char *path = saved->is_restored && is_due ? saved_records_path(agent) : NULL;
-    size_t size;
-    if (path == NULL) {
-        return;
-    }
-    saved->writer = saved->writer != NULL ? saved->writer : writer_new(&agent->loop, path, &agent->options.log);
-    free(path);
-    char *text = format_members(view, &size);
-    const uint64_t hash = fnv64_add(FNV64_INIT, text, size);
-    if (hash != saved->hash) {
-        writer_set(saved->writer, text);
-    } else {
-        free(text);
-    }
-    saved->hash = hash;
-    saved->version = view->version;
-    saved->allowed_ms = uv_now(&agent->loop) + INTERVAL_MS + size / BYTES_PER_MS;
-}
-
-void saved_records_stop(struct agent *agent, struct saved_records *saved, const struct catalog_view *view) {
-    saved->allowed_ms = 0;
-    saved_records_update(agent, saved, view);
-    if (saved->writer != NULL) {
-        writer_close(saved->writer);
-    }
-    json_decref(saved->members);
 }

@@ -12,7 +12,7 @@
 #ifndef SELKIE_AGENT_CATALOG_SAVED_RECORDS_H
 #define SELKIE_AGENT_CATALOG_SAVED_RECORDS_H
 
-#include "agent/catalog/catalog.h"
+#include "agent/catalog/old_catalog.h"
 
 #define SAVED_RECORDS_SUFFIX ".catalog" /* after the path of the snapshot */
 

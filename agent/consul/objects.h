@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_CONSUL_OBJECTS_H
 #define SELKIE_AGENT_CONSUL_OBJECTS_H
 
-#include "agent/catalog/catalog.h"
+#include "agent/catalog/old_catalog.h"
 #include "agent/consul/answer.h"
 
 /* Each function first appends `before`, as those of answer.h do. */

@@ -4,7 +4,7 @@
 #include "agent/api/join_waits.h"
 #include "agent/base/kv_entry.h"
 #include "agent/base/rights.h"
-#include "agent/catalog/catalog.h"
+#include "agent/catalog/old_catalog.h"
 #include "agent/http/target.h"
 #include "base/minmax.h"
 #include "cli/memory.h"

@@ -2,6 +2,7 @@
 
 #include "agent/agent_state.h"
 #include "agent/base/own_member.h"
+#include "agent/catalog/instance.h"
 #include "agent/catalog/member_records.h"
 #include "agent/events/describe.h"
 

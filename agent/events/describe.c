@@ -1,5 +1,6 @@
 #include "agent/events/describe.h"
 
+#include "agent/catalog/instance.h"
 #include "agent/instances/instance.h"
 #include "cli/memory.h"
 

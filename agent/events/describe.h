@@ -2,9 +2,12 @@
 #ifndef SELKIE_AGENT_EVENTS_DESCRIBE_H
 #define SELKIE_AGENT_EVENTS_DESCRIBE_H
 
-#include "agent/catalog/instance.h"
+#include "agent/instances/record.h"
 #include "cli/json.h"
 #include "selkie/node.h"
+
+struct catalog_instance;
+struct member_records;
 
 json_t *describe_address(const struct selkie_inet *address);
 json_t *describe_tags(const char *tags); /* as in struct selkie_node_member */

@@ -72,6 +72,7 @@ static void start_node(struct served *served) {
     demand(selkie_inet_parse(&options.address, "10.0.0.1:7946"), "the address");
     selkie_inet_set_generation(&options.address, 1); /* so that a test can address packets to it */
     demand(selkie_node_new(&served->agent.member.node, &options) == 0, "the node");
+    served->agent.catalog = discovery_open(&served->agent.discovery, &served->agent.context);
 }
 
 static void serve(struct served *served) {
@@ -107,6 +108,7 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     demand(services_change(agent, &agent->options, &error), "the services");
     demand(uv_loop_init(&served->check_loop) == 0, "the loop of the checks");
     agent->services.check_host.loop = &served->check_loop;
+    discovery_start(&agent->discovery);
     serve(served);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         (void)uv_signal_init(&agent->loop, &agent->signals[i]);

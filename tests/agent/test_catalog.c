@@ -1,6 +1,6 @@
 /* Instance records, and how the catalog merges them with member data. */
 #define _POSIX_C_SOURCE 200809L
-#include "agent/catalog/catalog.h"
+#include "agent/catalog/old_catalog.h"
 #include "agent/catalog/member_records.h"
 #include "served.h"
 

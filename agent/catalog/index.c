@@ -1,0 +1,256 @@
+/* The sorted lists of members, services and instances, with their counts and versions. */
+#include "agent/base/text_list.h"
+#include "agent/catalog/state.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+/* ---- Orders ---- */
+
+static int order_by_name(const void *member, const void *name) {
+    return strcmp(((const struct catalog_member *)member)->name, name);
+}
+
+static int order_members(const void *a, const void *b) {
+    const int order = order_by_name(a, ((const struct catalog_member *)b)->name);
+    return order != 0 ? order : order_by_address(a, b);
+}
+
+static int order_services(const void *service, const void *name) {
+    return strcasecmp(((const struct catalog_service *)service)->name, name);
+}
+
+static int order_instances(const void *a, const void *b) {
+    const struct catalog_instance *one = a, *other = b;
+    int order = strcasecmp(one->record.service, other->record.service);
+    order = order != 0 ? order : order_members(one->member, other->member);
+    return order != 0 ? order : strcmp(one->record.id, other->record.id);
+}
+
+/* ---- Finding ---- */
+
+const struct catalog_service *catalog_find_service(const struct catalog *catalog, const char *name) {
+    return sorted_find(&catalog->services, order_services, name);
+}
+
+const struct catalog_member *catalog_find_member(const struct catalog *catalog, const struct selkie_inet *address) {
+    return sorted_find(&catalog->by_address, order_by_address, address);
+}
+
+struct catalog_members catalog_find_name(const struct catalog *catalog, const char *name) {
+    const struct catalog_members all = catalog->view.members;
+    const size_t first = sorted_search(all.items, all.count, order_by_name, name, SORTED_AT);
+    const size_t end = sorted_search(all.items, all.count, order_by_name, name, SORTED_AFTER);
+    return (struct catalog_members){all.items + first, end - first};
+}
+
+static struct service_entry *service_of(const struct catalog *catalog, const struct catalog_instance *instance) {
+    return sorted_find(&catalog->services, order_services, instance->record.service);
+}
+
+bool catalog_is_kept(const struct catalog *catalog, const struct catalog_instance *instance) {
+    const bool may_be_kept = instance->member->is_doubted && instance->health == INSTANCE_PASSING;
+    const struct service_entry *entry = may_be_kept ? service_of(catalog, instance) : NULL;
+    return entry != NULL && entry->service.keeps;
+}
+
+bool catalog_is_kept_in_dns(const struct catalog *catalog, const struct catalog_instance *instance) {
+    return catalog_is_kept(catalog, instance) && service_of(catalog, instance)->service.keeps_in_dns;
+}
+
+/* ---- Walking in steps ---- */
+
+void catalog_mark_member(struct catalog_bookmark *bookmark, const struct catalog_member *member) {
+    snprintf(bookmark->name, sizeof bookmark->name, "%s", member->name);
+    bookmark->address = member->address;
+}
+
+void catalog_mark_instance(struct catalog_bookmark *bookmark, const struct catalog_instance *instance) {
+    catalog_mark_member(bookmark, instance->member);
+    snprintf(bookmark->service, sizeof bookmark->service, "%s", instance->record.service);
+    snprintf(bookmark->id, sizeof bookmark->id, "%s", instance->record.id);
+}
+
+struct catalog_members catalog_members_after(struct catalog_members list, const struct catalog_bookmark *bookmark) {
+    const struct catalog_member key = {.name = bookmark->name, .address = bookmark->address};
+    const size_t first = sorted_search(list.items, list.count, order_members, &key, SORTED_AFTER);
+    return first > 0 ? (struct catalog_members){list.items + first, list.count - first} : list;
+}
+
+struct catalog_services catalog_services_after(struct catalog_services list, const struct catalog_bookmark *bookmark) {
+    const size_t first = sorted_search(list.items, list.count, order_services, bookmark->service, SORTED_AFTER);
+    return first > 0 ? (struct catalog_services){list.items + first, list.count - first} : list;
+}
+
+struct catalog_instances catalog_instances_after(struct catalog_instances list,
+                                                 const struct catalog_bookmark *bookmark) {
+    const struct catalog_member member = {.name = bookmark->name, .address = bookmark->address};
+    const struct catalog_instance key = {.record = {.service = bookmark->service, .id = bookmark->id},
+                                         .member = &member};
+    const size_t first = sorted_search(list.items, list.count, order_instances, &key, SORTED_AFTER);
+    return first > 0 ? (struct catalog_instances){list.items + first, list.count - first} : list;
+}
+
+struct catalog_instances catalog_next_instances(const struct catalog *catalog,
+                                                const struct catalog_bookmark *bookmark) {
+    const struct catalog_service *marked = catalog_find_service(catalog, bookmark->service);
+    const struct catalog_services later = catalog_services_after(catalog->view.services, bookmark);
+    const struct catalog_instances rest =
+        marked != NULL ? catalog_instances_after(marked->instances, bookmark) : (struct catalog_instances){0};
+    return rest.count == 0 && later.count > 0 ? later.items[0]->instances : rest;
+}
+
+/* ---- Services ---- */
+
+static struct service_entry *add_service(struct catalog *catalog, const char *name) {
+    struct service_entry *entry = memory_zeroed(1, sizeof *entry + strlen(name) + 1);
+    for (size_t i = 0; name[i] != '\0'; i++) {
+        entry->name[i] = (char)tolower((unsigned char)name[i]);
+    }
+    entry->service.name = entry->name;
+    sorted_insert(&catalog->services, order_services, name, entry);
+    return entry;
+}
+
+static void free_service(struct catalog *catalog, struct service_entry *entry) {
+    sorted_remove(&catalog->services, order_services, entry->name, entry);
+    free(entry->instances.items);
+    free(entry);
+}
+
+/* What differs between two states of a member, apart from its instances. Each value includes those before it. */
+enum difference { SAME_MEMBER, OTHER_SUSPICION, OTHER_STATE, OTHER_LABELS };
+
+/* Adds the instances of a member to their services (1), or removes them (-1), as far as `others` differ. */
+static void list_instances(struct catalog *catalog, const struct member_entry *member, struct catalog_instances others,
+                           enum difference difference, int sign) {
+    for (size_t i = 0; i < member->member.instances.count; i++) {
+        const struct catalog_instance *instance = member->member.instances.items[i];
+        const struct catalog_instance *other = merge_find(others, instance);
+        if (other == instance && difference == SAME_MEMBER) {
+            continue;
+        }
+        struct service_entry *entry = service_of(catalog, instance);
+        SELKIE_ASSERT(instance->member == &member->member && (entry != NULL || sign > 0));
+        entry = entry != NULL ? entry : add_service(catalog, instance->record.service);
+        gossip_cut_count(entry, instance, sign);
+        count_if(&entry->overdue_count, sign, member->is_overdue);
+        count_if(&entry->service.withheld_count, sign, instance->is_withheld);
+        if (other != instance || difference >= OTHER_STATE) {
+            (sign > 0 ? sorted_insert : sorted_remove)(&entry->instances, order_instances, instance, instance);
+            entry->service.instances =
+                (struct catalog_instances){(void *)entry->instances.items, entry->instances.count};
+            entry->service.version = next_version(catalog);
+        }
+        if (other == NULL || other->digest != instance->digest || other->is_withheld != instance->is_withheld) {
+            catalog->view.definitions_version = next_version(catalog);
+        }
+    }
+}
+
+static void settle_services(struct catalog *catalog, struct catalog_instances instances) {
+    for (size_t i = 0; i < instances.count; i++) {
+        struct service_entry *entry = service_of(catalog, instances.items[i]);
+        if (entry != NULL && entry->instances.count > 0) {
+            gossip_cut_decide(catalog, entry);
+        } else if (entry != NULL) {
+            SELKIE_ASSERT(
+                entry->alive_count + entry->doubted_count + entry->strict_in_dns_count + entry->overdue_count == 0);
+            free_service(catalog, entry);
+        }
+    }
+    catalog->view.services = (struct catalog_services){(void *)catalog->services.items, catalog->services.count};
+}
+
+/* ---- Members ---- */
+
+static enum difference compare_entries(const struct member_entry *one, const struct member_entry *other) {
+    const struct catalog_member *a = &one->member, *b = &other->member;
+    if (a->name == NULL || b->name == NULL || order_members(a, b) != 0 || !tag_text_equal(a->tags, b->tags)) {
+        return OTHER_LABELS;
+    }
+    const bool has_same_maintenance = a->maintenance == NULL || b->maintenance == NULL
+                                          ? a->maintenance == b->maintenance
+                                          : strcmp(a->maintenance, b->maintenance) == 0;
+    if (!has_same_maintenance || a->is_failed != b->is_failed || a->is_doubted != b->is_doubted ||
+        one->is_overdue != other->is_overdue) {
+        return OTHER_STATE;
+    }
+    return a->is_suspect != b->is_suspect ? OTHER_SUSPICION : SAME_MEMBER;
+}
+
+static void list_member(struct catalog *catalog, const struct member_entry *entry, enum difference difference,
+                        int sign) {
+    const struct catalog_member *member = &entry->member;
+    if (member->name == NULL) {
+        return;
+    }
+    SELKIE_ASSERT(member->is_self + member->is_suspect + member->is_failed <= 1 &&
+                  member->is_doubted <= member->is_failed);
+    count_if(&catalog->counts.live, sign, !member->is_self && !member->is_failed);
+    count_if(&catalog->counts.suspect, sign, member->is_suspect);
+    count_if(&catalog->counts.failed, sign, member->is_failed);
+    count_if(&catalog->counts.announcing, sign, entry->announces_records);
+    count_if(&catalog->counts.lacking, sign, entry->lacks_records);
+    count_if(&catalog->counts.lacking_all, sign, entry->lacks_all);
+    count_if(&catalog->view.duplicate_count, sign, member->has_duplicate_name && !member->is_failed);
+    if (difference == OTHER_LABELS) {
+        (sign > 0 ? sorted_insert : sorted_remove)(&catalog->by_address, order_by_address, entry, entry);
+        (sign > 0 ? sorted_insert : sorted_remove)(&catalog->by_name, order_members, entry, entry);
+        catalog->view.members = (struct catalog_members){(void *)catalog->by_name.items, catalog->by_name.count};
+        catalog->view.members_version = next_version(catalog);
+    }
+}
+
+static void mark_duplicates(struct catalog *catalog, const char *name) {
+    const struct catalog_members named = name != NULL ? catalog_find_name(catalog, name) : (struct catalog_members){0};
+    size_t live_count = 0;
+    for (size_t i = 0; i < named.count && live_count < 2; i++) {
+        live_count += !named.items[i]->is_failed;
+    }
+    for (size_t i = 0; i < named.count; i++) {
+        struct catalog_member *member = (struct catalog_member *)named.items[i];
+        const bool is_duplicate = (member->is_failed ? named.count : live_count) > 1;
+        if (is_duplicate != member->has_duplicate_name) {
+            member->has_duplicate_name = is_duplicate;
+            member->version = catalog->view.members_version = next_version(catalog);
+            count_if(&catalog->view.duplicate_count, is_duplicate ? 1 : -1, !member->is_failed);
+            for (size_t j = 0; j < member->instances.count; j++) {
+                service_of(catalog, member->instances.items[j])->service.version = member->version;
+            }
+        }
+    }
+}
+
+void index_replace(struct catalog *catalog, struct member_entry *entry, const struct member_entry *next) {
+    const struct member_entry before = *entry;
+    const enum difference difference = compare_entries(entry, next);
+    const uint64_t version = catalog->view.version;
+    list_instances(catalog, entry, next->member.instances, difference, -1);
+    list_member(catalog, entry, difference, -1);
+    *entry = *next;
+    list_member(catalog, entry, difference, 1);
+    list_instances(catalog, entry, before.member.instances, difference, 1);
+    if (catalog->view.version != version || difference >= OTHER_STATE || before.lacks_all != next->lacks_all ||
+        before.announces_records != next->announces_records) {
+        entry->member.version = next_version(catalog);
+    }
+    settle_services(catalog, before.member.instances);
+    settle_services(catalog, next->member.instances);
+    if (difference >= OTHER_STATE) {
+        mark_duplicates(catalog, before.member.name);
+        mark_duplicates(catalog, next->member.name);
+    }
+    SELKIE_ASSERT(catalog->by_name.count == catalog->counts.live + catalog->counts.failed + 1);
+}
+
+void index_free(struct catalog *catalog) {
+    while (catalog->services.count > 0) {
+        free_service(catalog, catalog->services.items[catalog->services.count - 1]);
+    }
+    free(catalog->services.items);
+    free(catalog->by_name.items);
+    free(catalog->by_address.items);
+}

@@ -1,0 +1,256 @@
+/* Changes of members. Each computes the next state of one member, puts it into the index, and tells the observers. */
+#include "agent/base/own_member.h"
+#include "agent/base/text_list.h"
+#include "agent/catalog/state.h"
+#include "base/minmax.h"
+
+#include <stdlib.h>
+
+enum { APPEARANCE_MS = 2000 }; /* how long records may normally lag behind the data of their member */
+
+static const struct catalog_change unreported = {.kind = SELKIE_NODE_UPDATED};
+
+/* ---- The next state ---- */
+
+static bool has_same_data(const struct catalog_member *member, const struct selkie_node_member *data) {
+    const struct selkie_node_member known = catalog_describe_member(member);
+    const size_t size = selkie_node_services_size(data);
+    return member->name != NULL && strcmp(known.name, data->name) == 0 && tag_text_equal(known.tags, data->tags) &&
+           size == selkie_node_services_size(&known) &&
+           (size == 0 || memcmp(known.services, data->services, size) == 0);
+}
+
+static void copy_data(struct catalog_member *next, const struct selkie_node_member *data) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    next->has_name = data->name[0] != '\0';
+    const char *name = next->has_name ? data->name : selkie_inet_format(&data->address, address);
+    const size_t name_size = strlen(name) + 1, tags_size = tag_text_size(data->tags);
+    const size_t services_size = selkie_node_services_size(data);
+    char *texts = memory_resize(NULL, name_size + tags_size + services_size, 1);
+    next->name = memcpy(texts, name, name_size);
+    next->tags = memcpy(texts + name_size, data->tags, tags_size);
+    next->services = services_size > 0 ? memcpy(texts + name_size + tags_size, data->services, services_size) : NULL;
+    const struct selkie_node_member copy = catalog_describe_member(next);
+    next->maintenance = selkie_node_maintenance(&copy);
+}
+
+/* A member that has restarted has no name until its data arrives, and is most likely what it was before. */
+static void set_data(struct catalog_member *next, const struct selkie_node_member *data) {
+    char ip[SELKIE_INET_TEXT_SIZE];
+    if (next->ip == NULL || !selkie_inet_same_address(&next->address, &data->address)) {
+        next->ip = memory_copy(catalog_format_ip(&data->address, ip));
+    }
+    next->address = data->address;
+    if ((data->name[0] != '\0' || !next->has_name) && !has_same_data(next, data)) {
+        copy_data(next, data);
+    }
+}
+
+/* A failure that the node does not report is from before the restart, and what went with it is not known. */
+static void set_status(struct catalog *catalog, struct member_entry *next, const struct selkie_node_member *data,
+                       bool is_reported) {
+    struct catalog_member *member = &next->member;
+    const bool is_failed = data->status == SELKIE_MEMBER_FAILED && !member->is_self;
+    if (is_failed && !member->is_failed) {
+        const uint64_t age_us = data->since_us != 0 ? selkie_node_now(catalog->options.node) - data->since_us : 0;
+        next->since_ms = catalog->now_ms - min_u64(age_us / 1000, catalog->now_ms);
+        member->is_doubted = is_reported && gossip_cut_note_failure(catalog, member);
+        catalog->readiness.member_failed_ms = max_u64(catalog->readiness.member_failed_ms, next->since_ms);
+    }
+    member->is_failed = is_failed;
+    member->is_suspect = data->status == SELKIE_MEMBER_SUSPECT && !member->is_self;
+}
+
+static bool stays_doubted(const struct catalog *catalog, const struct member_entry *entry) {
+    return entry->member.is_doubted && entry->member.is_failed &&
+           catalog->now_ms - entry->since_ms < catalog->options.keep_failed_us / 1000;
+}
+
+static void compare_records(const struct catalog *catalog, struct member_entry *next) {
+    const struct selkie_node_member data = catalog_describe_member(&next->member);
+    const bool is_live = !next->member.is_failed;
+    if (is_live && !next->lacks_records) {
+        next->since_ms = catalog->now_ms;
+    }
+    next->announces_records = is_live && !data.is_self && selkie_node_record_digest(&data) != 0;
+    next->lacks_records = is_live && catalog->has_store && !records_are_complete(catalog, &data);
+    next->is_overdue = next->lacks_records && catalog->now_ms - next->since_ms >= APPEARANCE_MS;
+    next->lacks_all = next->announces_records && next->is_overdue && records_find(catalog, &data.address) == NULL;
+    next->is_verified = next->is_verified || (is_live && next->member.has_name && !next->lacks_records);
+}
+
+/* The instances of a new member appear together. */
+static bool is_appearing(const struct catalog *catalog, const struct member_entry *next) {
+    bool waits = next->lacks_records && !next->member.is_self && catalog->now_ms - next->added_ms < APPEARANCE_MS;
+    for (size_t i = 0; i < next->member.instances.count && waits; i++) {
+        waits = next->member.instances.items[i]->is_withheld;
+    }
+    return waits;
+}
+
+/* ---- Changes ---- */
+
+static void notify(struct catalog *catalog, struct catalog_change change, const struct catalog_member *before,
+                   const struct catalog_member *after) {
+    SELKIE_ASSERT(!catalog->is_notifying);
+    change.before = before;
+    change.after = after;
+    catalog->is_notifying = true;
+    LIST_EACH_SAFE (observer, &catalog->observers, struct catalog_observer, link) {
+        if (observer->changed != NULL) {
+            observer->changed(observer->context, &change);
+        }
+    }
+    catalog->is_notifying = false;
+}
+
+static void free_replaced(const struct catalog_member *before, const struct catalog_member *after) {
+    merge_free(before->instances, after->instances);
+    free(before->name != after->name ? (void *)before->name : NULL);
+    free(before->ip != after->ip ? (void *)before->ip : NULL);
+}
+
+static void free_entry(struct member_entry *entry) {
+    free_replaced(&entry->member, &(struct catalog_member){0});
+    free(entry);
+}
+
+/* `data` is NULL if only records or the time have changed. */
+static void update_entry(struct catalog *catalog, struct member_entry *entry, const struct selkie_node_member *data,
+                         struct catalog_change change) {
+    if (data != NULL) {
+        records_review_member(catalog, &data->address);
+    }
+    set_listed(&catalog->outdated, &entry->outdated_link, false);
+    const struct catalog_member before = entry->member;
+    struct member_entry next = *entry;
+    if (data != NULL) {
+        set_data(&next.member, data);
+        set_status(catalog, &next, data, change.reported != NULL);
+    }
+    next.member.is_doubted = stays_doubted(catalog, &next);
+    compare_records(catalog, &next);
+    next.member.instances = merge_instances(catalog, &entry->member, &next.member, is_appearing(catalog, &next));
+    index_replace(catalog, entry, &next);
+    set_listed(&catalog->watched, &entry->watched_link,
+               next.member.is_failed || (next.lacks_records && !next.is_overdue));
+    if (change.reported != NULL || entry->member.version != before.version) {
+        notify(catalog, change, before.name != NULL ? &before : NULL, &entry->member);
+    }
+    free_replaced(&before, &entry->member);
+}
+
+static void remove_entry(struct catalog *catalog, struct member_entry *entry, struct catalog_change change) {
+    const struct catalog_member before = entry->member;
+    records_review_member(catalog, &before.address);
+    set_listed(&catalog->outdated, &entry->outdated_link, false);
+    set_listed(&catalog->watched, &entry->watched_link, false);
+    index_replace(catalog, entry, &(struct member_entry){0});
+    entry->member = before; /* its instances point to it */
+    notify(catalog, change, &before, NULL);
+    free_entry(entry);
+}
+
+static struct member_entry *find_or_create(const struct catalog *catalog, const struct selkie_inet *address) {
+    struct member_entry *entry = find_entry(catalog, address);
+    if (entry == NULL) {
+        entry = memory_zeroed(1, sizeof *entry);
+        entry->added_ms = catalog->now_ms;
+    }
+    return entry;
+}
+
+void members_follow(struct catalog *catalog, enum selkie_node_change kind, const struct selkie_node_member *reported) {
+    const struct catalog_change change = {.reported = reported, .kind = kind};
+    const bool has_moved = kind == SELKIE_NODE_MOVED;
+    const bool is_gone = has_moved || kind == SELKIE_NODE_FORGOTTEN || reported->status == SELKIE_MEMBER_LEFT;
+    if (has_moved && !reported->is_self) {
+        struct member_entry *live = find_or_create(catalog, &reported->address);
+        if (live->member.name == NULL || live->member.is_failed) {
+            update_entry(catalog, live, reported, unreported);
+        }
+    }
+    struct member_entry *entry = find_entry(catalog, has_moved ? &reported->former : &reported->address);
+    const struct catalog_member *known = entry != NULL ? &entry->member : NULL;
+    if (kind == SELKIE_NODE_ACCUSED || kind == SELKIE_NODE_NAME_TAKEN) {
+        notify(catalog, change, known, known);
+    } else if (known != NULL ? known->is_self : is_gone) {
+        notify(catalog, change, NULL, NULL);
+    } else if (is_gone) {
+        remove_entry(catalog, entry, change);
+    } else {
+        update_entry(catalog, find_or_create(catalog, &reported->address), reported, change);
+    }
+}
+
+void members_follow_records(struct catalog *catalog) {
+    while (!list_is_empty(&catalog->outdated)) {
+        update_entry(catalog, LIST_FRONT(&catalog->outdated, struct member_entry, outdated_link), NULL, unreported);
+    }
+}
+
+/* ---- What the node does not report ---- */
+
+void members_follow_self(struct catalog *catalog) {
+    const struct selkie_node_member data = own_member(catalog->options.node);
+    struct member_entry *self = (struct member_entry *)catalog->view.self;
+    if (self == NULL) {
+        self = find_or_create(catalog, &data.address);
+        self->member.is_self = true;
+        catalog->view.self = &self->member;
+    }
+    if (memcmp(&self->member.address, &data.address, sizeof data.address) != 0 ||
+        !has_same_data(&self->member, &data)) {
+        struct member_entry *occupant = find_entry(catalog, &data.address);
+        if (occupant != NULL && occupant != self) {
+            remove_entry(catalog, occupant, unreported);
+        }
+        update_entry(catalog, self, &data, unreported);
+    }
+}
+
+/* The node restores the members that had failed before a restart (P33.9). */
+void members_follow_restored(struct catalog *catalog) {
+    struct selkie_node_member data;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(catalog->options.node, &cursor, &data);) {
+        if (data.status == SELKIE_MEMBER_FAILED) {
+            struct member_entry *entry = find_or_create(catalog, &data.address);
+            if (entry->member.name == NULL || (entry->member.is_failed && !entry->member.has_name)) {
+                update_entry(catalog, entry, &data, unreported);
+            }
+        }
+    }
+}
+
+static void verify_saved(const struct catalog *catalog, struct member_entry *entry) {
+    const struct selkie_node_member data = catalog_describe_member(&entry->member);
+    entry->is_verified = true;
+    if (catalog->has_store && catalog->options.lacks_saved != NULL && !records_are_all_kept(catalog, &data)) {
+        catalog->options.lacks_saved(catalog->options.context, data.name);
+    }
+}
+
+/* A failed member can be marked as left. */
+static bool has_left(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_node_member data;
+    return selkie_node_find(node, address, &data) ? data.status == SELKIE_MEMBER_LEFT
+                                                  : !records_is_owner_hidden(node, address);
+}
+
+void members_review(struct catalog *catalog) {
+    LIST_EACH_SAFE (entry, &catalog->watched, struct member_entry, watched_link) {
+        if (entry->lacks_records || entry->member.is_doubted != stays_doubted(catalog, entry)) {
+            update_entry(catalog, entry, NULL, unreported);
+        } else if (has_left(catalog->options.node, &entry->member.address)) {
+            remove_entry(catalog, entry, unreported);
+        } else if (catalog->saved.is_restored && entry->member.has_name && !entry->is_verified) {
+            verify_saved(catalog, entry);
+        }
+    }
+}
+
+void members_free(struct catalog *catalog) {
+    for (size_t i = 0; i < catalog->by_address.count; i++) {
+        free_entry(catalog->by_address.items[i]);
+    }
+}

@@ -1,0 +1,275 @@
+/* The instances of one member, merged from its member data and its records. Each is one allocation, which ends with
+ * whatever its record does not supply. */
+#include "agent/catalog/state.h"
+#include "base/fnv.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#define CHECK_PREFIX "service:"
+
+/* ---- Descriptions ---- */
+
+const char *catalog_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]) {
+    selkie_inet_format(address, text);
+    *strrchr(text, ':') = '\0';
+    text[strcspn(text, "]")] = '\0';
+    return text[0] == '[' ? memmove(text, text + 1, strlen(text)) : text;
+}
+
+const char *instance_health_name(enum instance_health health) {
+    static const char *const names[] = {"passing", "starting", "failing", "draining"};
+    return names[health];
+}
+
+struct selkie_node_member catalog_describe_member(const struct catalog_member *member) {
+    const enum selkie_member_status live = member->is_suspect ? SELKIE_MEMBER_SUSPECT : SELKIE_MEMBER_ALIVE;
+    return (struct selkie_node_member){.struct_size = sizeof(struct selkie_node_member),
+                                       .name = member->has_name ? member->name : "",
+                                       .tags = member->tags,
+                                       .services = member->services,
+                                       .address = member->address,
+                                       .status = member->is_failed ? SELKIE_MEMBER_FAILED : live,
+                                       .is_self = member->is_self};
+}
+
+struct selkie_node_instance catalog_describe_instance(const struct catalog_instance *instance) {
+    static const enum selkie_health healths[] = {
+        [RECORD_STARTING] = SELKIE_HEALTH_UNCHECKED, [RECORD_CRITICAL] = SELKIE_HEALTH_FAILING};
+    static const enum selkie_service_state states[] = {SELKIE_SERVICE_PASSING, SELKIE_SERVICE_FAILING,
+                                                       SELKIE_SERVICE_FAILING, SELKIE_SERVICE_DRAINING};
+    struct selkie_node_instance described = {.struct_size = sizeof described,
+                                             .service = instance->record.service,
+                                             .address = instance->endpoint,
+                                             .tags = "",
+                                             .weight = instance->record.weight,
+                                             .is_strict = instance->record.is_strict,
+                                             .health = healths[instance->status],
+                                             .state = states[instance->health],
+                                             .has_own_address = instance->record.host[0] != '\0',
+                                             .is_draining = instance->record.is_draining};
+    if (!described.has_own_address) {
+        memcpy(described.address.ip, instance->member->address.ip, sizeof described.address.ip);
+    }
+    return described;
+}
+
+/* ---- One instance ---- */
+
+static char *append_text(char **end, const char *text) {
+    char *copy = *end;
+    *end = stpcpy(copy, text) + 1;
+    return copy;
+}
+
+static size_t size_of_default_check(const char *id) {
+    return sizeof(struct record_check) + sizeof CHECK_PREFIX + strlen(id);
+}
+
+/* Moves the ID of the record into that of the check. Returns the end of what it has used of `space`. */
+static char *set_default_check(struct instance_record *record, void *space, enum record_status status) {
+    struct record_check *check = space;
+    char *id = (char *)(check + 1), *end = stpcpy(id, CHECK_PREFIX);
+    *check = (struct record_check){.id = id, .name = id, .type = "", .status = status};
+    record->id = append_text(&end, record->id);
+    record->checks = check;
+    record->check_count = 1;
+    return end;
+}
+
+static enum record_status status_in_member_data(const struct selkie_node_instance *listed) {
+    if (listed->health == SELKIE_HEALTH_PASSING) {
+        return RECORD_PASSING;
+    }
+    return listed->health == SELKIE_HEALTH_UNCHECKED ? RECORD_STARTING : RECORD_CRITICAL;
+}
+
+static struct catalog_instance *from_member_data(const struct selkie_node_instance *listed, const char *id) {
+    char ip[SELKIE_INET_TEXT_SIZE];
+    const char *host = listed->has_own_address ? catalog_format_ip(&listed->address, ip) : "";
+    size_t tag_count = listed->tags[0] != '\0';
+    for (const char *at = listed->tags; *at != '\0'; at++) {
+        tag_count += *at == ',';
+    }
+    const size_t texts_size = strlen(listed->service) + strlen(host) + strlen(listed->tags) + 3;
+    struct catalog_instance *instance =
+        memory_resize(NULL, sizeof *instance + tag_count * sizeof(char *) + size_of_default_check(id) + texts_size, 1);
+    const char **tags = (const char **)(instance + 1);
+    *instance = (struct catalog_instance){.record = {.id = id,
+                                                     .port = selkie_inet_port(&listed->address),
+                                                     .weight = listed->weight,
+                                                     .warning_weight = 1,
+                                                     .is_strict = listed->is_strict,
+                                                     .is_draining = listed->is_draining,
+                                                     .drain_reason = "",
+                                                     .tags = tags},
+                                          .endpoint = instance_id_of(listed).address,
+                                          .is_in_member_data = true,
+                                          .is_pending = listed->has_record};
+    char *end = set_default_check(&instance->record, tags + tag_count, status_in_member_data(listed)), *rest;
+    instance->record.service = append_text(&end, listed->service);
+    instance->record.host = append_text(&end, host);
+    for (char *tag = strtok_r(append_text(&end, listed->tags), ",", &rest); tag != NULL;
+         tag = strtok_r(NULL, ",", &rest)) {
+        tags[instance->record.tag_count++] = tag;
+    }
+    instance->digest = records_hash(&instance->record);
+    return instance;
+}
+
+static struct catalog_instance *from_record(struct known_record *known) {
+    struct catalog_instance *instance = memory_resize(NULL, 1, sizeof *instance);
+    *instance = (struct catalog_instance){.record = *known->record,
+                                          .source = known,
+                                          .digest = known->digest,
+                                          .endpoint = known->endpoint,
+                                          .has_record = true};
+    known->references++;
+    return instance;
+}
+
+/* Member data does not say which check has changed, so all get its verdict until the record agrees. */
+static struct catalog_instance *impose_health(struct catalog_instance *instance,
+                                              const struct selkie_node_instance *listed) {
+    const struct instance_record *record = instance->source->record;
+    const enum record_status status = status_in_member_data(listed);
+    instance->record = *record;
+    instance->record.is_draining = listed->is_draining;
+    if ((record_worst_status(record) <= RECORD_WARNING) == (status == RECORD_PASSING)) {
+        return instance;
+    }
+    if (record->check_count == 0) {
+        instance = memory_resize(instance, sizeof *instance + size_of_default_check(record->id), 1);
+        (void)set_default_check(&instance->record, instance + 1, status);
+        return instance;
+    }
+    instance = memory_resize(instance, sizeof *instance + record->check_count * sizeof *record->checks, 1);
+    struct record_check *checks = (struct record_check *)(instance + 1);
+    for (size_t i = 0; i < record->check_count; i++) {
+        checks[i] = record->checks[i];
+        checks[i].status = status;
+    }
+    instance->record.checks = checks;
+    return instance;
+}
+
+static void derive_fields(struct catalog_instance *instance, const struct catalog_member *member) {
+    static const enum instance_health healths[] = {
+        [RECORD_STARTING] = INSTANCE_STARTING, [RECORD_CRITICAL] = INSTANCE_FAILING};
+    const bool is_draining = instance->record.is_draining || member->maintenance != NULL;
+    instance->status = record_worst_status(&instance->record);
+    instance->health = is_draining ? INSTANCE_DRAINING : healths[instance->status];
+    instance->address = instance->record.host[0] != '\0' ? instance->record.host : member->ip;
+    instance->digest = fnv64_add(instance->digest, &member->address, SELKIE_INET_ADDR_SIZE);
+}
+
+static bool is_unchanged(const struct catalog_instance *a, const struct catalog_instance *b) {
+    return a->source == b->source && a->digest == b->digest && a->health == b->health && a->status == b->status &&
+           a->record.is_draining == b->record.is_draining && a->is_in_member_data == b->is_in_member_data &&
+           a->is_pending == b->is_pending && a->is_withheld == b->is_withheld;
+}
+
+static void free_instance(const struct catalog_instance *instance) {
+    if (instance->source != NULL) {
+        records_release(instance->source);
+    }
+    free((void *)instance);
+}
+
+/* ---- The instances of a member ---- */
+
+/* A record can have the default ID of another instance. */
+static int order_in_member(const void *a, const void *b) {
+    const struct catalog_instance *one = a, *other = b;
+    int order = strcasecmp(one->record.service, other->record.service);
+    order = order != 0 ? order : strcmp(one->record.id, other->record.id);
+    return order != 0 ? order : one->has_record - other->has_record;
+}
+
+const struct catalog_instance *merge_find(struct catalog_instances list, const struct catalog_instance *like) {
+    return sorted_find(&(struct sorted){.items = (void **)list.items, .count = list.count}, order_in_member, like);
+}
+
+static void add_records(struct sorted *list, const struct catalog *catalog, const struct selkie_inet *address) {
+    const struct member_records *records = records_find(catalog, address);
+    struct selkie_credential_info credential;
+    const bool is_certified = records != NULL &&
+                              selkie_node_find_credential(catalog->options.node, address, &credential) &&
+                              credential.name[0] != '\0';
+    for (size_t i = 0; records != NULL && i < records->by_key.count; i++) {
+        struct known_record *known = records->by_key.items[i];
+        if (known->record != NULL && (!is_certified || records_is_allowed(known, &credential))) {
+            const struct catalog_instance *instance = from_record(known);
+            sorted_insert(list, order_in_member, instance, instance);
+        }
+    }
+}
+
+static bool has_same_endpoint(const struct catalog_instance *instance, const struct instance_id *id, uint16_t port) {
+    return instance->record.port == port && selkie_inet_same_address(&instance->endpoint, &id->address) &&
+           (instance->record.host[0] == '\0') == selkie_inet_is_unspecified(&id->address) &&
+           strcasecmp(instance->record.service, id->service) == 0;
+}
+
+/* A record can arrive before the mark. An endpoint that faulty member data repeats counts once. */
+static void add_listed(struct sorted *list, const struct selkie_node_instance *listed) {
+    const struct instance_id id = instance_id_of(listed);
+    const uint16_t port = selkie_inet_port(&id.address);
+    char text[INSTANCE_ID_SIZE];
+    const struct catalog_instance plain = {.record = {.service = listed->service, .id = instance_id_format(&id, text)}};
+    size_t count = 0, last = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        struct catalog_instance *instance = list->items[i];
+        if (has_same_endpoint(instance, &id, port) && instance->has_record &&
+            (listed->has_record || strcmp(instance->record.id, text) == 0)) {
+            instance->is_in_member_data = true;
+            last = i;
+            count++;
+        }
+    }
+    if (count == 1) {
+        list->items[last] = impose_health(list->items[last], listed);
+    } else if (count == 0 && sorted_find(list, order_in_member, &plain) == NULL) {
+        sorted_insert(list, order_in_member, &plain, from_member_data(listed, text));
+    }
+}
+
+struct catalog_instances merge_instances(const struct catalog *catalog, const struct catalog_member *owner,
+                                         const struct catalog_member *next, bool withholds_all) {
+    const struct selkie_node_member data = catalog_describe_member(next);
+    struct selkie_node_instance listed;
+    struct sorted list = {0};
+    if (next->has_name || next->is_failed) {
+        add_records(&list, catalog, &next->address);
+    }
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&data, &cursor, &listed);) {
+        add_listed(&list, &listed);
+    }
+    const struct catalog_instance **items = memory_resize(NULL, list.count + 1, sizeof(void *));
+    for (size_t i = 0; i < list.count; i++) {
+        struct catalog_instance *instance = list.items[i];
+        const struct catalog_instance *old = merge_find(owner->instances, instance);
+
+        /* An instance that gets its first record keeps its plain description until that record arrives. */
+        const bool was_shown = old != NULL && !old->is_withheld;
+        instance->is_withheld = withholds_all || (instance->is_pending && catalog->has_store && !was_shown);
+        instance->member = owner;
+        derive_fields(instance, next);
+        items[i] = instance;
+        if (old != NULL && owner->ip == next->ip && is_unchanged(old, instance)) {
+            free_instance(instance);
+            items[i] = old;
+        }
+    }
+    free(list.items);
+    return (struct catalog_instances){items, list.count};
+}
+
+void merge_free(struct catalog_instances list, struct catalog_instances rest) {
+    for (size_t i = 0; i < list.count; i++) {
+        if (merge_find(rest, list.items[i]) != list.items[i]) {
+            free_instance(list.items[i]);
+        }
+    }
+    free((void *)list.items);
+}

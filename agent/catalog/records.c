@@ -1,0 +1,309 @@
+/* The decoded records of each member, including this one.
+ *
+ * The store hides the records of a member that fails or restarts. They are kept here until the member leaves or is
+ * forgotten, until the records in the store match the digest in its member data again, or until it loses the right. */
+#include "agent/catalog/state.h"
+#include "base/fnv.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    STALE_COST_MAX = 32 << 20, /* of all members together: the store no longer limits their records */
+    VANISHED_MS = 2000 /* a record that is gone for this long from a live member was withdrawn, whatever the digest */
+};
+
+/* ---- One record ---- */
+
+static uint64_t hash_item(uint64_t hash, const char *text, size_t number) {
+    const unsigned char end[] = {0, (unsigned char)number, (unsigned char)(number >> 8)};
+    return fnv64_add(fnv64_add(hash, text, strlen(text)), end, sizeof end);
+}
+
+uint64_t records_hash(const struct instance_record *record) {
+    uint64_t hash = hash_item(FNV64_INIT, record->service, record->weight);
+    hash = hash_item(hash, record->id, record->warning_weight);
+    hash = hash_item(hash, record->host, record->port);
+    hash = hash_item(hash, record->is_strict ? "strict" : "", record->has_tag_override);
+    for (size_t i = 0; i < record->tag_count; i++) {
+        hash = hash_item(hash, record->tags[i], 't');
+    }
+    for (size_t i = 0; i < record->meta_count; i++) {
+        hash = hash_item(hash_item(hash, record->meta[i].key, 'm'), record->meta[i].value, 0);
+    }
+    for (size_t i = 0; i < record->tagged_address_count; i++) {
+        const struct record_address *address = &record->tagged_addresses[i];
+        hash = hash_item(hash_item(hash, address->tag, 'a'), address->host, address->port);
+    }
+    return hash;
+}
+
+static struct known_record *decode_entry(const selkie_node *node, const struct selkie_kv_entry *entry) {
+    const size_t key_size = strlen(entry->key) + 1;
+    struct known_record *known = memory_zeroed(1, sizeof *known + key_size);
+    struct selkie_credential_info credential;
+    memcpy(known->key, entry->key, key_size);
+    known->references = 1;
+    known->owner = entry->member;
+    known->serial = selkie_node_find_credential(node, &entry->member, &credential) ? credential.serial : 0;
+    known->record = record_decode(entry->key, entry->value, entry->value_size);
+    if (known->record != NULL) {
+        known->endpoint = record_identity(known->record).address;
+        known->cost = record_cost(known->record, entry->value_size);
+        known->digest = records_hash(known->record);
+    }
+    return known;
+}
+
+void records_release(struct known_record *known) {
+    SELKIE_ASSERT(known->references > 0);
+    if (--known->references == 0) {
+        free(known->record);
+        free(known);
+    }
+}
+
+bool records_is_allowed(const struct known_record *known, const struct selkie_credential_info *credential) {
+    char right[sizeof "service:" + SERVICE_NAME_SIZE];
+    const char *service = known->key + strlen(RECORD_PREFIX);
+    snprintf(right, sizeof right, "service:%.*s", (int)strcspn(service, "/"), service);
+    return selkie_rights_allow(credential->rights, right);
+}
+
+/* ---- The records of one member ---- */
+
+static int order_by_key(const void *known, const void *key) {
+    return strcmp(((const struct known_record *)known)->key, key);
+}
+
+static void mark_vanished(struct member_records *records, struct known_record *known, uint64_t now_ms) {
+    if (known->state == RECORD_STORED) {
+        known->state = RECORD_VANISHED;
+        known->vanished_ms = now_ms;
+        records->stored_count--;
+        records->digest -= record_key_digest(known->key);
+    }
+}
+
+static void remove_record(struct member_records *records, struct known_record *known) {
+    mark_vanished(records, known, 0);
+    records->cost -= known->cost;
+    sorted_remove(&records->by_key, order_by_key, known->key, known);
+    records_release(known);
+}
+
+static bool has_stale(const struct member_records *records) {
+    SELKIE_ASSERT(records->by_key.count >= records->stored_count);
+    return records->by_key.count > records->stored_count;
+}
+
+static void remove_stale(struct member_records *records) {
+    for (size_t i = records->by_key.count; has_stale(records); i--) {
+        struct known_record *known = records->by_key.items[i - 1];
+        if (known->state != RECORD_STORED) {
+            remove_record(records, known);
+        }
+    }
+}
+
+static bool has_room(const struct member_records *records, const struct known_record *known) {
+    return records->by_key.count < MEMBER_RECORDS_MAX && records->cost + known->cost <= MEMBER_RECORD_BYTES_MAX;
+}
+
+/* Takes ownership of the record. Returns false if there is no room for it. */
+static bool put_record(struct member_records *records, struct known_record *known) {
+    struct known_record *previous = sorted_find(&records->by_key, order_by_key, known->key);
+    if (previous != NULL) {
+        remove_record(records, previous);
+    }
+    if (!has_room(records, known)) {
+        remove_stale(records);
+    }
+    if (!has_room(records, known)) {
+        records_release(known);
+        return false;
+    }
+    sorted_insert(&records->by_key, order_by_key, known->key, known);
+    records->stored_count++;
+    records->cost += known->cost;
+    records->digest += record_key_digest(known->key);
+    return true;
+}
+
+/* ---- Records that are not in the store ---- */
+
+static bool matches_digest(uint32_t digest, const struct selkie_node_member *member) {
+    const uint32_t announced = selkie_node_record_digest(member);
+    return announced == 0 || announced == digest;
+}
+
+/* The digest may lag behind for as long as a member keeps registering, so a withdrawal must not wait for it. `member`
+ * is NULL if the node does not list it. */
+static void review_vanished(struct member_records *records, const struct selkie_node_member *member, uint64_t now_ms) {
+    for (size_t i = records->by_key.count; i > 0; i--) {
+        struct known_record *known = records->by_key.items[i - 1];
+        if (known->state == RECORD_STORED || (known->state == RECORD_KEPT && member != NULL)) {
+            continue;
+        }
+        if (member != NULL && (member->status == SELKIE_MEMBER_FAILED ||
+                               memcmp(&member->address, &known->owner, sizeof known->owner) != 0)) {
+            known->state = RECORD_KEPT;
+        } else if (now_ms - known->vanished_ms >= VANISHED_MS) {
+            remove_record(records, known);
+        }
+    }
+}
+
+static uint64_t lowest_valid_serial(const selkie_node *node, const struct selkie_credential_info *credential) {
+    struct selkie_revocation revocation;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(node, &cursor, &revocation);) {
+        if (strcmp(revocation.name, credential->name) == 0 &&
+            strcmp(revocation.authority, credential->authority) == 0) {
+            return revocation.before;
+        }
+    }
+    return 0;
+}
+
+/* The store checks only what it holds, and a member that has returned decides itself whether its digest ever matches. */
+static void review_rights(const selkie_node *node, struct member_records *records) {
+    struct selkie_credential_info credential;
+    if (!selkie_node_find_credential(node, &records->address, &credential)) {
+        return;
+    }
+    uint64_t lowest = UINT64_MAX; /* not looked up yet */
+    for (size_t i = records->by_key.count; i > 0; i--) {
+        struct known_record *known = records->by_key.items[i - 1];
+        if (known->state == RECORD_KEPT && known->serial != credential.serial) {
+            lowest = lowest != UINT64_MAX ? lowest : lowest_valid_serial(node, &credential);
+            if ((known->serial != 0 && known->serial < lowest) || !records_is_allowed(known, &credential)) {
+                remove_record(records, known);
+            }
+        }
+    }
+}
+
+bool records_is_owner_hidden(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_node_member listed;
+    struct selkie_member member;
+    return !selkie_node_find(node, address, &listed) && selkie_find(selkie_node_engine(node), address, &member) &&
+           member.state != SELKIE_DOWN;
+}
+
+/* Returns true if it has dropped a record. */
+static bool review_stale(const struct catalog *catalog, struct member_records *records, bool is_thorough) {
+    const selkie_node *node = catalog->options.node;
+    struct selkie_node_member member;
+    const size_t count = records->by_key.count;
+    const bool is_known = selkie_node_find(node, &records->address, &member);
+    const bool has_data = is_known && member.status != SELKIE_MEMBER_FAILED && member.name[0] != '\0';
+    if (is_known && (member.status == SELKIE_MEMBER_LEFT || (has_data && matches_digest(records->digest, &member)))) {
+        remove_stale(records);
+    } else if (is_thorough && has_stale(records) && !records_is_owner_hidden(node, &records->address)) {
+        review_vanished(records, is_known ? &member : NULL, catalog->now_ms);
+        review_rights(node, records);
+    }
+    return records->by_key.count != count;
+}
+
+/* ---- All members ---- */
+
+struct member_records *records_find(const struct catalog *catalog, const struct selkie_inet *address) {
+    return sorted_find(&catalog->records, order_by_address, address);
+}
+
+static void free_owner(struct catalog *catalog, struct member_records *records) {
+    sorted_remove(&catalog->records, order_by_address, records, records);
+    for (size_t i = 0; i < records->by_key.count; i++) {
+        records_release(records->by_key.items[i]);
+    }
+    free(records->by_key.items);
+    free(records);
+}
+
+static struct member_records *begin_change(struct catalog *catalog, const struct selkie_inet *address) {
+    struct member_records *records = records_find(catalog, address);
+    if (records == NULL) {
+        records = memory_zeroed(1, sizeof *records);
+        records->address = *address;
+        sorted_insert(&catalog->records, order_by_address, address, records);
+    }
+    return records;
+}
+
+/* Frees `records` if none are left. */
+static void finish_change(struct catalog *catalog, struct member_records *records) {
+    struct member_entry *entry = find_entry(catalog, &records->address);
+    if (entry != NULL) {
+        set_listed(&catalog->outdated, &entry->outdated_link, true);
+    }
+    set_listed(&catalog->stale, &records->stale_link, has_stale(records));
+    if (records->by_key.count == 0) {
+        SELKIE_ASSERT(records->cost == 0 && records->digest == 0);
+        free_owner(catalog, records);
+    }
+}
+
+void records_review(struct catalog *catalog) {
+    size_t cost = 0;
+    LIST_EACH_SAFE (records, &catalog->stale, struct member_records, stale_link) {
+        cost += records->cost;
+        if (cost > STALE_COST_MAX) {
+            cost -= records->cost;
+            remove_stale(records);
+            finish_change(catalog, records);
+        } else if (review_stale(catalog, records, true)) {
+            finish_change(catalog, records);
+        }
+    }
+}
+
+void records_review_member(struct catalog *catalog, const struct selkie_inet *address) {
+    struct member_records *records = records_find(catalog, address);
+    if (records != NULL && review_stale(catalog, records, true)) {
+        finish_change(catalog, records);
+    }
+}
+
+void records_keep(struct catalog *catalog, const struct selkie_kv_entry *entry) {
+    struct member_records *records = begin_change(catalog, &entry->member);
+    struct known_record *known = decode_entry(catalog->options.node, entry);
+    if (put_record(records, known)) {
+        mark_vanished(records, known, catalog->now_ms);
+        known->state = RECORD_KEPT;
+    }
+    finish_change(catalog, records);
+}
+
+void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry *entry) {
+    struct member_records *records = begin_change(catalog, &entry->member);
+    struct known_record *known = sorted_find(&records->by_key, order_by_key, entry->key);
+    if (entry->value != NULL) {
+        (void)put_record(records, decode_entry(catalog->options.node, entry));
+    } else if (known != NULL && memcmp(&known->owner, &entry->member, sizeof known->owner) == 0) {
+        mark_vanished(records, known, catalog->now_ms);
+    }
+    (void)review_stale(catalog, records, false);
+    finish_change(catalog, records);
+}
+
+bool records_are_complete(const struct catalog *catalog, const struct selkie_node_member *member) {
+    const struct member_records *records = records_find(catalog, &member->address);
+    return matches_digest(records != NULL ? records->digest : 0, member);
+}
+
+bool records_are_all_kept(const struct catalog *catalog, const struct selkie_node_member *member) {
+    const struct member_records *records = records_find(catalog, &member->address);
+    uint32_t digest = 0;
+    for (size_t i = 0; records != NULL && i < records->by_key.count; i++) {
+        digest += record_key_digest(((const struct known_record *)records->by_key.items[i])->key);
+    }
+    return matches_digest(digest, member);
+}
+
+void records_free(struct catalog *catalog) {
+    while (catalog->records.count > 0) {
+        free_owner(catalog, catalog->records.items[catalog->records.count - 1]);
+    }
+    free(catalog->records.items);
+}

@@ -1,0 +1,195 @@
+/* What the files of the catalog share. Each section calls only those before it, and catalog.c calls them all. */
+#ifndef SELKIE_AGENT_CATALOG_STATE_H
+#define SELKIE_AGENT_CATALOG_STATE_H
+
+#include "agent/catalog/catalog.h"
+#include "agent/catalog/sorted.h"
+#include "selkie/credential.h"
+
+struct known_record {
+    struct instance_record *record; /* NULL: the entry is invalid */
+    struct selkie_inet endpoint;
+    struct selkie_inet owner; /* with the generation */
+    enum { RECORD_STORED, RECORD_VANISHED, RECORD_KEPT } state;
+    size_t references, cost;
+    uint64_t digest; /* of records_hash */
+    uint64_t serial; /* of its member's credential when it arrived; 0: not known */
+    uint64_t vanished_ms;
+    char key[];
+};
+
+/* They are apart from their member, because they can arrive before it. */
+struct member_records {
+    struct selkie_inet address;
+    struct sorted by_key; /* struct known_record */
+    size_t cost, stored_count;
+    uint32_t digest;             /* of the records that are in the store */
+    struct list_link stale_link; /* while it has others */
+};
+
+struct member_entry {
+    struct catalog_member member; /* its name, tags and services are one allocation */
+    struct list_link outdated_link, watched_link;
+    uint64_t added_ms;
+    uint64_t since_ms; /* when it failed, or began to lack records */
+
+    bool announces_records; /* it is another member, live, and has a digest */
+    bool lacks_records;     /* it is live, and its records do not match its digest */
+    bool is_overdue;        /* it has lacked them for a while. An ordinary registration must not fail any read */
+    bool lacks_all;         /* it announces records, is overdue, and none has arrived */
+    bool is_verified;       /* its records were complete at some time in this run, or their lack has been reported */
+};
+
+struct service_entry {
+    struct catalog_service service;
+    struct sorted instances;
+    size_t own_count, alive_count, doubted_count; /* of the passing instances, by the state of their members */
+    size_t strict_count, strict_in_dns_count;
+    size_t overdue_count;
+    char name[];
+};
+
+struct catalog {
+    struct catalog_options options;
+    struct catalog_view view;
+    struct list observers;
+    uint64_t now_ms, reviewed_ms, settled_version;
+    bool is_notifying, has_store;
+
+    struct sorted by_address, by_name; /* struct member_entry */
+    struct sorted services;
+    struct list outdated; /* the members whose records have changed */
+    struct list watched;  /* those that have failed or lack records: they change with time */
+    struct {
+        size_t live, suspect, failed; /* of the other members */
+        size_t announcing, lacking, lacking_all;
+    } counts;
+
+    struct sorted records; /* struct member_records */
+    struct list stale;     /* those that have records which are not in the store */
+
+    struct gossip_cut {
+        struct {
+            struct selkie_inet member;
+            uint64_t recent_until_ms;
+        } failures[2]; /* the latest, and the latest of another member */
+        uint64_t answers, answered_ms, deaf_until_ms;
+        bool is_deaf;
+    } cut;
+
+    struct readiness {
+        bool is_started, remembers_members, has_joined, has_met_most, is_leaving;
+        uint64_t started_ms, joined_ms, member_joined_ms, member_failed_ms;
+        uint64_t decided_ms, decided_version;
+        struct arrival {
+            bool is_over, follows_isolation;
+            size_t fewest_missing;
+            uint64_t largest_store, progress_ms;
+        } arrival;
+    } readiness;
+
+    struct saved {
+        json_t *members;      /* of the previous run, while they are awaited. NULL: not known */
+        bool were_any_absent; /* members that return are then awaited until their records have arrived */
+        bool is_restored;
+    } saved;
+};
+
+static inline uint64_t next_version(struct catalog *catalog) {
+    return ++catalog->view.version;
+}
+
+/* For items that begin with their address. */
+static inline int order_by_address(const void *item, const void *address) {
+    return memcmp(item, address, SELKIE_INET_ADDR_SIZE);
+}
+
+static inline struct member_entry *find_entry(const struct catalog *catalog, const struct selkie_inet *address) {
+    return sorted_find(&catalog->by_address, order_by_address, address);
+}
+
+static inline void set_listed(struct list *list, struct list_link *link, bool is_listed) {
+    if (is_listed && !list_contains(list, link)) {
+        list_append(list, link);
+    } else if (!is_listed && list_contains(list, link)) {
+        list_remove(list, link);
+    }
+}
+
+/* `sign` is 1 or -1. */
+static inline void count_if(size_t *count, int sign, bool applies) {
+    SELKIE_ASSERT(sign > 0 || *count >= applies);
+    *count = sign > 0 ? *count + applies : *count - applies;
+}
+
+/* ---- records.c ---- */
+
+/* Returns NULL if the member has none. */
+struct member_records *records_find(const struct catalog *catalog, const struct selkie_inet *address);
+
+/* Returns true if the store has all the records that the data of this member announces. */
+bool records_are_complete(const struct catalog *catalog, const struct selkie_node_member *member);
+
+/* The same for a failed member, whose records are kept outside the store. */
+bool records_are_all_kept(const struct catalog *catalog, const struct selkie_node_member *member);
+
+bool records_is_allowed(const struct known_record *known, const struct selkie_credential_info *credential);
+uint64_t records_hash(const struct instance_record *record);
+void records_release(struct known_record *known);
+
+/* Returns true for a live member that the node does not list: with credentials, until its signed data arrives. */
+bool records_is_owner_hidden(const selkie_node *node, const struct selkie_inet *address);
+
+/* These mark the members whose records they change as outdated. */
+void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry *entry);
+void records_keep(struct catalog *catalog, const struct selkie_kv_entry *entry);
+void records_review_member(struct catalog *catalog, const struct selkie_inet *address);
+void records_review(struct catalog *catalog);
+
+void records_free(struct catalog *catalog);
+
+/* ---- merge.c ---- */
+
+/* Returns the instances for the next state of a member. Those that stay the same are shared with owner->instances. */
+struct catalog_instances merge_instances(const struct catalog *catalog, const struct catalog_member *owner,
+                                         const struct catalog_member *next, bool withholds_all);
+
+/* Looks for an instance with the same service, ID and has_record among those of one member. */
+const struct catalog_instance *merge_find(struct catalog_instances list, const struct catalog_instance *like);
+
+/* Frees the list, and its instances that are not in `rest`. */
+void merge_free(struct catalog_instances list, struct catalog_instances rest);
+
+/* ---- gossip_cut.c ---- */
+
+/* Notes a failure, and returns true if it is doubted. The counts still have the member's previous state. */
+bool gossip_cut_note_failure(struct catalog *catalog, const struct catalog_member *member);
+void gossip_cut_count(struct service_entry *entry, const struct catalog_instance *instance, int sign);
+void gossip_cut_decide(struct catalog *catalog, struct service_entry *entry);
+void gossip_cut_listen(struct catalog *catalog);
+
+/* ---- index.c ---- */
+
+/* Overwrites *entry with *next, and updates all lists, counts and versions. In either, a NULL name means no member. */
+void index_replace(struct catalog *catalog, struct member_entry *entry, const struct member_entry *next);
+void index_free(struct catalog *catalog);
+
+/* ---- members.c ---- */
+
+void members_follow(struct catalog *catalog, enum selkie_node_change kind, const struct selkie_node_member *reported);
+void members_follow_self(struct catalog *catalog);
+void members_follow_records(struct catalog *catalog);
+void members_follow_restored(struct catalog *catalog);
+void members_review(struct catalog *catalog);
+void members_free(struct catalog *catalog);
+
+/* ---- saved.c ---- */
+
+/* Returns false while a member of the previous run is neither back nor listed as failed or left. */
+bool saved_restore(struct catalog *catalog);
+
+/* ---- readiness.c ---- */
+
+void readiness_decide(struct catalog *catalog);
+
+#endif

@@ -1,0 +1,118 @@
+#include "reader.h"
+
+struct network network;
+struct catalog *catalog;
+const struct catalog_view *view;
+
+selkie_node *node_of(unsigned member) {
+    return network.members[member].node;
+}
+
+static void on_changed(void *context, enum selkie_node_change kind, const struct selkie_node_member *member) {
+    (void)context;
+    catalog_follow(catalog, kind, member);
+}
+
+static void on_entry(void *context, const struct selkie_kv_entry *entry) {
+    (void)context;
+    catalog_follow_entry(catalog, entry);
+}
+
+static void on_host(struct member *member, struct selkie_host *host) {
+    if (member == &network.members[READER]) {
+        host->changed = on_changed;
+        host->kv_changed = on_entry;
+    }
+}
+
+void run_ms(unsigned duration_ms) {
+    for (unsigned ms = 0; ms < duration_ms; ms += STEP_MS) {
+        network_run(&network, SELKIE_MS(STEP_MS));
+        (void)catalog_tick(catalog);
+    }
+}
+
+void start_named(unsigned member, const char *name) {
+    network.options.name = name;
+    network_start(&network, member, "10.0.0.2");
+}
+
+void start_reader(const char *saved) {
+    start_named(READER, "reader");
+    catalog = catalog_new(
+        &(struct catalog_options){.node = node_of(READER), .has_store = true, .keep_failed_us = SELKIE_S(KEEP_S)});
+    view = catalog_view(catalog);
+    assert_null(saved != NULL ? catalog_load(catalog, saved, strlen(saved)) : NULL);
+    catalog_start(catalog, saved != NULL);
+}
+
+void start_others(void) {
+    static const char *const names[MEMBERS] = {NULL, "m1", "m2", "m3", "m4", "m5", "m6", "m7"};
+    for (unsigned i = 1; i < MEMBERS; i++) {
+        start_named(i, names[i]);
+    }
+}
+
+void set_up_network(void) {
+    network_init(&network, MEMBERS, 1);
+    network.options.kv_size = 1 << 20;
+    network.wants_moves = true;
+    network.on_host = on_host;
+}
+
+int set_up_alone(void **state) {
+    (void)state;
+    set_up_network();
+    start_reader(NULL);
+    return 0;
+}
+
+int set_up(void **state) {
+    (void)set_up_alone(state);
+    start_others();
+    run_ms(20000);
+    assert_int_equal(view->members.count, MEMBERS);
+    return 0;
+}
+
+int tear_down(void **state) {
+    (void)state;
+    catalog_free(catalog);
+    network_free(&network);
+    return 0;
+}
+
+void offer(unsigned member, struct selkie_node_instance instance) {
+    instance.struct_size = sizeof instance;
+    selkie_inet_set_port(&instance.address, 80);
+    assert_int_equal(selkie_node_set_instance(node_of(member), &instance), 0);
+    run_ms(3000);
+}
+
+void publish(unsigned member, struct instance_record record) {
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    char key[RECORD_KEY_SIZE];
+    record.port = 80;
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = record_key(record.service, record.id, key),
+                                          .value = bytes,
+                                          .value_size = record_encode(&record, bytes),
+                                          .is_ephemeral = true,
+                                          .may_be_reserved = true};
+    assert_int_equal(selkie_node_kv_set(node_of(member), &entry), 0);
+    assert_int_equal(selkie_node_set_record_digest(node_of(member), record_key_digest(key)), 0);
+    run_ms(3000);
+}
+
+const struct catalog_member *member_at(unsigned member) {
+    return catalog_find_member(catalog, &network.members[member].address);
+}
+
+const struct catalog_service *service(const char *name) {
+    return catalog_find_service(catalog, name);
+}
+
+void crash(unsigned member) {
+    network_crash(&network, member);
+    RUN_UNTIL(member_at(member) == NULL || member_at(member)->is_failed, 20)
+}

@@ -1,0 +1,203 @@
+/* The catalog of one member of a simulated cluster: its lists and versions, its readiness, and a gossip cut. */
+#include "reader.h"
+
+static size_t count_usable(const char *name) {
+    size_t count = 0;
+    for (size_t i = 0; i < service(name)->instances.count; i++) {
+        const struct catalog_instance *instance = service(name)->instances.items[i];
+        count +=
+            instance->member->is_failed ? catalog_is_kept(catalog, instance) : instance->health == INSTANCE_PASSING;
+    }
+    return count;
+}
+
+/* ---- Lists and versions ---- */
+
+static void a_change_moves_only_the_versions_that_it_concerns(void **state) {
+    (void)state;
+    OFFER(1, "web");
+    OFFER(1, "quiet");
+    const struct catalog_view before = *view;
+    const uint64_t quiet = service("quiet")->version;
+    const struct catalog_instance *unchanged = service("quiet")->instances.items[0];
+    run_ms(60000);
+    assert_int_equal(view->version, before.version);
+    OFFER(1, "web", .health = SELKIE_HEALTH_FAILING);
+    assert_int_equal(service("WEB")->instances.items[0]->health, INSTANCE_FAILING);
+    assert_true(service("web")->version > before.version && member_at(1)->version > before.version);
+    assert_int_equal(view->definitions_version, before.definitions_version);
+    OFFER(1, "web", .weight = 2);
+    assert_true(view->definitions_version > before.version);
+    assert_int_equal(view->members_version, before.members_version);
+    assert_int_equal(service("quiet")->version, quiet);
+    assert_ptr_equal(service("quiet")->instances.items[0], unchanged);
+    assert_int_equal(selkie_node_set_tag(node_of(1), "zone", "a"), 0);
+    RUN_UNTIL(service("quiet")->version > quiet && view->members_version > before.version, 3)
+}
+
+static void a_walk_neither_skips_nor_repeats_what_stays(void **state) {
+    (void)state;
+    struct catalog_bookmark bookmark = {0};
+    char walked[100] = "";
+    OFFER(2, "Web");
+    OFFER(3, "web");
+    OFFER(4, "db");
+    for (struct catalog_instances rest; (rest = catalog_next_instances(catalog, &bookmark)).count > 0;) {
+        catalog_mark_instance(&bookmark, rest.items[0]);
+        snprintf(strchr(walked, '\0'), 20, "%.3s@%.2s ", bookmark.service, bookmark.name);
+        if (rest.items[0]->member == member_at(4)) {
+            assert_int_equal(selkie_node_leave(node_of(4), SELKIE_S(1)), 0);
+            RUN_UNTIL(service("db") == NULL, 3)
+        } else {
+            OFFER(1, "web");
+        }
+    }
+    assert_string_equal(walked, "db@m4 Web@m2 web@m3 ");
+}
+
+static void members_with_one_name_are_marked_while_both_live(void **state) {
+    (void)state;
+    OFFER(2, "web");
+    const uint64_t version = service("web")->version;
+    network_crash(&network, 7);
+    start_named(7, "m2");
+    RUN_UNTIL(catalog_find_name(catalog, "m2").count == 2, 5)
+    assert_int_equal(catalog_find_name(catalog, "m7").count, 0);
+    assert_int_equal(view->duplicate_count, 2);
+    assert_true(member_at(2)->has_duplicate_name && service("web")->version > version);
+    crash(7);
+    assert_int_equal(view->duplicate_count, 0);
+    assert_false(member_at(2)->has_duplicate_name);
+}
+
+/* ---- Readiness ---- */
+
+static void silent_seeds_leave_it_unanswered_after_15_seconds(void **state) {
+    (void)state;
+    run_ms(14900);
+    assert_int_equal(view->readiness, CATALOG_JOINING);
+    run_ms(200);
+    assert_int_equal(view->readiness, CATALOG_UNANSWERED);
+    assert_true(catalog_is_isolated(catalog));
+    start_others();
+    RUN_UNTIL(view->readiness == CATALOG_READY, 40)
+    assert_int_equal(view->members.count, MEMBERS);
+    assert_false(catalog_is_isolated(catalog));
+}
+
+static void announce_missing_record(unsigned member, const char *name) {
+    assert_int_equal(selkie_node_set_record_digest(node_of(member), 1), 0);
+    OFFER(member, name, .has_record = true);
+    run_ms(1000);
+}
+
+static void missing_records_refuse_their_service_and_only_then_the_lists(void **state) {
+    (void)state;
+    PUBLISH(1, "web", .id = "a");
+    announce_missing_record(2, "db");
+    assert_non_null(catalog_unavailable(catalog, "db"));
+    assert_null(catalog_unavailable(catalog, NULL));
+    announce_missing_record(3, "web");
+    assert_null(catalog_unavailable(catalog, "web"));
+    assert_non_null(catalog_unavailable(catalog, NULL));
+    assert_int_equal(view->readiness, CATALOG_READY);
+    PUBLISH(2, "db", .id = "b");
+    assert_null(catalog_unavailable(catalog, "db"));
+    assert_null(catalog_unavailable(catalog, NULL));
+}
+
+static void it_is_not_ready_after_a_restart_until_it_has_the_failed_members(void **state) {
+    (void)state;
+    PUBLISH(2, "db", .id = "a");
+    crash(2);
+    run_ms(60000);
+    char *saved = catalog_save(catalog);
+    network_crash(&network, READER);
+    catalog_free(catalog);
+    start_reader(saved);
+    free(saved);
+    RUN_UNTIL(view->readiness == CATALOG_RESTORING, 5)
+    assert_null(catalog_save(catalog));
+    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
+    assert_string_equal(service("db")->instances.items[0]->record.id, "a");
+    assert_int_equal(count_usable("db"), 0);
+}
+
+/* ---- A gossip cut ---- */
+
+static void a_single_failure_never_becomes_doubted(void **state) {
+    (void)state;
+    OFFER(2, "db");
+    OFFER(3, "web");
+    OFFER(4, "mail");
+    crash(2);
+    crash(3);
+    run_ms(30000);
+    crash(4);
+    assert_int_equal(count_usable("db") + count_usable("mail"), 0);
+    assert_int_equal(count_usable("web"), 1);
+}
+
+static void a_service_keeps_instances_for_a_time_unless_one_is_heard(void **state) {
+    (void)state;
+    OFFER(3, "web");
+    OFFER(3, "sick", .health = SELKIE_HEALTH_FAILING);
+    crash(2);
+    crash(3);
+    assert_int_equal(count_usable("sick"), 0);
+    run_ms(30000);
+    OFFER(4, "web");
+    assert_false(service("web")->keeps);
+    OFFER(4, "web", .health = SELKIE_HEALTH_FAILING);
+    run_ms((KEEP_S - 37) * 1000);
+    assert_int_equal(count_usable("web"), 1);
+    run_ms(2000);
+    assert_int_equal(count_usable("web"), 0);
+}
+
+static void a_deaf_agent_keeps_its_answer_through_the_cut_and_its_end(void **state) {
+    (void)state;
+    for (unsigned i = 1; i < MEMBERS; i++) {
+        OFFER(i, "web");
+    }
+    OFFER(1, "local");
+    OFFER(READER, "local");
+    for (unsigned ms = 0; ms < 100000; ms += STEP_MS) {
+        network.partition = ms < 60000;
+        run_ms(STEP_MS);
+        assert_int_equal(count_usable("web"), MEMBERS - 1);
+        assert_false(service("local")->keeps);
+        assert_true(ms != 59000 || view->readiness == CATALOG_CUT_OFF);
+    }
+    assert_int_equal(view->readiness, CATALOG_READY);
+}
+
+static void strict_forbids_keeping_unless_it_is_implied(void **state) {
+    (void)state;
+    OFFER(3, "plain", .is_strict = true);
+    PUBLISH(3, "default", .id = "default:80", .is_strict = true);
+    PUBLISH(4, "unmarked", .id = "a", .is_strict = true);
+    PUBLISH(5, "implied", .id = "implied:80", .is_strict = true, .is_strict_implied = true);
+    for (unsigned i = 2; i <= 5; i++) {
+        crash(i);
+    }
+    assert_false(service("plain")->keeps || service("default")->keeps);
+    assert_true(service("unmarked")->keeps && !service("unmarked")->keeps_in_dns);
+    assert_true(catalog_is_kept_in_dns(catalog, service("implied")->instances.items[0]));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(a_change_moves_only_the_versions_that_it_concerns),
+        CLUSTER_TEST(a_walk_neither_skips_nor_repeats_what_stays),
+        CLUSTER_TEST(members_with_one_name_are_marked_while_both_live),
+        cmocka_unit_test_setup_teardown(silent_seeds_leave_it_unanswered_after_15_seconds, set_up_alone, tear_down),
+        CLUSTER_TEST(missing_records_refuse_their_service_and_only_then_the_lists),
+        CLUSTER_TEST(it_is_not_ready_after_a_restart_until_it_has_the_failed_members),
+        CLUSTER_TEST(a_single_failure_never_becomes_doubted),
+        CLUSTER_TEST(a_service_keeps_instances_for_a_time_unless_one_is_heard),
+        CLUSTER_TEST(a_deaf_agent_keeps_its_answer_through_the_cut_and_its_end),
+        CLUSTER_TEST(strict_forbids_keeping_unless_it_is_implied),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

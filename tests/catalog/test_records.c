@@ -1,0 +1,227 @@
+/* Instance records, and how the catalog merges them with member data. */
+#include "common/authority.h"
+#include "reader.h"
+
+static void set_record(const char *id, enum record_status status) {
+    PUBLISH(READER, "web", .id = id, .checks = &(struct record_check){.id = "c", .status = status}, .check_count = 1);
+}
+
+static void set_in_member_data(enum selkie_health health, bool has_record) {
+    OFFER(READER, "web", .health = health, .has_record = has_record);
+}
+
+/* "a passing, b critical" */
+static const char *listed(void) {
+    static char text[1000];
+    const struct catalog_instances own = catalog_update(catalog)->self->instances;
+    text[0] = '\0';
+    for (size_t i = 0, size = 0; i < own.count; i++) {
+        assert_int_equal(own.items[i]->status, own.items[i]->record.checks[0].status);
+        if (!own.items[i]->is_withheld) {
+            size += (size_t)snprintf(text + size, sizeof text - size, "%s%s %s", i > 0 ? ", " : "",
+                                     own.items[i]->record.id, record_status_name(own.items[i]->status));
+        }
+    }
+    return text;
+}
+
+static void lose_record(const char *id) {
+    char key[RECORD_KEY_SIZE];
+    const struct selkie_kv_entry entry = {
+        .key = record_key("web", id, key), .member = view->self->address, .is_ephemeral = true};
+    catalog_follow_entry(catalog, &entry);
+    run_ms(2600);
+}
+
+/* Rules: P31.53 */
+static void the_format_of_records_is_stable(void **state) {
+    (void)state;
+    static const char expected[] = "\1\1\1\1\1\5\x50\0\2\0\3\0"
+                                   "a/1\0Web\0h\0r\0t\0k\0v\0lan\0x\0\7\0c\0n\0ttl\0\1";
+    const struct instance_record record = {.id = "a/1",
+                                           .service = "Web",
+                                           .host = "h",
+                                           .port = 80,
+                                           .weight = 2,
+                                           .warning_weight = 3,
+                                           .is_strict = true,
+                                           .is_draining = true,
+                                           .drain_reason = "r",
+                                           .tags = (const char *[]){"t"},
+                                           .meta = &(struct record_meta){"k", "v"},
+                                           .tagged_addresses = &(struct record_address){"lan", "x", 7},
+                                           .checks = &(struct record_check){"c", "n", "ttl", RECORD_WARNING},
+                                           .tag_count = 1,
+                                           .meta_count = 1,
+                                           .tagged_address_count = 1,
+                                           .check_count = 1};
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    char key[RECORD_KEY_SIZE];
+    assert_int_equal(record_encode(&record, bytes), sizeof expected - 1);
+    assert_memory_equal(bytes, expected, sizeof expected - 1);
+    assert_string_equal(record_key("Web", "a", key), "selkie/services/web/af63dc4c8601ec8c");
+    assert_int_equal(record_key_digest(key), 0x12903a9a);
+}
+
+static void a_marked_instance_is_hidden_until_its_record_arrives(void **state) {
+    (void)state;
+    set_in_member_data(SELKIE_HEALTH_PASSING, true);
+    assert_string_equal(listed(), "");
+    set_in_member_data(SELKIE_HEALTH_PASSING, false);
+    assert_string_equal(listed(), "web:80 passing");
+    set_in_member_data(SELKIE_HEALTH_PASSING, true);
+    assert_string_equal(listed(), "web:80 passing"); /* it was listed already */
+    set_record("a", RECORD_WARNING);
+    assert_string_equal(listed(), "a warning");
+    lose_record("a");
+    assert_string_equal(listed(), "");
+}
+
+static void member_data_decides_the_health_of_an_instance_that_it_describes_alone(void **state) {
+    (void)state;
+    set_record("a", RECORD_PASSING);
+    set_in_member_data(SELKIE_HEALTH_FAILING, true);
+    assert_string_equal(listed(), "a critical");
+    set_record("a", RECORD_CRITICAL);
+    set_in_member_data(SELKIE_HEALTH_PASSING, true);
+    assert_string_equal(listed(), "a passing");
+    set_record("b", RECORD_PASSING);
+    assert_string_equal(listed(), "a critical, b passing");
+}
+
+static void write_raw(const char *key, const void *value, size_t size, bool is_ephemeral) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = key,
+                                          .value = value,
+                                          .value_size = size,
+                                          .is_ephemeral = is_ephemeral,
+                                          .may_be_reserved = true};
+    assert_int_equal(selkie_node_kv_set(node_of(READER), &entry), 0);
+}
+
+static void only_the_invalid_record_is_ignored(void **state) {
+    (void)state;
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    char key[RECORD_KEY_SIZE];
+    const struct instance_record record = {.id = "x", .service = "web", .drain_reason = "\xff"};
+    set_record("a", RECORD_PASSING);
+    write_raw(record_key("web", "x", key), bytes, record_encode(&record, bytes), true);
+    assert_string_equal(listed(), "a passing");
+    const size_t size = record_encode(&(struct instance_record){.id = "x", .service = "web"}, bytes);
+    for (size_t cut = 0; cut < size; cut++) {
+        write_raw(key, bytes, cut, true);
+        assert_string_equal(listed(), "a passing");
+    }
+    write_raw(key, bytes, size, false);                       /* a shared entry has no member */
+    write_raw(record_key("db", "x", key), bytes, size, true); /* the right to db must not publish web */
+    assert_int_equal(catalog_update(catalog)->self->instances.count, 1);
+}
+
+static void receive(unsigned member, unsigned number, size_t tag_size) {
+    static char tag[16000];
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    char key[RECORD_KEY_SIZE], id[16];
+    snprintf(id, sizeof id, "%u", number);
+    memset(tag, 't', tag_size);
+    tag[tag_size] = '\0';
+    const struct instance_record record = {.id = id, .service = "web", .tags = (const char *[]){tag}, .tag_count = 1};
+    struct selkie_kv_entry entry = {.key = record_key("web", id, key),
+                                    .value = bytes,
+                                    .value_size = record_encode(&record, bytes),
+                                    .is_ephemeral = true};
+    entry.member = member_at(member)->address;
+    catalog_follow_entry(catalog, &entry);
+}
+
+static size_t count_of(unsigned member) {
+    (void)catalog_update(catalog);
+    return member_at(member)->instances.count;
+}
+
+static void the_records_of_each_member_are_bounded(void **state) {
+    (void)state;
+    for (unsigned i = 0; i < MEMBER_RECORDS_MAX + 10; i++) {
+        receive(2, i, 1);
+    }
+    for (unsigned i = 0; i < 200; i++) {
+        receive(3, i, 15000);
+    }
+    receive(4, 0, 1);
+    assert_int_equal(count_of(2), MEMBER_RECORDS_MAX);
+    assert_in_range(count_of(3), 130, MEMBER_RECORD_BYTES_MAX / 15000);
+    assert_int_equal(count_of(4), 1);
+}
+
+/* A key names no member, so a peer can use the key of another member's record. */
+static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) {
+    (void)state;
+    char key[RECORD_KEY_SIZE];
+    struct selkie_kv_entry entry = {
+        .key = record_key("web", "0", key), .value = "\1\xff", .value_size = 2, .is_ephemeral = true};
+    set_record("0", RECORD_PASSING);
+    assert_string_equal(listed(), "0 passing");
+    receive(2, 0, 1);
+    receive(3, 0, 1);
+    receive(3, 1, 1);
+    entry.member = member_at(3)->address;
+    catalog_follow_entry(catalog, &entry);
+    assert_int_equal(count_of(2), 1);
+    assert_int_equal(count_of(3), 1);
+    assert_string_equal(member_at(3)->instances.items[0]->record.id, "1");
+    assert_string_equal(listed(), "0 passing");
+}
+
+/* ---- Rights ---- */
+
+static void certify(unsigned member, const char *name, const char *rights, uint64_t serial) {
+    snprintf(network.members[member].credential, sizeof network.members[member].credential, "%s",
+             authority_credential(0, name, rights, serial));
+}
+
+/* With a digest that never matches, the records of its previous run stay. */
+static void return_with_wrong_digest(const char *rights) {
+    set_up_network();
+    certify(READER, "reader", "all", 1);
+    certify(1, "m1", "service:pay,store-read", 1);
+    start_named(1, "m1");
+    start_reader(NULL);
+    PUBLISH(1, "pay", .id = "p");
+    RUN_UNTIL(service("pay") != NULL, 20)
+    crash(1);
+    certify(1, "m1", rights, 5);
+    start_named(1, "m1");
+    assert_int_equal(selkie_node_set_record_digest(node_of(1), 12345), 0);
+    RUN_UNTIL(member_at(1) != NULL && !member_at(1)->is_failed, 40)
+}
+
+static void a_kept_record_ends_with_the_right_to_its_service(void **state) {
+    (void)state;
+    return_with_wrong_digest("none");
+    assert_null(service("pay"));
+    crash(1);
+    assert_null(service("pay"));
+}
+
+static void a_kept_record_ends_when_its_signer_is_revoked(void **state) {
+    (void)state;
+    return_with_wrong_digest("service:pay");
+    run_ms(10000);
+    assert_non_null(service("pay"));
+    assert_int_equal(selkie_node_revoke(node_of(READER), authority_revocation(0, "m1", 5)), 0);
+    RUN_UNTIL(service("pay") == NULL, 1)
+    assert_non_null(member_at(1));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_format_of_records_is_stable),
+        CLUSTER_TEST(a_marked_instance_is_hidden_until_its_record_arrives),
+        CLUSTER_TEST(member_data_decides_the_health_of_an_instance_that_it_describes_alone),
+        CLUSTER_TEST(only_the_invalid_record_is_ignored),
+        CLUSTER_TEST(the_records_of_each_member_are_bounded),
+        CLUSTER_TEST(a_peer_cannot_damage_or_replace_the_records_of_others),
+        cmocka_unit_test_teardown(a_kept_record_ends_with_the_right_to_its_service, tear_down),
+        cmocka_unit_test_teardown(a_kept_record_ends_when_its_signer_is_revoked, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
