@@ -46,36 +46,8 @@ static bool reserve_change(selkie_node *node) {
     return true;
 }
 
-static void free_copy(selkie_node *node, const struct data_copy *copy) {
-    node_release(node, copy->bytes, copy->size);
-}
-
 static void free_item(selkie_node *node, const struct change *item) {
-    free_copy(node, &item->data);
-    free_copy(node, &item->former_data);
-    free_copy(node, &item->certified_name);
-    free_copy(node, &item->reported_by);
-}
-
-static bool copy_bytes(selkie_node *node, const void *bytes, size_t size, struct data_copy *copy) {
-    if (size == 0) {
-        return true;
-    }
-    *copy = (struct data_copy){node_allocate(node, size), size};
-    if (copy->bytes != NULL) {
-        memcpy(copy->bytes, bytes, size);
-    }
-    return copy->bytes != NULL;
-}
-
-static bool copy_name(selkie_node *node, const char *name, struct data_copy *copy) {
-    return name == NULL || copy_bytes(node, name, strlen(name) + 1, copy);
-}
-
-static bool copy_data(selkie_node *node, const struct selkie_member *member, struct data_copy *copy) {
-    size_t size;
-    const void *data = history_data(node, member, &size);
-    return copy_bytes(node, data, size, copy);
+    node_release(node, item->strings, item->strings_size);
 }
 
 static void note_gap(selkie_node *node) {
@@ -89,24 +61,18 @@ static void note_gap(selkie_node *node) {
 /* `former`: the failed member that this one replaces, or NULL. */
 static bool append_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
                           const struct selkie_member *former) {
-    struct change item = {.change = change, .member = member_describe(node, member)};
-    if (!reserve_change(node) || !copy_data(node, member, &item.data) ||
-        (former != NULL && !copy_data(node, former, &item.former_data)) ||
-        !copy_name(node, item.member.certified_name, &item.certified_name) ||
-        !copy_name(node, item.member.reported_by, &item.reported_by)) {
-        free_item(node, &item);
+    struct selkie_node_member described = member_describe(node, member);
+    if (former != NULL) {
+        memcpy(&described.former, former->identity, sizeof described.former);
+        described.former_tags = member_describe(node, former).tags;
+    }
+    struct change item = {.change = change};
+    item.strings_size = selkie_node_copy_member(&item.member, &described, NULL, 0);
+    item.strings = reserve_change(node) ? node_allocate(node, item.strings_size) : NULL;
+    if (item.strings == NULL) {
         return false;
     }
-    item.member.certified_name = item.certified_name.bytes;
-    item.member.reported_by = item.reported_by.bytes;
-    struct labels labels = tags_read(item.data.bytes, item.data.size);
-    item.member.name = labels.name;
-    item.member.tags = labels.tags;
-    item.member.services = labels.services;
-    if (former != NULL) {
-        memcpy(&item.member.former, former->identity, sizeof item.member.former);
-        item.member.former_tags = tags_read(item.former_data.bytes, item.former_data.size).tags;
-    }
+    (void)selkie_node_copy_member(&item.member, &described, item.strings, item.strings_size);
     SELKIE_ASSERT(node->changes.first <= node->changes.end && node->changes.end < node->changes.capacity);
     node->changes.items[node->changes.end++] = item;
     return true;

@@ -10,16 +10,11 @@
 
 #include "selkie/node.h"
 
-/* A copy of a member's data. */
-struct data_copy {
-    void *bytes; /* NULL: it has none */
-    size_t size;
-};
-
 struct change {
     enum selkie_node_change change;
-    struct selkie_node_member member; /* it points to the copies */
-    struct data_copy data, former_data, certified_name, reported_by;
+    struct selkie_node_member member;
+    void *strings; /* of `member` */
+    size_t strings_size;
 };
 
 /* What the host knows about a member. */

@@ -16,11 +16,11 @@
 enum data_section {
     SECTION_INSTANCES = 1,
     SECTION_ELECTIONS = 2,
-    SECTION_AVAILABILITY = 3,  /* messages/peers.h */
-    SECTION_KV_LEGACY = 4,     /* of version 0.3; members of 0.4 still take it for a store */
-    SECTION_KV = 5,            /* kv/store.h */
-    SECTION_LAST = SECTION_KV, /* of those that modules set */
-    SECTION_SIGNATURE = 6      /* signed_data.h */
+    SECTION_AVAILABILITY = 3, /* messages/peers.h */
+    SECTION_KV_LEGACY = 4,    /* of version 0.3; members of 0.4 still take it for a store */
+    SECTION_KV = 5,           /* kv/store.h */
+    SECTION_SIGNATURE = 6,    /* signed_data.h. It is written last, also after higher kinds */
+    SECTION_KIND_COUNT
 };
 
 enum { SECTION_HEADER_SIZE = 3 };

@@ -140,9 +140,9 @@ static bool append(struct tags *tags, const char *bytes, size_t size) {
 /* What follows the tags in our data, apart from the candidacy. */
 struct data_tail {
     const char *services;
-    struct selkie_reader sections[SECTION_LAST + 1]; /* by kind; `services` stands for SECTION_INSTANCES */
-    size_t reserve;                                  /* bytes that have to stay free */
-    const struct certificate *certificate;           /* NULL: the data is unsigned */
+    struct selkie_reader sections[SECTION_KIND_COUNT]; /* by kind; `services` stands for SECTION_INSTANCES */
+    size_t reserve;                                    /* bytes that have to stay free */
+    const struct certificate *certificate;             /* NULL: the data is unsigned */
     bool trusts_key;
 };
 
@@ -151,9 +151,10 @@ static struct data_tail tail_of(const selkie_node *node) {
     struct data_tail tail = {.services = tags_read(tags->data, tags->size).services,
                              .certificate = trust_own(node),
                              .trusts_key = trust_accepts_unsigned(node)};
-    for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
+    for (unsigned kind = SECTION_INSTANCES + 1; kind < SECTION_KIND_COUNT; kind++) {
         tail.sections[kind] = tags_read_section(tags->data, tags->size, (enum data_section)kind);
     }
+    tail.sections[SECTION_SIGNATURE].left = 0; /* each version gets a new signature */
     return tail;
 }
 
@@ -190,7 +191,7 @@ static void put_data_sections(struct selkie_writer *writer, const struct data_ta
     if (!instance_list_is_plain(tail->services)) {
         selkie_put(writer, tail->services, instance_list_size(tail->services));
     }
-    for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
+    for (unsigned kind = SECTION_INSTANCES + 1; kind < SECTION_KIND_COUNT; kind++) {
         const struct selkie_reader *contents = &tail->sections[kind];
         if (contents->left > 0 && (kind != SECTION_KV || may_announce_store(tail))) {
             selkie_put_u8(writer, (uint8_t)kind);
@@ -207,7 +208,7 @@ static bool is_tail_empty(const struct data_tail *tail) {
     struct instance first;
     bool is_empty = tail->certificate == NULL && instance_list_is_plain(tail->services) &&
                     !instance_list_next(tail->services, &(struct instance_cursor){0, 0}, &first);
-    for (unsigned kind = SECTION_INSTANCES + 1; kind <= SECTION_LAST; kind++) {
+    for (unsigned kind = SECTION_INSTANCES + 1; kind < SECTION_KIND_COUNT; kind++) {
         is_empty = is_empty && tail->sections[kind].left == 0;
     }
     return is_empty;
@@ -361,7 +362,7 @@ int tags_set_services(selkie_node *node, const char *list, size_t reserve) {
 }
 
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size) {
-    SELKIE_ASSERT(kind != SECTION_INSTANCES && kind <= SECTION_LAST);
+    SELKIE_ASSERT(kind != SECTION_INSTANCES && kind != SECTION_SIGNATURE && kind < SECTION_KIND_COUNT);
     struct data_tail tail = tail_of(node);
     tail.sections[kind] = (struct selkie_reader){(const unsigned char *)bytes, size, false};
     return publish_tail(node, &tail);

@@ -68,7 +68,8 @@ int tags_set(selkie_node *node, const char *key, const char *value);
 /* Replaces the list of instances, if that leaves `reserve` bytes free. Returns 0, TOO_LARGE or NO_MEMORY. */
 int tags_set_services(selkie_node *node, const char *list, size_t reserve);
 
-/* Replaces a section other than SECTION_INSTANCES. Size 0 removes it. Returns 0, TOO_LARGE or NO_MEMORY. */
+/* Replaces a section other than SECTION_INSTANCES and SECTION_SIGNATURE. Size 0 removes it. Returns 0, TOO_LARGE or
+ * NO_MEMORY. */
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size);
 
 /* Replaces the candidacy. Returns 0, TOO_LARGE or NO_MEMORY. */
