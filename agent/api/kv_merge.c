@@ -62,20 +62,32 @@ static void start_merge(struct agent *agent, struct http_request *request, const
     }
 }
 
+/* Returns NULL after responding with an error. The caller frees the path. */
+static char *read_merge_path(struct http_request *request) {
+    static const char *const fields[] = {"path", NULL};
+    json_t *body = read_object(request, fields);
+    if (body == NULL) {
+        return NULL;
+    }
+    const char *text = json_text_of(body, "path");
+    char *path = text[0] == '/' ? memory_copy(text) : NULL;
+    if (path == NULL) {
+        respond_error(request, 400, "\"path\" is expected: the absolute path of a store's file");
+    }
+    json_decref(body);
+    return path;
+}
+
 /* It does not wait until the store is synced: the merge may be what the store is waiting for. */
 void post_kv_merge_file(struct agent *agent, struct http_request *request) {
-    static const char *const fields[] = {"path", NULL};
-    json_t *body = kv_require_store(&agent->kv, request) ? read_object(request, fields) : NULL;
-    if (body == NULL) {
+    char *path = kv_require_store(&agent->kv, request) ? read_merge_path(request) : NULL;
+    if (path == NULL) {
         return;
     }
-    const char *path = json_string_value(json_object_get(body, "path"));
-    if (path == NULL || path[0] != '/') {
-        respond_error(request, 400, "\"path\" is expected: the absolute path of a store's file");
-    } else if (http_count_pending(request) >= PENDING_MERGES_MAX) {
+    if (http_count_pending(request) >= PENDING_MERGES_MAX) {
         respond_error(request, 503, "too many merges are waiting: try again later");
     } else {
         start_merge(agent, request, path);
     }
-    json_decref(body);
+    free(path);
 }
