@@ -12,6 +12,18 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { POLL_MS = 20 };
+
+/* The libuv host has no callback for a finished write, so this polls. */
+struct revocation_wait {
+    struct list_link link;
+    struct agent *agent;
+    uv_timer_t timer;
+    uint64_t deadline_ms;
+    writer_done *done;
+    void *context;
+};
+
 /* A secret is often mounted read-only. The operator must learn that before the first revocation. */
 static void warn_unless_writable(const char *path, const struct log *log) {
     char *copy = path_resolve(path);
@@ -76,12 +88,36 @@ bool revocations_are_stored(const struct agent *agent) {
     return (writer == NULL || writer_is_current(writer)) && selkie_uv_revocations_poll(&agent->member) == 0;
 }
 
-void revocations_wait_until_stored(const struct agent *agent, writer_done *done, void *context) {
+static void free_wait(uv_handle_t *timer) {
+    free(timer->data);
+}
+
+static void finish_wait(struct revocation_wait *wait, int uv_error) {
+    list_remove(&wait->agent->revocations.waits, &wait->link);
+    uv_close((uv_handle_t *)&wait->timer, free_wait);
+    wait->done(wait->context, uv_error != 0 ? uv_strerror(uv_error) : NULL);
+}
+
+static void poll_file(uv_timer_t *timer) {
+    struct revocation_wait *wait = timer->data;
+    const int uv_error = selkie_uv_revocations_poll(&wait->agent->member);
+    if (uv_error != UV_EBUSY || uv_now(timer->loop) >= wait->deadline_ms) {
+        finish_wait(wait, uv_error);
+    }
+}
+
+void revocations_wait_until_stored(struct agent *agent, writer_done *done, void *context) {
     if (agent->revocations.writer != NULL) {
         writer_wait(agent->revocations.writer, done, context);
-    } else {
-        done(context, NULL);
+        return;
     }
+    struct revocation_wait *wait = memory_zeroed(1, sizeof *wait);
+    *wait = (struct revocation_wait){
+        .agent = agent, .deadline_ms = uv_now(&agent->loop) + WRITER_WAIT_MS, .done = done, .context = context};
+    list_append(&agent->revocations.waits, &wait->link);
+    (void)uv_timer_init(&agent->loop, &wait->timer);
+    wait->timer.data = wait;
+    (void)uv_timer_start(&wait->timer, poll_file, 0, POLL_MS);
 }
 
 static void write_all(struct agent *agent) {
@@ -126,6 +162,9 @@ void revocations_restore(struct agent *agent) {
 
 void revocations_stop(struct agent *agent) {
     revocations_restore(agent);
+    LIST_EACH_SAFE (wait, &agent->revocations.waits, struct revocation_wait, link) {
+        finish_wait(wait, UV_ECANCELED);
+    }
     if (agent->revocations.writer != NULL) {
         writer_close(agent->revocations.writer);
         agent->revocations.writer = NULL;

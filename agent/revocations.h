@@ -5,6 +5,7 @@
 
 #include "agent/base/writer.h"
 #include "agent/settings/options.h"
+#include "base/list.h"
 #include "selkie/credential.h"
 
 #define REVOCATIONS_SUFFIX ".revocations"
@@ -14,6 +15,7 @@ struct revocations {
     char path[PATH_SIZE + sizeof REVOCATIONS_SUFFIX]; /* "": none yet. Once chosen, it stays until the agent exits */
     bool is_written_by_agent;
     struct writer *writer; /* NULL until the agent's first write */
+    struct list waits;     /* for the libuv host */
     bool has_new_lines;    /* which the writer lacks */
     bool has_logged_self;  /* that this member is revoked */
 };
@@ -32,8 +34,8 @@ void revocations_log_self(struct agent *agent);
 /* Returns true if all revocations that the node holds are on disk. */
 bool revocations_are_stored(const struct agent *agent);
 
-/* As writer_wait, if the agent writes the file. Otherwise calls `done` now: the libuv host has waited briefly. */
-void revocations_wait_until_stored(const struct agent *agent, writer_done *done, void *context);
+/* As writer_wait, whoever writes the file. */
+void revocations_wait_until_stored(struct agent *agent, writer_done *done, void *context);
 
 /* Writes the revocations again, in case somebody has deleted or replaced the file. */
 void revocations_restore(struct agent *agent);

@@ -9,10 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum {
-    SLOW_MS = 3000, /* the longest wait for a write, since waiting clients occupy connections */
-    RETRY_MS = 2000
-};
+enum { RETRY_MS = 2000 };
 
 enum writer_state { WRITER_CURRENT, WRITER_WRITING, WRITER_FAILED };
 
@@ -130,7 +127,7 @@ static void start_write(struct writer *writer) {
     writer->text = NULL;
     writer->job.version = writer->version;
     writer->job.is_last_attempt = writer->is_closing;
-    (void)uv_timer_start(&writer->timer, on_slow, SLOW_MS, SLOW_MS);
+    (void)uv_timer_start(&writer->timer, on_slow, WRITER_WAIT_MS, WRITER_WAIT_MS);
     (void)uv_queue_work(writer->timer.loop, &writer->job.work, write_in_thread, on_written); /* cannot fail */
 }
 

@@ -7,6 +7,8 @@
 
 #include <uv.h>
 
+enum { WRITER_WAIT_MS = 3000 }; /* the longest wait for a write, since waiting clients occupy connections */
+
 struct writer;
 
 /* `problem` is NULL if the contents are on disk. Otherwise it says why they are not. */

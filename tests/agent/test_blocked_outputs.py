@@ -176,7 +176,9 @@ def revocation_file(case, starts_with_credential):
 
     for _ in case.stall_disk(lambda: case.send("POST", "revoke", {"text": lines[0]}), lines[1]):
         yield
+        asked = time.monotonic()
         case.assertEqual(request(case.agent, "POST", "revoke", {"text": lines[1]})[0], 200)
+        case.assertGreater(time.monotonic() - asked, 1, "the answer waits for the disk")
         case.assertFalse(confirms() or case.agent.json("info")["credential"]["revocations_stored"])
     until(confirms, case.agent)
     case.assertEqual(sorted(case.file.read_text().splitlines(keepends=True)), sorted(lines))
