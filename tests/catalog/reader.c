@@ -34,6 +34,7 @@ void run_ms(unsigned duration_ms) {
 
 void start_named(unsigned member, const char *name) {
     network.options.name = name;
+    network_date(&network, member);
     network_start(&network, member, "10.0.0.2");
 }
 

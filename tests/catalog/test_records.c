@@ -196,7 +196,7 @@ static void return_with_wrong_digest(const char *rights) {
 
 static void a_kept_record_ends_with_the_right_to_its_service(void **state) {
     (void)state;
-    return_with_wrong_digest("none");
+    return_with_wrong_digest("store-read");
     assert_null(service("pay"));
     crash(1);
     assert_null(service("pay"));
@@ -204,7 +204,7 @@ static void a_kept_record_ends_with_the_right_to_its_service(void **state) {
 
 static void a_kept_record_ends_when_its_signer_is_revoked(void **state) {
     (void)state;
-    return_with_wrong_digest("service:pay");
+    return_with_wrong_digest("service:pay,store-read");
     run_ms(10000);
     assert_non_null(service("pay"));
     assert_int_equal(selkie_node_revoke(node_of(READER), authority_revocation(0, "m1", 5)), 0);
