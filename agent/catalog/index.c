@@ -124,19 +124,19 @@ static void free_service(struct catalog *catalog, struct service_entry *entry) {
 enum difference { SAME_MEMBER, OTHER_SUSPICION, OTHER_STATE, OTHER_LABELS };
 
 /* Adds the instances of a member to their services (1), or removes them (-1), as far as `others` differ. */
-static void list_instances(struct catalog *catalog, const struct member_entry *member, struct catalog_instances others,
+static void list_instances(struct catalog *catalog, struct catalog_instances list, struct catalog_instances others,
                            enum difference difference, int sign) {
-    for (size_t i = 0; i < member->member.instances.count; i++) {
-        const struct catalog_instance *instance = member->member.instances.items[i];
-        const struct catalog_instance *other = merge_find(others, instance);
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catalog_instance *instance = list.items[i];
+        const struct catalog_instance *other = merge_take(&others, instance);
         if (other == instance && difference == SAME_MEMBER) {
             continue;
         }
         struct service_entry *entry = service_of(catalog, instance);
-        SELKIE_ASSERT(instance->member == &member->member && (entry != NULL || sign > 0));
+        SELKIE_ASSERT(entry != NULL || sign > 0);
         entry = entry != NULL ? entry : add_service(catalog, instance->record.service);
         gossip_cut_count(entry, instance, sign);
-        count_if(&entry->overdue_count, sign, member->is_overdue);
+        count_if(&entry->overdue_count, sign, ((const struct member_entry *)instance->member)->is_overdue);
         count_if(&entry->service.withheld_count, sign, instance->is_withheld);
         if (other != instance || difference >= OTHER_STATE) {
             (sign > 0 ? sorted_insert : sorted_remove)(&entry->instances, order_instances, instance, instance);
@@ -228,17 +228,21 @@ void index_replace(struct catalog *catalog, struct member_entry *entry, const st
     const struct member_entry before = *entry;
     const enum difference difference = compare_entries(entry, next);
     const uint64_t version = catalog->view.version;
-    list_instances(catalog, entry, next->member.instances, difference, -1);
+    struct catalog_instances removed = entry->member.instances, added = next->member.instances;
+    if (difference == SAME_MEMBER) {
+        merge_trim(&removed, &added);
+    }
+    list_instances(catalog, removed, added, difference, -1);
     list_member(catalog, entry, difference, -1);
     *entry = *next;
     list_member(catalog, entry, difference, 1);
-    list_instances(catalog, entry, before.member.instances, difference, 1);
+    list_instances(catalog, added, removed, difference, 1);
     if (catalog->view.version != version || difference >= OTHER_STATE || before.lacks_all != next->lacks_all ||
         before.announces_records != next->announces_records) {
         entry->member.version = next_version(catalog);
     }
-    settle_services(catalog, before.member.instances);
-    settle_services(catalog, next->member.instances);
+    settle_services(catalog, removed);
+    settle_services(catalog, added);
     if (difference >= OTHER_STATE) {
         mark_duplicates(catalog, before.member.name);
         mark_duplicates(catalog, next->member.name);

@@ -181,13 +181,8 @@ static void free_instance(const struct catalog_instance *instance) {
 /* A record can have the default ID of another instance. */
 static int order_in_member(const void *a, const void *b) {
     const struct catalog_instance *one = a, *other = b;
-    int order = strcasecmp(one->record.service, other->record.service);
-    order = order != 0 ? order : strcmp(one->record.id, other->record.id);
+    const int order = records_order(&one->record, &other->record);
     return order != 0 ? order : one->has_record - other->has_record;
-}
-
-const struct catalog_instance *merge_find(struct catalog_instances list, const struct catalog_instance *like) {
-    return sorted_find(&(struct sorted){.items = (void **)list.items, .count = list.count}, order_in_member, like);
 }
 
 static void add_records(struct sorted *list, const struct catalog *catalog, const struct selkie_inet *address) {
@@ -196,11 +191,11 @@ static void add_records(struct sorted *list, const struct catalog *catalog, cons
     const bool is_certified = records != NULL &&
                               selkie_node_find_credential(catalog->options.node, address, &credential) &&
                               credential.name[0] != '\0';
-    for (size_t i = 0; records != NULL && i < records->by_key.count; i++) {
-        struct known_record *known = records->by_key.items[i];
-        if (known->record != NULL && (!is_certified || records_is_allowed(known, &credential))) {
-            const struct catalog_instance *instance = from_record(known);
-            sorted_insert(list, order_in_member, instance, instance);
+    for (size_t i = 0; records != NULL && i < records->by_id.count; i++) {
+        struct known_record *known = records->by_id.items[i];
+        if (!is_certified || records_is_allowed(known, &credential)) {
+            list->items = memory_for_one_more(list->items, list->count, &list->capacity, sizeof(void *));
+            list->items[list->count++] = from_record(known);
         }
     }
 }
@@ -234,11 +229,23 @@ static void add_listed(struct sorted *list, const struct selkie_node_instance *l
     }
 }
 
+const struct catalog_instance *merge_take(struct catalog_instances *rest, const struct catalog_instance *like) {
+    for (int order; rest->count > 0 && (order = order_in_member(rest->items[0], like)) <= 0;) {
+        const struct catalog_instance *first = *rest->items++;
+        rest->count--;
+        if (order == 0) {
+            return first;
+        }
+    }
+    return NULL;
+}
+
 struct catalog_instances merge_instances(const struct catalog *catalog, const struct catalog_member *owner,
                                          const struct catalog_member *next, bool withholds_all) {
     const struct selkie_node_member data = catalog_describe_member(next);
     struct selkie_node_instance listed;
     struct sorted list = {0};
+    struct catalog_instances previous = owner->instances;
     if (next->has_name || next->is_failed) {
         add_records(&list, catalog, &next->address);
     }
@@ -248,7 +255,7 @@ struct catalog_instances merge_instances(const struct catalog *catalog, const st
     const struct catalog_instance **items = memory_resize(NULL, list.count + 1, sizeof(void *));
     for (size_t i = 0; i < list.count; i++) {
         struct catalog_instance *instance = list.items[i];
-        const struct catalog_instance *old = merge_find(owner->instances, instance);
+        const struct catalog_instance *old = merge_take(&previous, instance);
 
         /* An instance that gets its first record keeps its plain description until that record arrives. */
         const bool was_shown = old != NULL && !old->is_withheld;
@@ -265,11 +272,24 @@ struct catalog_instances merge_instances(const struct catalog *catalog, const st
     return (struct catalog_instances){items, list.count};
 }
 
+void merge_trim(struct catalog_instances *a, struct catalog_instances *b) {
+    for (; a->count > 0 && b->count > 0; a->count--, b->count--) {
+        if (a->items[0] == b->items[0]) {
+            a->items++;
+            b->items++;
+        } else if (a->items[a->count - 1] != b->items[b->count - 1]) {
+            return;
+        }
+    }
+}
+
 void merge_free(struct catalog_instances list, struct catalog_instances rest) {
+    void *items = (void *)list.items;
+    merge_trim(&list, &rest);
     for (size_t i = 0; i < list.count; i++) {
-        if (merge_find(rest, list.items[i]) != list.items[i]) {
+        if (merge_take(&rest, list.items[i]) != list.items[i]) {
             free_instance(list.items[i]);
         }
     }
-    free((void *)list.items);
+    free(items);
 }

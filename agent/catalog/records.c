@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 enum {
     STALE_COST_MAX = 32 << 20, /* of all members together: the store no longer limits their records */
@@ -76,6 +77,15 @@ static int order_by_key(const void *known, const void *key) {
     return strcmp(((const struct known_record *)known)->key, key);
 }
 
+int records_order(const struct instance_record *a, const struct instance_record *b) {
+    const int order = strcasecmp(a->service, b->service);
+    return order != 0 ? order : strcmp(a->id, b->id);
+}
+
+static int order_by_id(const void *known, const void *record) {
+    return records_order(((const struct known_record *)known)->record, record);
+}
+
 static void mark_vanished(struct member_records *records, struct known_record *known, uint64_t now_ms) {
     if (known->state == RECORD_STORED) {
         known->state = RECORD_VANISHED;
@@ -89,6 +99,9 @@ static void remove_record(struct member_records *records, struct known_record *k
     mark_vanished(records, known, 0);
     records->cost -= known->cost;
     sorted_remove(&records->by_key, order_by_key, known->key, known);
+    if (known->record != NULL) {
+        sorted_remove(&records->by_id, order_by_id, known->record, known);
+    }
     records_release(known);
 }
 
@@ -124,6 +137,9 @@ static bool put_record(struct member_records *records, struct known_record *know
         return false;
     }
     sorted_insert(&records->by_key, order_by_key, known->key, known);
+    if (known->record != NULL) {
+        sorted_insert(&records->by_id, order_by_id, known->record, known);
+    }
     records->stored_count++;
     records->cost += known->cost;
     records->digest += record_key_digest(known->key);
@@ -218,6 +234,7 @@ static void free_owner(struct catalog *catalog, struct member_records *records) 
         records_release(records->by_key.items[i]);
     }
     free(records->by_key.items);
+    free(records->by_id.items);
     free(records);
 }
 

@@ -22,6 +22,7 @@ struct known_record {
 struct member_records {
     struct selkie_inet address;
     struct sorted by_key; /* struct known_record */
+    struct sorted by_id;  /* the valid ones, in the order of their instances */
     size_t cost, stored_count;
     uint32_t digest;             /* of the records that are in the store */
     struct list_link stale_link; /* while it has others */
@@ -134,6 +135,7 @@ bool records_are_complete(const struct catalog *catalog, const struct selkie_nod
 bool records_are_all_kept(const struct catalog *catalog, const struct selkie_node_member *member);
 
 bool records_is_allowed(const struct known_record *known, const struct selkie_credential_info *credential);
+int records_order(const struct instance_record *a, const struct instance_record *b);
 uint64_t records_hash(const struct instance_record *record);
 void records_release(struct known_record *known);
 
@@ -154,8 +156,12 @@ void records_free(struct catalog *catalog);
 struct catalog_instances merge_instances(const struct catalog *catalog, const struct catalog_member *owner,
                                          const struct catalog_member *next, bool withholds_all);
 
-/* Looks for an instance with the same service, ID and has_record among those of one member. */
-const struct catalog_instance *merge_find(struct catalog_instances list, const struct catalog_instance *like);
+/* Advances through the instances of one member, and returns that with the service, ID and has_record of `like`, or NULL.
+ * Ask in ascending order. */
+const struct catalog_instance *merge_take(struct catalog_instances *rest, const struct catalog_instance *like);
+
+/* Drops what both lists have in common at their beginning and their end. That is most of a member with thousands. */
+void merge_trim(struct catalog_instances *a, struct catalog_instances *b);
 
 /* Frees the list, and its instances that are not in `rest`. */
 void merge_free(struct catalog_instances list, struct catalog_instances rest);
