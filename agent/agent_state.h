@@ -71,8 +71,8 @@ struct agent {
     uv_timer_t audit_timer;
     struct dns *dns;               /* NULL: off */
     struct seed_searches searches; /* the programs that list hosts to join */
-    struct registry *registry;     /* NULL: not used yet */
-    struct watchdog *watchdog;     /* NULL: systemd does not watch the agent */
+    struct registry *registry;
+    struct watchdog *watchdog; /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
     struct snapshot_lock snapshot_lock;
     uint64_t snapshots_dropped;                              /* because of context.snapshot_conflict */
@@ -89,7 +89,6 @@ struct agent {
     struct elections elections;
     struct services services;
     struct lost_instances lost;
-    struct own_records own_records;
     struct cluster_records *cluster_records; /* NULL: not used yet */
     struct service_catalog *old_catalog;     /* NULL: not used yet */
     struct kv_store kv;

@@ -8,7 +8,7 @@ static void deliver_event(void *agent, const struct agent_event *event) {
 
 static bool free_member_data(void *host) {
     struct agent *agent = host;
-    return services_make_room(agent);
+    return own_table_make_room(&agent->services.table);
 }
 
 void agent_init(struct agent *agent) {

@@ -5,7 +5,6 @@
 #ifndef SELKIE_AGENT_MAINTENANCE_H
 #define SELKIE_AGENT_MAINTENANCE_H
 
-#include "agent/base/writer.h"
 #include "cli/error.h"
 
 struct agent;
@@ -17,13 +16,6 @@ bool maintenance_is_on(const struct agent *agent);
 
 /* Begins maintenance or changes its reason; NULL ends it. On error, nothing changes. */
 bool maintenance_set(struct agent *agent, const char *reason, struct error *error);
-
-/* Calls `done` once, now or within a few seconds, with the fate of the snapshot, which holds maintenance and the drains
- * in member data. An agent without --snapshot has no problem. */
-void maintenance_wait_until_stored(struct agent *agent, writer_done *done, void *context);
-
-/* The same for all drains: each is in the registrations, in the snapshot, or in both. */
-void maintenance_wait_for_drains(struct agent *agent, writer_done *done, void *context);
 
 /* Logs whether maintenance is on, and why. */
 void maintenance_log_state(const struct agent *agent);

@@ -35,7 +35,7 @@ static bool set_tag(struct agent *agent, const char *tag, const char *value, str
     int failed;
     do {
         failed = selkie_node_set_tag(agent->member.node, key, value);
-    } while (failed == SELKIE_NODE_E_TOO_LARGE && services_make_room(agent));
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && own_table_make_room(&agent->services.table));
     if (failed != 0) {
         error_set(error, "the tag %s: %s", key, own_strerror(agent->member.node, failed));
     }
@@ -108,7 +108,7 @@ static bool publish_tags(struct agent *agent, const struct tag_list *tags, struc
         return false;
     }
     while (!check_size(agent, &new, &problem)) {
-        if (!services_make_room(agent)) {
+        if (!own_table_make_room(&agent->services.table)) {
             *error = problem;
             return false;
         }

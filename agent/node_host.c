@@ -83,7 +83,7 @@ static void on_full_size_reply(void *ctx, const struct selkie_inet *address) {
 }
 
 static const char *on_explain_service(void *ctx, const char *service) {
-    return services_explain(agent_of(ctx), service);
+    return services_explain(&agent_of(ctx)->services, service);
 }
 
 static void on_election(void *ctx, const struct selkie_node_election *election) {
@@ -131,11 +131,11 @@ static void on_left(void *ctx, bool heard) {
     kv_waits_stop(&agent->kv);
     join_waits_stop(agent);
     elections_stop(&agent->elections);
-    services_stop(agent);
+    services_stop(&agent->services);
     seed_search_stop(&agent->searches);
     accusers_clear(&agent->accused);
     audit_stop(agent);
-    registry_stop(agent);
+    registry_stop(agent->registry);
     job_quorum_stop(&agent->jobs);
     job_runs_stop(&agent->jobs);
     job_store_stop(&agent->jobs);
@@ -143,7 +143,7 @@ static void on_left(void *ctx, bool heard) {
     lost_free(agent);
     discovery_close(&agent->discovery);
     service_catalog_stop(agent);
-    own_records_free(&agent->own_records);
+    own_table_free(&agent->services.table);
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         uv_close((uv_handle_t *)&agent->signals[i], NULL);

@@ -80,7 +80,7 @@ static bool withdraw_removed(struct agent *agent, const struct agent_options *op
             tag_list_remove(&kept, tag);
         }
     }
-    if (!services_withdraw_removed(agent, options, error) ||
+    if (!services_withdraw_removed(&agent->services, options, error) ||
         !member_set_tags(agent, &agent->options.tags, &kept, error)) {
         return false;
     }
@@ -169,7 +169,7 @@ static void roll_back(struct agent *agent, const struct previous *previous) {
     struct error ignored;
     (void)change_credential(agent, &agent->options, &previous->secrets.credential, &ignored);
     member_get_tags(agent, &tags);
-    (void)services_change(agent, &agent->options, &ignored);
+    services_abort_change(&agent->services);
     (void)member_set_tags(agent, &tags, &previous->tags, &ignored);
     if (previous->secrets.keys.count == 0) {
         (void)member_set_keys(agent, &previous->secrets.keys, &ignored);
@@ -196,12 +196,13 @@ static bool change_node(struct agent *agent, const struct agent_options *options
     const bool needs_key_first = agent->keys.count == 0 && credential_has_certificate(&agent->credential.info);
     member_get_tags(agent, &previous.tags);
     memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
-    bool good =
-        (!needs_key_first || member_set_keys(agent, &secrets->keys, error)) &&
-        set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
-        change_credential(agent, options, &secrets->credential, error) && services_change(agent, options, error) &&
-        member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
-        elections_use_settings(&agent->elections, options, error) && member_set_keys(agent, &secrets->keys, error);
+    bool good = (!needs_key_first || member_set_keys(agent, &secrets->keys, error)) &&
+                set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
+                change_credential(agent, options, &secrets->credential, error) &&
+                services_change(&agent->services, options, error) &&
+                member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
+                elections_use_settings(&agent->elections, options, error) &&
+                member_set_keys(agent, &secrets->keys, error);
     if (!good) {
         roll_back(agent, &previous);
     }
@@ -290,11 +291,10 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         origins_locate(origins, error);
     }
     dns_close_others(agent);
-    services_use_settings(agent); /* also after an error, to complete the rollback */
+    services_use_settings(&agent->services); /* also after an error, to complete the rollback */
     if (waiting != NULL) {
-        registry_retry(agent);
+        registry_retry(agent->registry);
     }
-    registry_remove_evicted(agent);
     secret_wipe(&secrets, sizeof secrets);
     return waiting;
 }

@@ -3,13 +3,13 @@
 #include "agent/banner.h"
 #include "agent/base/own_member.h"
 #include "agent/base/systemd.h"
+#include "agent/catalog/member_records.h"
 #include "agent/init.h"
 #include "agent/maintenance.h"
 #include "agent/member.h"
 #include "agent/own_files.h"
 #include "agent/registry/registry.h"
 #include "agent/serve.h"
-#include "agent/services/states.h"
 #include "agent/settings/credential.h"
 #include "agent/settings/options.h"
 
@@ -141,11 +141,43 @@ static bool start_joining(struct agent *agent, struct error *error) {
     return good;
 }
 
-static bool offer_services(struct agent *agent, struct error *error) {
-    agent->lost.is_of_client = services_has_client;
-    registry_take_drains(agent);
-    return services_change(agent, &agent->options, error);
+/* ---- Own instances ---- */
+
+enum { CLIENT_LOSSES_MAX = 200 };
+
+static void on_published(void *agent) {
+    const struct selkie_inet self = own_member(((struct agent *)agent)->member.node).address;
+    member_records_follow(agent, &self);
+    notify_own_data(agent);
 }
+
+/* Each lost instance is an entry of the store, which a client must not be able to fill. */
+static void announce_loss(void *context, const struct own_instance *instance, const char *cause) {
+    struct agent *agent = context;
+    json_t *counts = lost_count(agent), *count;
+    const char *service;
+    json_int_t total = 0;
+    json_object_foreach(counts, service, count) {
+        total += json_integer_value(count);
+    }
+    json_decref(counts);
+    if (instance->origin != ORIGIN_CLIENT || total < CLIENT_LOSSES_MAX) {
+        lost_announce(agent, own_id(instance), cause);
+    }
+}
+
+static bool is_of_client(const struct agent *agent, const struct instance_id *id) {
+    return services_has_client(&agent->services, id);
+}
+
+bool start_services(struct agent *agent, struct error *error) {
+    agent->lost.is_of_client = is_of_client;
+    services_init(&agent->services, &agent->context);
+    agent->registry = registry_new(&agent->services, (struct registry_host){agent, on_published, announce_loss});
+    return services_change(&agent->services, &agent->options, error);
+}
+
+/* ---- The member ---- */
 
 static bool read_credential(struct agent *agent, struct error *error) {
     if (agent->options.credential[0] != '\0') {
@@ -165,7 +197,7 @@ bool start_member(struct agent *agent, const struct selkie_host *host, const cha
     agent->host = host;
     (void)mlock(&agent->keys, sizeof agent->keys); /* the node logs if that is not possible */
     return member_read_keys(&agent->options, &agent->keys, error) && read_credential(agent, error) &&
-           start_node(agent, bind, error) && offer_services(agent, error) &&
+           start_node(agent, bind, error) && start_services(agent, error) &&
            member_set_tags(agent, &none, &agent->options.tags, error) &&
            elections_use_settings(&agent->elections, &agent->options, error);
 }
@@ -198,8 +230,7 @@ bool start_agent(struct agent *agent, const struct selkie_host *host, struct err
         return false;
     }
     revocations_log_self(agent);
-    states_drop_removed_settings(agent);
-    registry_restore(agent);
+    registry_restore(agent->registry);
     if (maintenance_is_on(agent)) {
         maintenance_log_state(agent);
     }

@@ -11,4 +11,7 @@ bool start_agent(struct agent *agent, const struct selkie_host *host, struct err
  * too, without a snapshot and without running the loop, so it must not send, write or start anything. */
 bool start_member(struct agent *agent, const struct selkie_host *host, const char *bind, struct error *error);
 
+/* The step of start_member that makes the node offer the instances of the settings. */
+bool start_services(struct agent *agent, struct error *error);
+
 #endif

@@ -79,7 +79,7 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
     watch_signals(agent);
     banner_print(agent);
     handlers_use_settings(agent);
-    services_use_settings(agent);
+    services_use_settings(&agent->services);
     agent->watchdog = watchdog_start(&agent->loop);
     systemd_notify("READY=1");
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);

@@ -303,14 +303,15 @@ static bool check_lifetime(const struct register_options *options, const struct 
 
 /* ---- The commands ---- */
 
-/* Takes ownership of the definition. */
-static int register_once(const struct register_options *options, json_t *definition, struct error *error) {
+/* Takes ownership of the definition. A renewal repeats no warning, unless it may stand for other services of a file. */
+static int register_once(const struct register_options *options, json_t *definition, bool is_of_file,
+                         struct error *error) {
     int code;
     json_t *answer = client_request(&options->common, "POST", "/v1/register", definition, &code, error);
     if (answer == NULL) {
         return code;
     }
-    if (*json_text_of(answer, "warning") != '\0' && !json_flag_of(answer, "renewed")) {
+    if (*json_text_of(answer, "warning") != '\0' && (is_of_file || !json_flag_of(answer, "renewed"))) {
         fprintf(stderr, "selkie register: warning: %s is registered, but may not survive a restart of the agent: %s\n",
                 json_text_of(answer, "id"), json_text_of(answer, "warning"));
     }
@@ -364,6 +365,42 @@ static bool read_file(json_t *definitions, json_t *check_owners, const char *pat
     return good;
 }
 
+/* An agent of version 0.4 knows neither `more` nor an implied `strict`. */
+static json_t *make_request(json_t *definition, bool has_more, bool is_agent_older) {
+    json_t *body = json_copy(definition);
+    if (is_agent_older || has_more) {
+        json_put(body, is_agent_older ? "strict" : "more", json_true());
+    }
+    return body;
+}
+
+/* Only the last request makes the agent write its file. After a refusal, a renewal of the previous service does. */
+static int register_all(const struct register_options *options, const json_t *definitions, struct error *error) {
+    const size_t count = json_array_size(definitions);
+    bool is_agent_older = false;
+    struct error ignored;
+    for (size_t i = 0; i < count; i++) {
+        json_t *definition = json_array_get(definitions, i);
+        int code = register_once(options, make_request(definition, i + 1 < count, is_agent_older), true, error);
+        if (code == EXIT_FAILURE && i == 0) {
+            is_agent_older = true;
+            code = register_once(options, make_request(definition, false, true), true, error);
+        }
+        if (code == EXIT_FAILURE && i > 0) {
+            struct register_options quiet = *options;
+            quiet.common.json = false;
+            (void)register_once(&quiet, make_request(json_array_get(definitions, i - 1), false, is_agent_older), true,
+                                &ignored);
+        }
+        if (code != EXIT_SUCCESS) {
+            error_prefix(error, "%s%s: ", i > 0 ? "the earlier services are registered, but not " : "",
+                         json_text_of(definition, "id"));
+            return code;
+        }
+    }
+    return EXIT_SUCCESS;
+}
+
 /* Registers Consul's service definitions, once all of them are valid. */
 static int register_files(const struct register_options *options, const struct arguments *arguments,
                           struct error *error) {
@@ -374,14 +411,7 @@ static int register_files(const struct register_options *options, const struct a
     for (size_t i = 0; good && i < arguments->word_count; i++) {
         good = read_file(definitions, check_owners, arguments->words[i].text, error);
     }
-    int code = good ? EXIT_SUCCESS : EXIT_USAGE;
-    for (size_t i = 0; code == EXIT_SUCCESS && i < json_array_size(definitions); i++) {
-        code = register_once(options, json_incref(json_array_get(definitions, i)), error);
-        if (code != EXIT_SUCCESS) {
-            error_prefix(error, "%s%s: ", i > 0 ? "the earlier services are registered, but not " : "",
-                         json_text_of(json_array_get(definitions, i), "id"));
-        }
-    }
+    const int code = good ? register_all(options, definitions, error) : EXIT_USAGE;
     json_decref(check_owners);
     json_decref(no_flags);
     json_decref(flags);
@@ -394,7 +424,7 @@ static int register_words(struct register_options *options, const struct argumen
         return EXIT_USAGE;
     }
     if (!arguments->has_literals) {
-        return register_once(options, definition_describe(&options->definition), error);
+        return register_once(options, definition_describe(&options->definition), false, error);
     }
     uint64_t delay_us = options->drain_delay_us != NOT_GIVEN ? options->drain_delay_us : DRAIN_DELAY_US;
     options->definition.is_attached = true;

@@ -155,12 +155,11 @@ static bool change_tags(struct change_request *change) {
             return false;
         }
     }
-    if (!services_check_tags(change->agent, &before, &after, &change->error) ||
+    if (!services_check_tags(&change->agent->services, &before, &after, &change->error) ||
         !member_set_tags(change->agent, &before, &after, &change->error)) {
         return false;
     }
-    services_use_tags(change->agent);
-    registry_remove_evicted(change->agent);
+    services_use_tags(&change->agent->services);
     json_put(change->result, "tags", describe_tags(own_member(change->agent->member.node).tags));
     return true;
 }
@@ -259,7 +258,7 @@ void post_maintenance(struct agent *agent, struct http_request *request) {
     json_put(response->object, "maintenance", json_text_or_null(reason));
     json_put(response->object, "warning",
              is_volatile ? json_string("the agent has no --snapshot, so a restart ends the maintenance") : json_null());
-    maintenance_wait_until_stored(agent, on_maintenance_stored, response);
+    registry_file_wait_for_snapshot(agent->registry->file, on_maintenance_stored, response);
 }
 
 /* ---- Events ---- */

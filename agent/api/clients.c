@@ -116,7 +116,8 @@ static bool check_share(const struct client_socket *socket, const struct definit
                         const struct definition *old, struct error *error) {
     const size_t share = SHARED_BYTES / socket->agent->options.client_sockets.count;
     const size_t old_size = old != NULL ? size_of(old) : 0;
-    const size_t total = registry_sum(socket->agent, socket->setting->path, size_of) - old_size + size_of(definition);
+    const size_t total =
+        registry_sum(socket->agent->registry, socket->setting->path, size_of) - old_size + size_of(definition);
     return size_of(definition) <= old_size || total <= share ||
            error_set(error,
                      "the instances of this client socket would take %zu bytes, and its limit is %zu: each takes %d "
@@ -138,7 +139,7 @@ static bool check_record_share(const struct client_socket *socket, const struct 
     if (size <= old_size) {
         return true;
     }
-    const size_t total = registry_sum(socket->agent, socket->setting->path, record_size_of) - old_size + size;
+    const size_t total = registry_sum(socket->agent->registry, socket->setting->path, record_size_of) - old_size + size;
     return total <= share ||
            error_set(error, "the records of this client socket would take %zu bytes, and its limit is %zu", total,
                      share);
@@ -149,12 +150,11 @@ bool clients_admit_registration(struct http_request *request, struct definition 
     const struct client_socket *socket = client_socket_of(request);
     const struct instance_id *id = &definition->spec.id;
     struct error error;
-    struct definition buffer;
     bool is_offered;
     if (socket == NULL) {
         return true;
     }
-    const struct definition *old = registry_find(socket->agent, id, &buffer, &is_offered);
+    const struct definition *old = registry_find(socket->agent->registry, id, &is_offered);
     if (!check_id(socket, id, &error) || (old != NULL && !check_owner(socket, id, old, &error)) ||
         !check_details(&definition->spec, &error) || !check_share(socket, definition, old, &error) ||
         !check_record_share(socket, definition, old, &error)) {
@@ -198,15 +198,14 @@ static bool admit_instance(struct http_request *request, const char *instance, b
     const struct client_socket *socket = client_socket_of(request);
     struct instance_id id;
     struct error error;
-    struct definition buffer;
     bool is_offered;
     if (socket == NULL) {
         return true;
     }
-    if (!services_read_selector(socket->agent, instance, &id, &error)) {
+    if (!services_read_selector(&socket->agent->services, instance, &id, &error)) {
         return refuse(request, 400, &error);
     }
-    const struct definition *registered = registry_find(socket->agent, &id, &buffer, &is_offered);
+    const struct definition *registered = registry_find(socket->agent->registry, &id, &is_offered);
     if (must_be_offered && !is_offered) { /* it is only stored, and the settings may now have this instance */
         registered = NULL;
     }

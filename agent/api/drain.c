@@ -2,7 +2,6 @@
 #include "agent/api/clients.h"
 #include "agent/api/requests.h"
 #include "agent/kv/waits.h"
-#include "agent/maintenance.h"
 #include "agent/registry/registry.h"
 
 /* Client sockets leave most of the slots for waiting requests to the operator. */
@@ -37,15 +36,15 @@ static void on_drain_with_records_stored(void *request, const char *problem) {
 static void change_drain(struct agent *agent, struct http_request *request, const char *instances, bool is_draining) {
     struct instance_id selector;
     struct error error;
-    if (!services_read_selector(agent, instances, &selector, &error) ||
-        services_drain_selected(agent, &selector, is_draining ? "" : NULL, &error) != SERVICE_OK) {
+    if (!services_read_selector(&agent->services, instances, &selector, &error) ||
+        services_drain_selected(&agent->services, &selector, is_draining ? "" : NULL, &error) != SERVICE_OK) {
         respond_error(request, 400, error.text);
         return;
     }
-    registry_save_drains(agent);
     clients_record_change(agent, requester_of(request), instances);
-    const bool has_records = services_have_record(agent, &selector);
-    maintenance_wait_for_drains(agent, has_records ? on_drain_with_records_stored : on_drain_stored, request);
+    const bool has_records = services_have_record(&agent->services, &selector);
+    registry_file_wait_for_drains(agent->registry->file, has_records ? on_drain_with_records_stored : on_drain_stored,
+                                  request);
 }
 
 static void drain(struct agent *agent, struct http_request *request, bool is_draining) {

@@ -25,7 +25,7 @@ static void on_stored(void *context, const char *problem) {
 static void respond_when_stored(struct agent *agent, struct http_request *request, json_t *object) {
     struct pending_response *pending = memory_zeroed(1, sizeof *pending);
     *pending = (struct pending_response){.request = request, .object = object};
-    registry_wait_until_stored(agent, on_stored, pending);
+    registry_file_wait(agent->registry->file, on_stored, pending);
 }
 
 /* Returns the body, or NULL after an error response. */
@@ -37,7 +37,8 @@ static json_t *read_change(const struct agent *agent, struct http_request *reque
     return read_object(request, fields);
 }
 
-static void add_registration(struct agent *agent, struct http_request *request, const struct definition *definition) {
+static void add_registration(struct agent *agent, struct http_request *request, const struct definition *definition,
+                             bool has_more) {
     const char *service = definition->spec.id.service;
     struct error error;
     char id[INSTANCE_ID_SIZE];
@@ -50,7 +51,7 @@ static void add_registration(struct agent *agent, struct http_request *request, 
     }
     instance_id_format(&definition->spec.id, id);
     const struct requester requester = requester_of(request); /* a stream may release the request at once */
-    const enum service_result result = registry_add(agent, definition, request, &is_renewal, &error);
+    const enum service_result result = registry_add(agent->registry, definition, request, &is_renewal, &error);
     if (result != SERVICE_OK) {
         respond_error(request, result, error.text);
         return;
@@ -62,21 +63,32 @@ static void add_registration(struct agent *agent, struct http_request *request, 
         json_t *object = json_object();
         json_put(object, "id", json_text(id));
         json_put(object, "renewed", json_boolean(is_renewal));
-        respond_when_stored(agent, request, object);
+        if (has_more && registry_file_is_used(agent->registry->file)) {
+            registry_file_defer(agent->registry->file);
+            json_put(object, "warning", json_null());
+            respond(request, 200, object);
+        } else {
+            respond_when_stored(agent, request, object);
+        }
     }
 }
 
 void post_register(struct agent *agent, struct http_request *request) {
-    struct definition definition;
+    struct definition definition = {.ttl_us = 0};
     struct error error;
     json_t *body = read_change(agent, request, NULL);
     if (body == NULL) {
         return;
     }
-    if (!definition_read(&definition, body, &error)) {
+    const json_t *more = json_object_get(body, "more");
+    const bool has_more = json_is_true(more), is_valid = more == NULL || json_is_null(more) || json_is_boolean(more);
+    (void)json_object_del(body, "more");
+    if (!is_valid) {
+        respond_error(request, 400, "\"more\": true or false is expected");
+    } else if (!definition_read(&definition, body, &error)) {
         respond_error(request, 400, error.text);
     } else if (clients_admit_registration(request, &definition)) {
-        add_registration(agent, request, &definition);
+        add_registration(agent, request, &definition, has_more && client_socket_of(request) == NULL);
     }
     instance_spec_free(&definition.spec);
     json_decref(body);
@@ -108,7 +120,7 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     struct error error;
     char text[INSTANCE_ID_SIZE];
     bool was_stored;
-    json_t *object = json_object(), *removed = registry_remove(agent, id, &was_stored);
+    json_t *object = json_object(), *removed = registry_remove(agent->registry, id, &was_stored);
     const struct instance_id endpoint = instance_id_endpoint(id);
     const bool can_be_lost = id->service[0] != '\0';
     const bool may_forget = !can_be_lost || own_rights_require(agent->member.node, "service:", id->service, &error);
@@ -144,7 +156,7 @@ void post_deregister(struct agent *agent, struct http_request *request) {
     const char *text = json_string_value(json_object_get(body, "service"));
     if (text == NULL) {
         respond_error(request, 400, "\"service\" is expected: NAME, NAME:PORT or NAME:ADDRESS:PORT");
-    } else if (!services_read_selector(agent, text, &id, &error)) {
+    } else if (!services_read_selector(&agent->services, text, &id, &error)) {
         respond_error(request, 400, error.text);
     } else if (clients_admit_deregistration(request, text)) {
         deregister(agent, request, &id);
@@ -164,7 +176,7 @@ static bool read_report(const struct agent *agent, const json_t *body, struct in
     }
     report->check_id = json_string_value(json_object_get(body, "check"));
     report->output = json_string_value(json_object_get(body, "output"));
-    return services_read_selector(agent, json_text_of(body, "service"), selector, error) &&
+    return services_read_selector(&agent->services, json_text_of(body, "service"), selector, error) &&
            check_status_read(&report->state, json_text_of(body, "status"), error);
 }
 
@@ -189,13 +201,12 @@ void post_report(struct agent *agent, struct http_request *request) {
     if (!read_report(agent, body, &selector, &report, &error)) {
         respond_error(request, 400, error.text);
     } else if (clients_admit_drain(request, json_text_of(body, "service"))) {
-        const enum service_result result = services_report(agent, &selector, &report, &has_changed, &error);
+        const enum service_result result = services_report(&agent->services, &selector, &report, &has_changed, &error);
         if (has_changed) {
             clients_record_change(agent, requester_of(request), json_text_of(body, "service"));
         }
         if (result == SERVICE_OK && has_changed && agent->options.snapshot[0] != '\0') {
-            registry_save_drains(agent);
-            registry_wait_until_stored(agent, on_report_stored, request);
+            registry_file_wait(agent->registry->file, on_report_stored, request);
         } else if (result == SERVICE_OK) {
             respond(request, 200, json_object());
         } else {

@@ -72,8 +72,8 @@ static void add_services(json_t *list, const struct service_listing *listing, co
     struct selkie_node_instance instance;
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, &instance);) {
         add_service(list, listing, member, describe_instance(&instance),
-                    member->is_self ? services_reason(listing->agent, &instance) : NULL,
-                    member->is_self ? services_origin(listing->agent, &instance) : NULL);
+                    member->is_self ? services_reason(&listing->agent->services, &instance) : NULL,
+                    member->is_self ? services_origin(&listing->agent->services, &instance) : NULL);
     }
 }
 
@@ -88,12 +88,12 @@ static void add_merged(json_t *list, const struct service_listing *listing, cons
         describe_record(object, &instance->record);
     }
     if (member.is_self && instance->has_record) {
-        reason = services_reason_by_id(listing->agent, instance->record.id);
-        origin = services_origin_by_id(listing->agent, instance->record.id);
+        reason = services_reason_by_id(&listing->agent->services, instance->record.id);
+        origin = services_origin_by_id(&listing->agent->services, instance->record.id);
     } else if (member.is_self) {
         const struct selkie_node_instance listed = catalog_instance_for_node(instance, &member);
-        reason = services_reason(listing->agent, &listed);
-        origin = services_origin(listing->agent, &listed);
+        reason = services_reason(&listing->agent->services, &listed);
+        origin = services_origin(&listing->agent->services, &listed);
     }
     add_service(list, listing, &member, object, reason, origin);
 }

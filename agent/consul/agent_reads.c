@@ -85,7 +85,7 @@ static bool step_datacenters(const struct consul_call *call, void *cursor, struc
 
 /* ---- Instances, as they were registered: Nomad registers again whatever differs ---- */
 
-struct own_instance {
+struct listed_instance {
     struct instance_record record;
     const char *tags[RECORD_ITEMS_MAX];
     struct record_meta meta[RECORD_ITEMS_MAX];
@@ -97,7 +97,7 @@ static uint16_t weight_of(const json_t *object, const char *field) {
 }
 
 /* The record points into `own` and into the object, which is an element of by_id_list. */
-static const struct instance_record *read_instance(struct own_instance *own, json_t *object) {
+static const struct instance_record *read_instance(struct listed_instance *own, json_t *object) {
     struct instance_record *record = &own->record;
     const json_t *tags = json_object_get(object, "tags");
     const char *key;
@@ -132,8 +132,8 @@ static const struct instance_record *read_instance(struct own_instance *own, jso
 }
 
 static bool step_services(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *list = by_id_list(call->agent);
-    struct own_instance own;
+    json_t *list = by_id_list(&call->agent->services);
+    struct listed_instance own;
     (void)cursor;
     answer_raw(answer, "{");
     for (size_t i = 0; i < json_array_size(list); i++) {
@@ -155,7 +155,7 @@ static void list_own_check(struct consul_answer *answer, const struct agent *age
 }
 
 static void list_own_checks(struct consul_answer *answer, const struct agent *agent, json_t *object) {
-    struct own_instance own;
+    struct listed_instance own;
     const struct instance_record *record = read_instance(&own, object);
     const char *drain_reason = json_string_value(json_object_get(object, "drain"));
     char id[CONSUL_DRAIN_ID_SIZE];
@@ -172,7 +172,7 @@ static void list_own_checks(struct consul_answer *answer, const struct agent *ag
 }
 
 static bool step_checks(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *list = by_id_list(call->agent);
+    json_t *list = by_id_list(&call->agent->services);
     (void)cursor;
     answer_raw(answer, "{");
     if (maintenance_is_on(call->agent)) {

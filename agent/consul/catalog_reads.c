@@ -194,7 +194,8 @@ static void list_node_checks(const struct listing *listing, const struct catalog
 
 static void list_service_checks(const struct listing *listing, const struct catalog_instance *instance) {
     const struct instance_record *record = &instance->record;
-    const struct checks *own = instance->member->is_self ? by_id_checks(listing->call->agent, record->id) : NULL;
+    const struct checks *own =
+        instance->member->is_self ? by_id_checks(&listing->call->agent->services, record->id) : NULL;
     char id[CONSUL_DRAIN_ID_SIZE];
     for (size_t i = 0; i < record->check_count; i++) {
         const struct record_check *given = &record->checks[i];

@@ -43,7 +43,7 @@ static void respond_after_storing(const struct consul_call *call, enum service_r
     } else if (call->agent->options.snapshot[0] == '\0') {
         consul_respond(call->request, "");
     } else {
-        registry_wait_until_stored(call->agent, respond_with_fate, call->request);
+        registry_file_wait(call->agent->registry->file, respond_with_fate, call->request);
     }
 }
 
@@ -60,12 +60,21 @@ static bool is_default_check_id(const char *check_id, const char *service_id) {
     return rest[0] == '\0' || (rest[0] == ':' && rest[1 + strspn(rest + 1, "0123456789")] == '\0');
 }
 
-/* Vault and Nomad add their checks separately, and then register the service again without them. */
-static void keep_added_checks(struct agent *agent, const json_t *definition) {
+/* Vault and Nomad add their checks separately, and then register the service again without them. A request
+ * without any check keeps all checks, so that a failing instance does not pass. */
+static void keep_old_checks(struct registry *registry, json_t *definition) {
     const char *service_id = json_text_of(definition, "id");
-    json_t *previous = by_id_get(agent, service_id), *checks = json_object_get(definition, "checks");
+    json_t *previous = by_id_get(registry, service_id), *checks = json_object_get(definition, "checks");
     const json_t *previous_checks = json_object_get(previous, "checks");
-    for (size_t i = 0; i < json_array_size(previous_checks); i++) {
+    const bool has_checks = json_array_size(checks) > 0;
+    const char *field;
+    json_t *value;
+    json_object_foreach(previous, field, value) {
+        if (!has_checks && (strncmp(field, "check", strlen("check")) == 0 || strcmp(field, "remove_after_s") == 0)) {
+            json_put(definition, field, json_incref(value));
+        }
+    }
+    for (size_t i = 0; has_checks && i < json_array_size(previous_checks); i++) {
         json_t *check = json_array_get(previous_checks, i);
         const char *id = json_text_of(check, "id");
         if (id[0] != '\0' && !is_default_check_id(id, service_id) &&
@@ -83,23 +92,23 @@ void consul_register_service(const struct consul_call *call) {
         return;
     }
     if (!consul_flag(call, "replace-existing-checks")) {
-        keep_added_checks(call->agent, definition);
+        keep_old_checks(call->agent->registry, definition);
     }
-    respond_after_storing(call, by_id_put(call->agent, definition, &error), &error);
+    respond_after_storing(call, by_id_put(call->agent->registry, definition, &error), &error);
     json_decref(definition);
 }
 
 void consul_deregister_service(const struct consul_call *call) {
     struct error error;
-    respond_after_storing(call, by_id_remove(call->agent, call->name, &error), &error);
+    respond_after_storing(call, by_id_remove(call->agent->registry, call->name, &error), &error);
 }
 
 /* ---- Checks ---- */
 
 /* Adds or replaces the check with this ID, or removes it if `check` is NULL. */
-static enum service_result change_check(struct agent *agent, const char *service_id, const char *id, json_t *check,
-                                        struct error *error) {
-    json_t *definition = by_id_get(agent, service_id);
+static enum service_result change_check(struct registry *registry, const char *service_id, const char *id,
+                                        json_t *check, struct error *error) {
+    json_t *definition = by_id_get(registry, service_id);
     if (definition == NULL) {
         error_set(error, "the service \"%s\" is not registered with this agent, or comes from its settings",
                   service_id);
@@ -117,7 +126,7 @@ static enum service_result change_check(struct agent *agent, const char *service
     } else if (check != NULL && json_array_set(checks, index, check) != 0) {
         json_append(checks, json_incref(check));
     }
-    result = result == SERVICE_OK ? by_id_put(agent, definition, error) : result;
+    result = result == SERVICE_OK ? by_id_put(registry, definition, error) : result;
     json_decref(definition);
     return result;
 }
@@ -128,7 +137,7 @@ void consul_register_check(const struct consul_call *call) {
     if (translated != NULL) {
         const char *service_id = json_text_of(translated, "service_id");
         const enum service_result result =
-            change_check(call->agent, service_id, json_text_of(check, "id"), check, &error);
+            change_check(call->agent->registry, service_id, json_text_of(check, "id"), check, &error);
         respond_after_storing(call, result, &error);
     }
     json_decref(translated);
@@ -137,9 +146,9 @@ void consul_register_check(const struct consul_call *call) {
 void consul_deregister_check(const struct consul_call *call) {
     struct error error;
     enum service_result result = SERVICE_UNKNOWN;
-    json_t *service_id = by_id_find_check(call->agent, call->name);
+    json_t *service_id = by_id_find_check(call->agent->registry, call->name);
     if (service_id != NULL) {
-        result = change_check(call->agent, json_string_value(service_id), call->name, NULL, &error);
+        result = change_check(call->agent->registry, json_string_value(service_id), call->name, NULL, &error);
     } else {
         error_set(&error, "Unknown check ID \"%s\"", call->name);
     }
@@ -151,9 +160,9 @@ void consul_deregister_check(const struct consul_call *call) {
 static void report_status(const struct consul_call *call, const char *status, const char *output) {
     struct error error;
     bool has_changed = false;
-    const enum service_result result = by_id_report(call->agent, call->name, status, output, &has_changed, &error);
+    const enum service_result result =
+        by_id_report(call->agent->registry, call->name, status, output, &has_changed, &error);
     if (result == SERVICE_OK && has_changed) {
-        registry_save_drains(call->agent);
         respond_after_storing(call, result, &error);
     } else if (result == SERVICE_OK) {
         consul_respond(call->request, "");
@@ -201,19 +210,19 @@ void consul_set_service_maintenance(const struct consul_call *call) {
     const char *reason = NULL;
     const bool is_valid = read_maintenance(call, &reason, &error);
     const enum service_result result =
-        is_valid ? by_id_drain(call->agent, call->name, reason, &error) : SERVICE_INVALID;
+        is_valid ? by_id_drain(call->agent->registry, call->name, reason, &error) : SERVICE_INVALID;
     if (result != SERVICE_OK) {
         consul_fail(call->request, result, error.text);
         return;
     }
-    maintenance_wait_for_drains(call->agent, respond_with_fate, call->request);
+    registry_file_wait_for_drains(call->agent->registry->file, respond_with_fate, call->request);
 }
 
 void consul_set_node_maintenance(const struct consul_call *call) {
     struct error error;
     const char *reason = NULL;
     if (read_maintenance(call, &reason, &error) && maintenance_set(call->agent, reason, &error)) {
-        maintenance_wait_until_stored(call->agent, respond_with_fate, call->request);
+        registry_file_wait_for_snapshot(call->agent->registry->file, respond_with_fate, call->request);
     } else {
         consul_fail(call->request, call->agent->context.is_leaving ? 503 : 400, error.text);
     }

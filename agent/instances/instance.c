@@ -278,31 +278,6 @@ void instance_spec_free(struct instance_spec *spec) {
     spec->details = NULL;
 }
 
-struct shared_spec {
-    struct instance_spec spec;
-    size_t holders;
-};
-
-const struct instance_spec *instance_spec_share(const struct instance_spec *spec) {
-    struct shared_spec *shared = memory_resize(NULL, 1, sizeof *shared);
-    *shared = (struct shared_spec){*spec, 1};
-    (void)json_incref(spec->details);
-    return &shared->spec;
-}
-
-const struct instance_spec *instance_spec_retain(const struct instance_spec *shared) {
-    ((struct shared_spec *)shared)->holders++;
-    return shared;
-}
-
-void instance_spec_release(const struct instance_spec *shared) {
-    struct shared_spec *block = (struct shared_spec *)shared;
-    if (block != NULL && --block->holders == 0) {
-        instance_spec_free(&block->spec);
-        free(block);
-    }
-}
-
 static bool has_own_check(const struct instance_spec *spec) {
     return spec->has_tcp_check || spec->check_path[0] != '\0';
 }

@@ -64,6 +64,9 @@ const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_
 /* Writes the form that instance_id_read parses. Returns `text`. */
 const char *instance_id_format_endpoint(const struct instance_id *id, char text[INSTANCE_ID_SIZE]);
 
+/* Returns the host as a record has it. */
+const char *instance_id_format_host(const struct instance_id *id, char text[SELKIE_INET_TEXT_SIZE]);
+
 bool instance_id_equal(const struct instance_id *a, const struct instance_id *b);
 bool instance_id_same_endpoint(const struct instance_id *a, const struct instance_id *b);
 
@@ -95,11 +98,6 @@ struct instance_spec {
 
 /* Free a description after instance_spec_init or a successful read. */
 void instance_spec_free(struct instance_spec *spec);
-
-/* A description is large, so an instance and its registration share one copy. Each holder releases it. */
-const struct instance_spec *instance_spec_share(const struct instance_spec *spec);
-const struct instance_spec *instance_spec_retain(const struct instance_spec *shared);
-void instance_spec_release(const struct instance_spec *shared);
 
 /* Parses the words of an instance, and validates them as instance_spec_validate does. */
 bool instance_spec_read(struct instance_spec *spec, const char *words, struct error *error);

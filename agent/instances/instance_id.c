@@ -149,6 +149,10 @@ const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_
     return text;
 }
 
+const char *instance_id_format_host(const struct instance_id *id, char text[SELKIE_INET_TEXT_SIZE]) {
+    return selkie_inet_is_unspecified(&id->address) ? id->host : address_text_format_ip(&id->address, text);
+}
+
 bool instance_id_same_endpoint(const struct instance_id *a, const struct instance_id *b) {
     return selkie_inet_same_address(&a->address, &b->address) && a->has_no_port == b->has_no_port &&
            strcasecmp(a->service, b->service) == 0 && strcasecmp(a->host, b->host) == 0;

@@ -59,8 +59,6 @@ struct instance_record {
     size_t tag_count, meta_count, tagged_address_count, check_count;
 };
 
-/* ---- The format ---- */
-
 /* Returns "passing", "warning", "starting" or "critical". */
 const char *record_status_name(enum record_status status);
 
@@ -91,28 +89,6 @@ enum record_status record_worst_status(const struct instance_record *record);
 /* Returns what a key adds to the digest of its member's records (selkie_node_record_digest). */
 uint32_t record_key_digest(const char *key);
 
-/* ---- The records of this member ---- */
-
 struct agent;
-
-/* All zeros at the start. */
-struct own_records {
-    void *by_key; /* a tree with the ID and the cost of each */
-    size_t count, cost;
-    uint32_t digest;
-};
-
-/* Adds or replaces the record with this service and ID. An unchanged record is not written again, and a change of
- * status succeeds even if the reserved space is full. The reason for draining is left out if it does not fit.
- *
- * Returns 0, or changes nothing and describes one of these errors of the node: INVALID, KV_TOO_LARGE, KV_FULL (also at
- * the limits of one member), NO_KV, NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */
-int record_publish(struct agent *agent, const struct instance_record *record, struct error *error);
-
-/* Does nothing if there is no such record. */
-void record_withdraw(struct agent *agent, const char *service, const char *id);
-
-/* Withdraws nothing. */
-void own_records_free(struct own_records *own);
 
 #endif

@@ -1,6 +1,6 @@
 /* This member's instances by their IDs, in JSON, for APIs that translate to the native one. Changes have the rights of
  * the control socket. Unless the result is SERVICE_OK, `error` says why, and nothing has changed. After a change,
- * registry_wait_until_stored (registry.h) waits for the disk. The caller frees the JSON that it gets. */
+ * registry_file_wait (file.h) waits for the disk. The caller frees the JSON that it gets. */
 #ifndef SELKIE_AGENT_REGISTRY_BY_ID_H
 #define SELKIE_AGENT_REGISTRY_BY_ID_H
 
@@ -8,8 +8,9 @@
 #include "cli/error.h"
 #include "cli/json.h"
 
-struct agent;
 struct checks;
+struct registry;
+struct services;
 
 /* Lists all instances, including those of the settings. Each has the fields of its definition (see by_id_get), with
  * these changes:
@@ -21,30 +22,33 @@ struct checks;
  *     drain    the reason, which may be "", or null if the instance is not drained
  *     checks   for each check that runs: id, name, notes, output, type ("tcp", "http", "ttl" or "script") and status
  *              ("passing", "warning" or "critical") */
-json_t *by_id_list(struct agent *agent);
+json_t *by_id_list(const struct services *services);
+
+/* Returns one item of that list, or NULL. */
+json_t *by_id_describe(const struct services *services, const char *id);
 
 /* Returns a copy of the definition of a registered instance, as by_id_put takes it, or NULL. Fields that were not given
  * are missing or null. */
-json_t *by_id_get(struct agent *agent, const char *id);
+json_t *by_id_get(struct registry *registry, const char *id);
 
 /* Returns the running checks of any instance, or NULL. It takes logarithmic time. */
-const struct checks *by_id_checks(struct agent *agent, const char *id);
+const struct checks *by_id_checks(struct services *services, const char *id);
 
 /* Returns the ID of the instance that has this check, as a JSON string, or NULL. */
-json_t *by_id_find_check(struct agent *agent, const char *check_id);
+json_t *by_id_find_check(struct registry *registry, const char *check_id);
 
 /* Adds or replaces a registration. `definition` is a body of POST /v1/register without `attached`, and stays the
  * caller's. Checks keep their status if they keep their IDs, and the instance keeps its drain. Checks without an ID are
  * named service:ID, or service:ID:1 and so on if there are several. No two checks of an agent have the same ID. */
-enum service_result by_id_put(struct agent *agent, json_t *definition, struct error *error);
+enum service_result by_id_put(struct registry *registry, json_t *definition, struct error *error);
 
-enum service_result by_id_remove(struct agent *agent, const char *id, struct error *error);
+enum service_result by_id_remove(struct registry *registry, const char *id, struct error *error);
 
 /* Drains an instance. The reason may be ""; NULL ends the drain. */
-enum service_result by_id_drain(struct agent *agent, const char *id, const char *reason, struct error *error);
+enum service_result by_id_drain(struct registry *registry, const char *id, const char *reason, struct error *error);
 
 /* Renews a TTL check. `status` is "passing", "warning" or "critical". `output` may be NULL. */
-enum service_result by_id_report(struct agent *agent, const char *check_id, const char *status, const char *output,
-                                 bool *has_changed, struct error *error);
+enum service_result by_id_report(struct registry *registry, const char *check_id, const char *status,
+                                 const char *output, bool *has_changed, struct error *error);
 
 #endif

@@ -1,110 +1,64 @@
 #include "agent/registry/file.h"
 
+#include "agent/instances/own_states.h"
+#include "agent/settings/options.h"
 #include "cli/memory.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { VERSION = 1, SET_ASIDE_MAX = 100, SALVAGE_MAX = 1 << 23 /* bytes; an intact file is smaller */ };
+enum { DEFER_MS = 1000, SET_ASIDE_MAX = 100, SALVAGE_MAX = 1 << 23 /* bytes; an intact file is smaller */ };
+
+enum file_state {
+    FILE_INTACT,   /* also if it does not exist */
+    FILE_DAMAGED,  /* its valid entries, if any, were read */
+    FILE_UNUSABLE, /* it cannot be opened, or is of a later version. It may be intact, so leave it alone */
+};
+
+struct registry_file {
+    const struct agent_context *context;
+    struct own_table *table;
+    char *path, *copy_path; /* NULL: there is no file */
+    enum file_state state;
+    json_t *contents, *copy; /* until they are restored; may be NULL */
+    struct writer *writer;   /* NULL: nothing is stored */
+    struct error problem;    /* why, or what is damaged */
+    bool is_avoided;         /* it cannot be written, and the snapshot has sufficed so far */
+    uv_timer_t timer;        /* runs while a write is due */
+};
 
 /* ---- Reading ---- */
-
-static bool read_owner(struct definition *definition, const json_t *owner, struct error *error) {
-    const size_t length = json_string_length(owner);
-    if (owner == NULL) {
-        return true;
-    }
-    if (length == 0 || length >= sizeof definition->client_socket) {
-        return error_set(error, "\"client_socket\": the path of a socket is expected");
-    }
-    memcpy(definition->client_socket, json_string_value(owner), length + 1);
-    return true;
-}
-
-static bool read_instance(struct definition *definition, const json_t *entry, struct error *error) {
-    const char *words = json_string_value(json_object_get(entry, "instance"));
-    if (words != NULL) {
-        return instance_spec_read(&definition->spec, words, error);
-    }
-    json_t *object = json_loads(json_text_of(entry, "definition"), JSON_REJECT_DUPLICATES, NULL);
-    const bool good =
-        object != NULL ? definition_read(definition, object, error) : error_set(error, "\"instance\" is expected");
-    json_decref(object);
-    return good;
-}
-
-static bool deliver_entry(const json_t *entry, registry_file_on_entry *on_entry, void *context, struct error *error) {
-    struct definition definition = {.ttl_us = 0};
-    const bool good = read_instance(&definition, entry, error) &&
-                      read_owner(&definition, json_object_get(entry, "client_socket"), error) &&
-                      definition_read_ttl(json_object_get(entry, "ttl_s"), &definition.ttl_us, error);
-    if (good) {
-        definition.spec.is_strict_implied = definition.spec.is_strict && json_flag_of(entry, "strict_implied");
-        definition.is_resumed = true;
-        definition.is_attached = definition.reports_loss = false;
-        on_entry(context, &definition);
-    }
-    instance_spec_free(&definition.spec);
-    return good;
-}
-
-/* `number` counts the entries of the file. */
-static bool deliver_entries(const json_t *entries, size_t *number, registry_file_on_entry *on_entry, void *context,
-                            struct error *error) {
-    bool good = true;
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        ++*number;
-        if (!deliver_entry(json_array_get(entries, i), on_entry, context, error)) {
-            error_prefix(error, "entry %zu: ", *number);
-            good = false;
-        }
-    }
-    return good;
-}
-
-static enum registry_file_state read_contents(const json_t *contents, registry_file_on_entry *on_entry, void *context,
-                                              struct error *error) {
-    json_int_t version = json_integer_value(json_object_get(contents, "version"));
-    const json_t *entries = json_object_get(contents, "registrations");
-    size_t number = 0;
-    if (version > VERSION) {
-        error_set(error, "a later version of selkie wrote it");
-        return REGISTRY_FILE_UNUSABLE;
-    }
-    if (version != VERSION || !json_is_array(entries)) {
-        error_set(error, "\"version\" and \"registrations\" are expected");
-        return REGISTRY_FILE_DAMAGED;
-    }
-    const bool good = deliver_entries(entries, &number, on_entry, context, error);
-    return deliver_entries(json_object_get(contents, "definitions"), &number, on_entry, context, error) && good
-               ? REGISTRY_FILE_INTACT
-               : REGISTRY_FILE_DAMAGED;
-}
 
 static bool starts_with_later_version(FILE *stream) {
     char digits[10];
     return fseek(stream, 0, SEEK_SET) == 0 && fscanf(stream, " { \"version\" : %9[0-9]", digits) == 1 &&
-           strtol(digits, NULL, 10) > VERSION;
+           strtol(digits, NULL, 10) > REGISTRY_VERSION;
 }
 
 /* Reads the entries of a file that is no valid JSON as a whole. Each entry is an object, so it starts at some brace,
  * and one that was cut off does not parse. */
-static void salvage_entries(FILE *stream, registry_file_on_entry *on_entry, void *context) {
-    struct error ignored;
+static json_t *salvage_entries(FILE *stream) {
+    json_t *contents = json_object(), *entries = json_array();
     bool good = fseek(stream, 0, SEEK_SET) == 0;
     int byte;
     for (long at = 0; good && at < SALVAGE_MAX && (byte = getc(stream)) != EOF; at++) {
         if (byte == '{' && ungetc(byte, stream) != EOF) {
             json_t *entry = json_loadf(stream, JSON_REJECT_DUPLICATES | JSON_DISABLE_EOF_CHECK, NULL);
-            (void)deliver_entry(entry, on_entry, context, &ignored);
+            if (json_object_get(entry, "instance") != NULL || json_object_get(entry, "definition") != NULL) {
+                json_append(entries, json_incref(entry));
+            }
             json_decref(entry);
             good = fseek(stream, at + 1, SEEK_SET) == 0;
         }
     }
+    json_put(contents, "version", json_count(REGISTRY_VERSION));
+    json_put(contents, "registrations", entries);
+    return contents;
 }
 
 /* Returns NULL and sets errno on error. O_NONBLOCK keeps a FIFO from blocking the agent. */
@@ -123,66 +77,85 @@ static FILE *open_regular(const char *path) {
     return stream;
 }
 
-enum registry_file_state registry_file_read(const char *path, registry_file_on_entry *on_entry, void *context,
-                                            struct error *error) {
+static enum file_state load_file(const char *path, json_t **contents, struct error *error) {
     json_error_t invalid;
     FILE *stream = open_regular(path);
     if (stream == NULL) {
         int why = errno;
         error_set(error, "%s", strerror(why));
-        return why == ENOENT ? REGISTRY_FILE_INTACT : REGISTRY_FILE_UNUSABLE;
+        return why == ENOENT ? FILE_INTACT : FILE_UNUSABLE;
     }
-    json_t *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, &invalid);
-    enum registry_file_state state = REGISTRY_FILE_DAMAGED;
-    if (contents != NULL) {
-        state = read_contents(contents, on_entry, context, error);
-    } else if (starts_with_later_version(stream)) {
+    enum file_state state = FILE_INTACT;
+    *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, &invalid);
+    if (json_integer_value(json_object_get(*contents, "version")) > REGISTRY_VERSION ||
+        starts_with_later_version(stream)) {
         error_set(error, "a later version of selkie wrote it");
-        state = REGISTRY_FILE_UNUSABLE;
-    } else { /* invalid.text quotes the file, where a check's path may hold a secret */
+        json_decref(*contents);
+        *contents = NULL;
+        state = FILE_UNUSABLE;
+    } else if (*contents == NULL) { /* invalid.text quotes the file, where a check's path may hold a secret */
         error_set(error, "line %d is not valid JSON", invalid.line);
-        salvage_entries(stream, on_entry, context);
+        *contents = salvage_entries(stream);
+        state = FILE_DAMAGED;
     }
     (void)fclose(stream);
-    json_decref(contents);
     return state;
 }
 
-json_t *registry_file_read_field(const char *path, const char *field) {
-    FILE *stream = open_regular(path);
-    if (stream == NULL) {
-        return NULL;
-    }
-    json_t *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, NULL);
-    const bool is_known = json_integer_value(json_object_get(contents, "version")) == VERSION;
-    json_t *value = is_known ? json_incref(json_object_get(contents, field)) : NULL;
-    (void)fclose(stream);
-    json_decref(contents);
-    return value;
-}
-
-static bool has_list(const char *path, const char *field) {
-    json_t *value = registry_file_read_field(path, field);
-    const bool is_list = json_is_array(value);
-    json_decref(value);
-    return is_list;
+static bool has_list(const json_t *contents, const char *field) {
+    return json_is_array(json_object_get(contents, field));
 }
 
 /* Whoever removes the file wants no registrations back. */
-bool registry_file_needs_copy(const char *path, const char *copy_path) {
-    return !has_list(path, "definitions") && has_list(path, "registrations") && has_list(copy_path, "definitions");
+static void load_copy(struct registry_file *file) {
+    json_t *copy = NULL;
+    struct error ignored;
+    if (file->state == FILE_INTACT && has_list(file->contents, "registrations") &&
+        !has_list(file->contents, "definitions") && load_file(file->copy_path, &copy, &ignored) == FILE_INTACT &&
+        has_list(copy, "definitions")) {
+        file->copy = json_incref(copy);
+        json_put(copy, "registrations", json_array());
+        (void)json_object_set(file->contents, "states", json_object_get(copy, "states"));
+    }
+    json_decref(copy);
 }
 
-bool registry_file_read_copy(const char *copy_path, registry_file_on_entry *on_entry, void *context,
-                             struct error *error) {
-    json_t *entries = registry_file_read_field(copy_path, "definitions");
-    size_t number = 0;
-    const bool good = deliver_entries(entries, &number, on_entry, context, error);
-    json_decref(entries);
-    return good;
+static char *path_with_suffix(const char *snapshot, const char *suffix) {
+    char *path = memory_copy(snapshot);
+    memory_append(&path, "", suffix);
+    return path;
 }
 
-char *registry_file_set_aside(const char *path, struct error *error) {
+static bool is_writable(const char *path) {
+    char *copy = memory_copy(path);
+    const bool can_write = access(path, W_OK) == 0 || access(dirname(copy), W_OK) == 0;
+    free(copy);
+    return can_write;
+}
+
+struct registry_file *registry_file_open(const struct agent_context *context, struct own_table *table) {
+    struct registry_file *file = memory_zeroed(1, sizeof *file);
+    file->context = context;
+    file->table = table;
+    (void)uv_timer_init(context->loop, &file->timer);
+    file->timer.data = file;
+    if (context->snapshot_conflict != NULL) {
+        error_set(&file->problem, "the agent cannot use its --snapshot: %s", context->snapshot_conflict);
+    } else if (context->options->snapshot[0] == '\0') {
+        error_set(&file->problem, "the agent has no --snapshot, next to which it stores registrations");
+    } else {
+        file->path = path_with_suffix(context->options->snapshot, REGISTRY_FILE_SUFFIX);
+        file->copy_path = path_with_suffix(context->options->snapshot, REGISTRY_COPY_SUFFIX);
+        file->state = load_file(file->path, &file->contents, &file->problem);
+        file->is_avoided = file->contents == NULL && !is_writable(file->path);
+        load_copy(file);
+        own_states_restore(table, file->contents);
+    }
+    return file;
+}
+
+/* Renames a damaged file to a name that is not in use. Returns that name, which the caller frees, or NULL. */
+static char *set_aside(const char *path, struct error *error) {
     size_t size = strlen(path) + sizeof ".damaged-100";
     char *name = memory_zeroed(size, 1);
     struct stat about;
@@ -201,80 +174,179 @@ char *registry_file_set_aside(const char *path, struct error *error) {
     return name;
 }
 
+/* A file that was not read completely is never overwritten. */
+static void start_writer(struct registry_file *file) {
+    const struct log *log = file->context->log;
+    struct error error = file->problem;
+    char *aside = file->state == FILE_DAMAGED ? set_aside(file->path, &error) : NULL;
+    if (file->state != FILE_INTACT && aside == NULL) {
+        error_set(&file->problem, "the agent cannot use %s: %s", file->path, error.text);
+        log_write(log, SELKIE_LOG_ERROR,
+                  "cannot use %s: %s. No registrations are stored until you repair or remove the file, and restart the "
+                  "agent",
+                  file->path, error.text);
+        return;
+    }
+    file->writer = writer_new(file->context->loop, file->path, log);
+    writer_supersede(file->writer, file->copy_path);
+    if (aside != NULL) {
+        log_write(log, SELKIE_LOG_ERROR,
+                  "%s is damaged: %s. Register the missing instances again; the file is kept as %s", file->path,
+                  error.text, aside);
+        free(aside);
+    }
+}
+
+static bool matches_table(const struct registry_file *file) {
+    char *text = registry_contents_format(file->table);
+    json_t *current = json_loads(text, 0, NULL);
+    const bool is_equal = json_equal(current, file->contents);
+    json_decref(current);
+    free(text);
+    return is_equal;
+}
+
+void registry_file_restore(struct registry_file *file, registry_on_entry *on_entry, void *context) {
+    struct error error;
+    if (file->contents != NULL && !registry_contents_read(file->contents, on_entry, context, &error) &&
+        file->state == FILE_INTACT) {
+        file->state = FILE_DAMAGED;
+        file->problem = error;
+    }
+    if (file->copy != NULL && !registry_contents_read(file->copy, on_entry, context, &error)) {
+        log_write(file->context->log, SELKIE_LOG_ERROR, "%s is damaged: %s. Register the missing instances again",
+                  file->copy_path, error.text);
+    }
+    if (file->contents != NULL) {
+        file->table->is_unsaved = !matches_table(file);
+    }
+    json_decref(file->contents);
+    json_decref(file->copy);
+    file->contents = file->copy = NULL;
+    if (file->path != NULL) {
+        start_writer(file);
+        registry_file_follow(file);
+    }
+}
+
 /* ---- Writing ---- */
 
-static char *format_definition(const struct definition *definition) {
-    json_t *object = definition_describe(definition), *value;
-    const char *name;
-    void *next;
-    json_object_foreach_safe(object, next, name, value) {
-        if (json_is_null(value)) {
-            (void)json_object_del(object, name);
+bool registry_file_is_used(const struct registry_file *file) {
+    return file->writer != NULL;
+}
+
+static void write_table(uv_timer_t *timer) {
+    const struct registry_file *file = timer->data;
+    (void)uv_timer_stop(timer);
+    writer_set(file->writer, registry_contents_format(file->table));
+}
+
+static void write_if_due(struct registry_file *file) {
+    if (uv_is_active((uv_handle_t *)&file->timer)) {
+        write_table(&file->timer);
+    }
+}
+
+/* The snapshot may be the only writable file in its directory. */
+static bool fits_snapshot(const struct own_table *table) {
+    OWN_INSTANCES_EACH (each, table) {
+        if ((own_instance_is_registered(each) && !each->definition.is_attached) ||
+            (each->state_text[0] != '\0' && (each->has_record || each->origin == ORIGIN_CLIENT))) {
+            return false;
         }
     }
-    json_put(object, "strict", json_boolean(definition->spec.is_strict));
-    return json_line(object);
+    return true;
 }
 
-json_t *registry_file_entry(const struct definition *definition) {
-    const bool is_basic = instance_spec_is_basic(&definition->spec);
-    char *words = is_basic ? instance_spec_format(&definition->spec) : format_definition(definition);
-    json_t *entry = json_object();
-    json_put(entry, is_basic ? "instance" : "definition", json_text(words));
-    if (definition->ttl_us != 0) {
-        json_put(entry, "ttl_s", json_seconds(definition->ttl_us));
+void registry_file_follow(struct registry_file *file) {
+    file->is_avoided = file->is_avoided && fits_snapshot(file->table);
+    if (file->writer != NULL && file->table->is_unsaved && !file->is_avoided) {
+        file->table->is_unsaved = false;
+        (void)uv_timer_start(&file->timer, write_table, 0, 0);
     }
-    if (definition->client_socket[0] != '\0') {
-        json_put(entry, "client_socket", json_text(definition->client_socket));
-    }
-    if (definition->spec.is_strict_implied) {
-        json_put(entry, "strict_implied", json_true());
-    }
-    free(words);
-    char *line = json_line(entry);
-    json_t *text = json_text(line);
-    free(line);
-    return text;
 }
 
-enum { FRAME_SIZE = 200 /* bytes of the file outside its lists and objects */ };
-
-#define ENTRY_SEPARATOR ",\n  "
-
-static size_t size_of_entries(const json_t *entries) {
-    size_t size = 0;
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        size += strlen(ENTRY_SEPARATOR) + json_string_length(json_array_get(entries, i));
+void registry_file_defer(struct registry_file *file) {
+    if (uv_is_active((uv_handle_t *)&file->timer)) {
+        (void)uv_timer_start(&file->timer, write_table, DEFER_MS, 0);
     }
-    return size;
 }
 
-/* These two return the new end of the text. */
-static char *put_field(char *end, const char *field, const char *value) {
-    return stpcpy(stpcpy(stpcpy(stpcpy(end, ",\n \""), field), "\": "), value);
+static void free_timer_data(uv_handle_t *timer) {
+    free(timer->data);
 }
 
-static char *put_entries(char *end, const char *field, const json_t *entries) {
-    end = put_field(end, field, "[");
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        end = stpcpy(stpcpy(end, i > 0 ? ENTRY_SEPARATOR : "\n  "), json_string_value(json_array_get(entries, i)));
+void registry_file_close(struct registry_file *file) {
+    if (file->writer != NULL) {
+        write_if_due(file);
+        writer_close(file->writer);
     }
-    return stpcpy(end, "\n ]");
+    free(file->path);
+    free(file->copy_path);
+    uv_close((uv_handle_t *)&file->timer, free_timer_data);
 }
 
-/* Each change rewrites the file, so it is joined from texts that were encoded before, in one allocation. */
-char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, const char *states) {
-    char *drains = json_array_size(client_drains) > 0 ? json_line(json_incref(client_drains)) : NULL;
-    const size_t size = FRAME_SIZE + size_of_entries(basic) + size_of_entries(others) +
-                        (drains != NULL ? strlen(drains) : 0) + (states != NULL ? strlen(states) : 0);
-    char *text = memory_resize(NULL, size, 1);
-    char *end = put_entries(text + snprintf(text, size, "{\n \"version\": %d", VERSION), "registrations", basic);
-    end = put_entries(end, "definitions", others); /* even if empty: see file.h */
-    end = drains != NULL ? put_field(end, "client_drains", drains) : end;
-    end = states != NULL ? put_field(end, "states", states) : end;
-    memcpy(end, "\n}", sizeof "\n}");
-    free(drains);
-    json_decref(basic);
-    json_decref(others);
-    return text;
+/* ---- Waiting ---- */
+
+void registry_file_wait(struct registry_file *file, writer_done *done, void *context) {
+    if (file->writer != NULL) {
+        write_if_due(file);
+        writer_wait(file->writer, done, context);
+    } else {
+        done(context, file->problem.text);
+    }
+}
+
+enum { SNAPSHOT_POLL_MS = 5, SNAPSHOT_SLOW_MS = 3000 };
+
+struct snapshot_wait {
+    uv_timer_t timer;
+    const struct agent_context *agent;
+    uint64_t deadline_ms;
+    writer_done *done;
+    void *context;
+};
+
+static void poll_snapshot(uv_timer_t *timer) {
+    const struct snapshot_wait *wait = timer->data;
+    const int status = selkie_uv_snapshot_status(wait->agent->member);
+    if (status > 0 && uv_now(timer->loop) < wait->deadline_ms) {
+        return;
+    }
+    const char *why = status > 0 ? "the write has not finished" : wait->agent->snapshot_conflict;
+    if (status < 0) {
+        why = status == UV_EEXIST ? "the file is not a snapshot" : uv_strerror(status);
+    }
+    struct error problem;
+    error_set(&problem, "the agent cannot write its snapshot: %s", why != NULL ? why : "");
+    uv_close((uv_handle_t *)timer, free_timer_data);
+    wait->done(wait->context, why != NULL ? problem.text : NULL);
+}
+
+static struct snapshot_wait *new_snapshot_wait(const struct registry_file *file, writer_done *done, void *context) {
+    struct snapshot_wait *wait = memory_zeroed(1, sizeof *wait);
+    *wait = (struct snapshot_wait){.agent = file->context, .done = done, .context = context};
+    return wait;
+}
+
+/* `problem` is that of the registrations. */
+static void start_snapshot_wait(void *context, const char *problem) {
+    struct snapshot_wait *wait = context;
+    if (problem != NULL && wait->agent->options->snapshot[0] != '\0') {
+        wait->done(wait->context, problem);
+        free(wait);
+        return;
+    }
+    wait->deadline_ms = uv_now(wait->agent->loop) + SNAPSHOT_SLOW_MS;
+    (void)uv_timer_init(wait->agent->loop, &wait->timer);
+    wait->timer.data = wait;
+    (void)uv_timer_start(&wait->timer, poll_snapshot, 0, SNAPSHOT_POLL_MS);
+}
+
+void registry_file_wait_for_snapshot(struct registry_file *file, writer_done *done, void *context) {
+    start_snapshot_wait(new_snapshot_wait(file, done, context), NULL);
+}
+
+void registry_file_wait_for_drains(struct registry_file *file, writer_done *done, void *context) {
+    registry_file_wait(file, start_snapshot_wait, new_snapshot_wait(file, done, context));
 }

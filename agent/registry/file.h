@@ -1,58 +1,42 @@
-/* The file with the stored registrations. Each `instance` has the syntax of the setting `service`:
+/* Keeps the table of own instances in the file of registrations. contents.h has the format.
  *
- *     {"version": 1, "registrations": [{"instance": "web:8080 tag=canary", "ttl_s": 30}]}
- *
- * An entry that was registered through a client socket has that socket's path in `client_socket`.
- *
- * Entries that are not basic (instance_spec_is_basic) are in the list `definitions`, and have `definition` instead of
- * `instance`: the body of POST /v1/register as a string, so that no object within it can pass for an entry of a damaged
- * file. The object `states` is described in services/states.h.
- *
- * Version 0.4 keeps a copy of the file, because 0.3 drops both fields. If the copy has `definitions` and the file lacks
- * that field, the copy completes the file. We remove the copy after a write. We also always write `definitions`, so
- * neither we nor 0.4 revive deregistered instances from a copy that has survived, as in a crash before its removal.
- *
- * The list `client_drains` names the drained instances of client sockets, including attached ones (drains.h).
- *
- * Readers ignore fields that they do not know. The version changes only if that would be wrong. */
+ * Version 0.4 keeps a copy of the file, because 0.3 drops `definitions` and `states`. If the copy has `definitions` and
+ * the file lacks that field, the copy completes the file. We remove the copy after a write. We also always write
+ * `definitions`, so neither we nor 0.4 revive deregistered instances from a copy that has survived a crash. */
 #ifndef SELKIE_AGENT_REGISTRY_FILE_H
 #define SELKIE_AGENT_REGISTRY_FILE_H
 
-#include "agent/registry/definition.h"
+#include "agent/base/context.h"
+#include "agent/base/writer.h"
+#include "agent/registry/contents.h"
 
 #define REGISTRY_FILE_SUFFIX ".registrations" /* after the path of the snapshot */
 #define REGISTRY_COPY_SUFFIX REGISTRY_FILE_SUFFIX "-0.4"
 
-enum registry_file_state {
-    REGISTRY_FILE_INTACT,   /* also if it does not exist */
-    REGISTRY_FILE_DAMAGED,  /* its valid entries, if any, were read */
-    REGISTRY_FILE_UNUSABLE, /* it cannot be opened, or is of a later version. It may be intact, so leave it alone */
-};
+struct registry_file;
 
-typedef void registry_file_on_entry(void *context, const struct definition *definition);
+/* Reads the file, if the agent has one, and gives its states to the empty table. It writes nothing. */
+struct registry_file *registry_file_open(const struct agent_context *context, struct own_table *table);
 
-/* Calls `on_entry` for each valid entry. Unless the file is intact, `error` says what is wrong. */
-enum registry_file_state registry_file_read(const char *path, registry_file_on_entry *on_entry, void *context,
-                                            struct error *error);
+/* Calls `on_entry` for each valid entry, and from then on writes the file. Logs any problem. */
+void registry_file_restore(struct registry_file *file, registry_on_entry *on_entry, void *context);
 
-/* Returns true if version 0.3 has dropped entries that the copy has. */
-bool registry_file_needs_copy(const char *path, const char *copy_path);
+bool registry_file_is_used(const struct registry_file *file);
 
-/* Calls `on_entry` for those entries. */
-bool registry_file_read_copy(const char *copy_path, registry_file_on_entry *on_entry, void *context,
-                             struct error *error);
+/* If the table has changed, writes it in the next turn of the loop. */
+void registry_file_follow(struct registry_file *file);
 
-/* Returns a field of the file, which the caller frees, or NULL. */
-json_t *registry_file_read_field(const char *path, const char *field);
+/* Puts that write off for up to a second, because further changes are coming. */
+void registry_file_defer(struct registry_file *file);
 
-/* Renames a damaged file to a name that is not in use. Returns that name, which the caller frees, or NULL. */
-char *registry_file_set_aside(const char *path, struct error *error);
+/* These call `done` once, now or within a few seconds: with NULL when the changes so far are on disk, or else with the
+ * reason. The snapshot holds maintenance, and a copy of the drains for a rollback. For these two, an agent without
+ * --snapshot has no problem. */
+void registry_file_wait(struct registry_file *file, writer_done *done, void *context);
+void registry_file_wait_for_snapshot(struct registry_file *file, writer_done *done, void *context);
+void registry_file_wait_for_drains(struct registry_file *file, writer_done *done, void *context);
 
-/* Returns the text of an entry as a JSON string, for the lists that registry_file_format takes. */
-json_t *registry_file_entry(const struct definition *definition);
-
-/* Returns the contents of a file with these entries, and frees their lists. `basic` has those for
- * which instance_spec_is_basic holds. `states` is JSON, or NULL. The caller frees the text. */
-char *registry_file_format(json_t *basic, json_t *others, json_t *client_drains, const char *states);
+/* Writes what is missing, and frees the file. */
+void registry_file_close(struct registry_file *file);
 
 #endif

@@ -1,74 +1,161 @@
-/* Runs the health checks of an own instance (own_instance.h). */
+#include "agent/services/own_checks.h"
+
 #include "agent/base/local_address.h"
 #include "agent/base/own_member.h"
 #include "agent/checks/target.h"
-#include "agent/services/own_instance.h"
+#include "agent/instances/own_states.h"
+#include "cli/memory.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-static bool publish_health(struct own_instance *instance, enum selkie_health health, struct error *error) {
-    const enum selkie_health before = instance->health;
-    instance->health = health;
-    if (!own_instance_publish(instance, error)) {
-        instance->health = before;
-        return false;
+struct runner {
+    struct services *services;
+    struct own_instance *instance;
+    struct checks checks;
+    uint64_t entered_version; /* of `checks`, as the table has them */
+};
+
+/* ---- The checks that an instance should have ---- */
+
+enum { OWN_TARGET_SIZE = sizeof "https://:65535" + CHECK_PATH_SIZE };
+
+/* Writes the instance's own check as a target (checks/target.h). Returns false if it has none. */
+static bool write_own_target(const struct instance_spec *spec, char target[OWN_TARGET_SIZE]) {
+    char port[sizeof "//:65535"] = "";
+    if (spec->check_port != 0) {
+        snprintf(port, sizeof port, "//:%u", spec->check_port);
     }
-    instance->published_version = instance->checks.version;
-    return true;
+    if (spec->has_tcp_check) {
+        snprintf(target, OWN_TARGET_SIZE, "tcp%s%s", spec->check_port != 0 ? ":" : "", port);
+    } else {
+        snprintf(target, OWN_TARGET_SIZE, "%s:%s%s", spec->uses_https ? "https" : "http",
+                 spec->check_port != 0 ? port : "//", spec->check_path);
+    }
+    return spec->has_tcp_check || spec->check_path[0] != '\0';
+}
+
+struct check_plan {
+    struct check_set set;
+    char own_target[OWN_TARGET_SIZE], ttl_target[OWN_TARGET_SIZE], id[INSTANCE_ID_SIZE];
+    const char *targets[];
+};
+
+/* The caller frees the plan. The `check` lines can name programs, which a registration must not be able to run. */
+static struct check_plan *plan_checks(const struct agent_options *options, const struct definition *definition,
+                                      bool is_setting) {
+    const struct instance_spec *spec = &definition->spec;
+    size_t count = 0;
+    for (const char *line = NULL; is_setting && (line = check_list_next(&options->checks, &spec->id, line)) != NULL;) {
+        count++;
+    }
+    struct check_plan *plan = memory_zeroed(1, sizeof *plan + (count + 3) * sizeof *plan->targets);
+    const char **end = plan->targets;
+    if (write_own_target(spec, plan->own_target)) {
+        *end++ = plan->own_target;
+    }
+    if (spec->check_ttl_ms != 0) {
+        snprintf(plan->ttl_target, sizeof plan->ttl_target, "ttl:%" PRIu64 "ms", spec->check_ttl_ms);
+        *end++ = plan->ttl_target;
+    }
+    for (const char *line = NULL; is_setting && (line = check_list_next(&options->checks, &spec->id, line)) != NULL;) {
+        *end++ = check_target(line);
+    }
+    plan->set = (struct check_set){.targets = plan->targets,
+                                   .named = json_object_get(spec->details, "checks"),
+                                   .defaults = spec->check_options,
+                                   .instance_id = instance_id_format(&spec->id, plan->id),
+                                   .is_registered = !is_setting,
+                                   .is_of_client = definition->client_socket[0] != '\0'};
+    check_options_inherit(&plan->set.defaults, &(struct check_options){.every_ms = options->check_every_us / 1000});
+    return plan;
+}
+
+/* ---- Checks as the table has them ---- */
+
+struct check_rows {
+    struct record_check *items;
+    size_t count, capacity;
+};
+
+static void add_check_row(void *context, struct check_view view) {
+    static const enum record_status statuses[] = {[HEALTH_UNKNOWN] = RECORD_STARTING,
+                                                  [HEALTH_PASSING] = RECORD_PASSING,
+                                                  [HEALTH_FAILING] = RECORD_CRITICAL,
+                                                  [HEALTH_WARNING] = RECORD_WARNING};
+    struct check_rows *rows = context;
+    const char *type = strcmp(view.type, "script") == 0 ? "program" : view.type;
+    rows->items = memory_for_one_more(rows->items, rows->count, &rows->capacity, sizeof *rows->items);
+    rows->items[rows->count++] =
+        (struct record_check){memory_copy(view.id), memory_copy(view.name), type, statuses[view.state]};
+}
+
+static void free_check_rows(const struct check_rows *rows) {
+    for (size_t i = 0; i < rows->count; i++) {
+        free((void *)rows->items[i].id);
+        free((void *)rows->items[i].name);
+    }
+    free(rows->items);
+}
+
+enum service_result own_checks_put_instance(struct services *services, const struct definition *definition,
+                                            bool is_setting, struct error *error) {
+    struct check_plan *plan = plan_checks(services->options, definition, is_setting);
+    struct check_rows rows = {.count = 0};
+    checks_preview(&plan->set, add_check_row, &rows);
+    const bool needs_record = is_setting && service_settings_need_record(services->options, &definition->spec);
+    const struct own_request request = {definition, is_setting, needs_record, rows.items, rows.count};
+    const enum service_result result = own_table_put(&services->table, &request, error);
+    free_check_rows(&rows);
+    free(plan);
+    return result;
+}
+
+static void enter_results(struct runner *runner) {
+    struct check_rows rows = {.count = 0};
+    for (const struct check *check = NULL; (check = checks_next(&runner->checks, check)) != NULL;) {
+        add_check_row(&rows, check_describe(check));
+    }
+    own_table_set_checks(&runner->services->table, runner->instance, rows.items, rows.count);
+    runner->entered_version = runner->checks.version;
+    free_check_rows(&rows);
 }
 
 /* ---- Callbacks of the checks ---- */
 
-/* An instance keeps its health while a check that was added later has no verdict yet. */
 static void on_checked(void *context) {
-    struct own_instance *instance = context;
-    struct agent *agent = instance->agent;
-    const enum health_state state = checks_state(&instance->checks);
-    enum selkie_health health = state == HEALTH_FAILING ? SELKIE_HEALTH_FAILING : SELKIE_HEALTH_PASSING;
-    health = state == HEALTH_UNKNOWN ? instance->health : health;
-    const bool is_record_stale = instance->has_record && instance->published_version != instance->checks.version;
-    struct error error;
-    if (agent->context.is_leaving || (health == instance->health && !is_record_stale)) {
-        return;
-    }
-    if (!publish_health(instance, health, &error)) { /* the next result tries again */
-        log_write(&agent->options.log, SELKIE_LOG_ERROR, "%s", error.text);
-    }
-    if (agent->services.is_running) {
-        notify_own_data(agent);
-    }
-    if (instance->has_record) {
-        own_instances_defer(agent);
+    struct runner *runner = context;
+    struct error ignored; /* it is logged and retried */
+    if (!runner->services->context->is_leaving && runner->entered_version != runner->checks.version) {
+        enter_results(runner);
+        (void)services_commit(runner->services, &ignored);
     }
 }
 
 static void on_failed_too_long(void *context) {
-    const struct own_instance *instance = context;
-    const struct instance_id id = instance->spec->id;
-    instance->agent->services.failed_too_long(instance->agent, &id);
+    const struct runner *runner = context;
+    runner->services->listener.failed_too_long(runner->services->listener.context, runner->instance);
 }
 
 /* If the tags no longer describe the instance, it has no port. */
-static struct selkie_node_instance current_view(const struct own_instance *instance) {
-    const struct instance_spec *spec = instance->spec;
-    struct selkie_node_instance view = {.service = spec->id.service, .tags = ""};
-    if (instance_id_is_name(&spec->id)) {
-        struct selkie_node_instance entry;
-        return own_instance_find_entry(instance, &entry) ? entry : view;
-    }
-    view.tags = spec->tags;
+static struct selkie_node_instance current_view(const struct runner *runner) {
+    const struct own_table *table = &runner->services->table;
+    const struct instance_spec *spec = &runner->instance->definition.spec;
+    const struct instance_id id = own_table_public_id(table, runner->instance);
+    struct selkie_node_instance view = {.service = spec->id.service, .tags = spec->tags};
     view.weight = spec->weight != 0 ? spec->weight : 1;
-    view.has_own_address = !selkie_inet_is_unspecified(&spec->id.address) || spec->id.host[0] != '\0';
-    view.address = view.has_own_address ? spec->id.address : own_member(instance->agent->member.node).address;
-    selkie_inet_set_port(&view.address, selkie_inet_port(&spec->id.address));
+    view.has_own_address = !selkie_inet_is_unspecified(&id.address) || id.host[0] != '\0';
+    view.address = view.has_own_address ? id.address : own_member(table->node).address;
+    selkie_inet_set_port(&view.address, selkie_inet_port(&id.address));
     return view;
 }
 
 /* Only --advertise can name an address that this machine does not have. */
-static bool is_behind_nat(const struct agent *agent, const struct selkie_inet *address) {
-    if (agent->options.advertise[0] == '\0') {
+static bool is_behind_nat(const struct services *services, const struct selkie_inet *address) {
+    if (services->options->advertise[0] == '\0') {
         return selkie_inet_is_placeholder(address);
     }
     const struct selkie_inet local = local_address_find(address);
@@ -76,30 +163,30 @@ static bool is_behind_nat(const struct agent *agent, const struct selkie_inet *a
 }
 
 static struct target_instance locate(void *context) {
-    const struct own_instance *instance = context;
-    const struct selkie_node_instance view = current_view(instance);
+    const struct runner *runner = context;
+    const struct selkie_node_instance view = current_view(runner);
     return (struct target_instance){.address = view.address,
-                                    .host = instance->spec->id.host,
+                                    .host = own_id(runner->instance)->host,
                                     .has_own_address = view.has_own_address,
                                     .is_behind_nat =
-                                        !view.has_own_address && is_behind_nat(instance->agent, &view.address)};
+                                        !view.has_own_address && is_behind_nat(runner->services, &view.address)};
 }
 
 static struct environment make_environment(void *context) {
-    const struct own_instance *instance = context;
-    const struct selkie_node_instance view = current_view(instance);
-    struct environment environment = environment_make(instance->agent->options.socket);
+    const struct runner *runner = context;
+    const struct selkie_node_instance view = current_view(runner);
+    struct environment environment = environment_make(runner->services->options->socket);
     environment_put_instance_as(&environment, &view,
-                                instance_id_is_name(&instance->spec->id) ? NULL : &instance->spec->id);
+                                instance_id_is_name(own_id(runner->instance)) ? NULL : own_id(runner->instance));
     return environment;
 }
 
 static void write_label(void *context, char label[INSTANCE_ID_SIZE]) {
-    const struct own_instance *instance = context;
-    const struct instance_id *id = &instance->spec->id;
+    const struct runner *runner = context;
+    const struct instance_id *id = own_id(runner->instance);
     unsigned count = 0;
-    OWN_INSTANCES_EACH (each, instance->agent) {
-        count += each->is_offered && strcasecmp(each->spec->id.service, id->service) == 0;
+    OWN_INSTANCES_EACH (each, &runner->services->table) {
+        count += strcasecmp(own_id(each)->service, id->service) == 0;
     }
     if (count > 1) {
         (void)instance_id_format(id, label);
@@ -108,35 +195,60 @@ static void write_label(void *context, char label[INSTANCE_ID_SIZE]) {
     }
 }
 
-void own_checks_init_host(struct agent *agent) {
-    agent->services.check_host = (struct check_host){.loop = &agent->loop,
-                                                     .log = &agent->options.log,
-                                                     .checked = on_checked,
-                                                     .locate = locate,
-                                                     .environment = make_environment,
-                                                     .label = write_label,
-                                                     .failed_too_long = on_failed_too_long};
+void own_checks_init_host(struct services *services) {
+    services->check_host = (struct check_host){.loop = services->context->loop,
+                                               .log = services->context->log,
+                                               .checked = on_checked,
+                                               .locate = locate,
+                                               .environment = make_environment,
+                                               .label = write_label,
+                                               .failed_too_long = on_failed_too_long};
 }
 
-/* ---- Starting ---- */
+/* ---- Starting and stopping ---- */
 
-void own_instance_use_checks(struct own_instance *instance, uint64_t delay_ms) {
-    own_instance_fill_checks(instance, &instance->checks, delay_ms);
-    json_decref(instance->saved_checks);
-    instance->saved_checks = NULL;
-    instance->has_stale_checks = false;
-    instance->published_version = UINT64_MAX; /* the record may have been lost with a credential */
-    on_checked(instance);                     /* a failing check may be gone */
+void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms) {
+    if (instance->check_count == 0) {
+        own_checks_stop(instance);
+        return;
+    }
+    const bool is_first = instance->runner == NULL;
+    struct runner *runner = is_first ? memory_zeroed(1, sizeof *runner) : instance->runner;
+    struct check_plan *plan =
+        plan_checks(services->options, &instance->definition, instance->origin == ORIGIN_SETTINGS);
+    instance->runner = runner;
+    runner->services = services;
+    runner->instance = instance;
+    runner->checks.host = &services->check_host;
+    runner->checks.context = runner;
+    checks_replace(&runner->checks, &plan->set, delay_ms);
+    free(plan);
+    if (is_first && instance->has_saved_checks) {
+        json_t *saved = own_states_describe_checks(instance);
+        checks_restore(&runner->checks, saved);
+        json_decref(saved);
+    }
+    enter_results(runner);
 }
 
-bool own_instance_recheck(struct own_instance *instance, struct error *error) {
-    if (list_is_empty(&instance->checks.list)) {
-        return true;
+void own_checks_restart(struct own_instance *instance) {
+    struct runner *runner = instance->runner;
+    if (runner != NULL) {
+        own_table_recheck(instance);
+        checks_restart(&runner->checks);
     }
-    checks_restart(&instance->checks);
-    if (checks_state(&instance->checks) != HEALTH_UNKNOWN) { /* TTL checks keep their state */
-        on_checked(instance);
-        return true;
+}
+
+void own_checks_stop(struct own_instance *instance) {
+    struct runner *runner = instance->runner;
+    if (runner != NULL) {
+        checks_stop(&runner->checks);
+        free(runner);
+        instance->runner = NULL;
     }
-    return publish_health(instance, SELKIE_HEALTH_UNCHECKED, error);
+}
+
+const struct checks *own_checks_of(const struct own_instance *instance) {
+    static const struct checks none;
+    return instance->runner != NULL ? &((const struct runner *)instance->runner)->checks : &none;
 }

@@ -6,7 +6,7 @@
 #include "agent/http/control_socket.h"
 #include "agent/init.h"
 #include "agent/leave.h"
-#include "agent/registry/registry.h"
+#include "agent/start.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -104,8 +104,7 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     history_init(&agent->history);
     start_node(served);
     struct error error;
-    registry_take_drains(agent);
-    demand(services_change(agent, &agent->options, &error), "the services");
+    demand(start_services(agent, &error), "the services");
     demand(uv_loop_init(&served->check_loop) == 0, "the loop of the checks");
     agent->services.check_host.loop = &served->check_loop;
     discovery_start(&agent->discovery);

@@ -33,8 +33,15 @@ static int publish(const char *id, enum record_status status, const char *drain_
                                            .drain_reason = drain_reason,
                                            .checks = &check,
                                            .check_count = 1};
-    struct error error;
-    return record_publish(agent, &record, &error);
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    char key[RECORD_KEY_SIZE];
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = record_key("web", id, key),
+                                          .value = bytes,
+                                          .value_size = record_encode(&record, bytes),
+                                          .is_ephemeral = true,
+                                          .may_be_reserved = true};
+    return selkie_node_kv_set(agent->member.node, &entry);
 }
 
 static void set_in_member_data(enum selkie_health health, bool has_record) {
@@ -98,7 +105,8 @@ static void a_marked_instance_is_hidden_until_its_record_arrives(void **state) {
     assert_string_equal(listed(), "web:80 passing"); /* it was listed already */
     assert_int_equal(publish("a", RECORD_WARNING, NULL), 0);
     assert_string_equal(listed(), "a warning");
-    record_withdraw(agent, "web", "a");
+    char key[RECORD_KEY_SIZE];
+    assert_int_equal(selkie_node_kv_delete_reserved(agent->member.node, record_key("web", "a", key), true), 0);
     assert_string_equal(listed(), "");
 }
 
@@ -112,32 +120,6 @@ static void member_data_decides_the_health_of_an_instance_that_it_describes_alon
     assert_string_equal(listed(), "a passing");
     assert_int_equal(publish("b", RECORD_PASSING, NULL), 0);
     assert_string_equal(listed(), "a critical, b passing");
-}
-
-static void a_full_reserved_space_takes_changes_of_status_but_no_new_record(void **state) {
-    (void)state;
-    char key[32];
-    const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key, .may_be_reserved = true};
-    agent->services.is_running = true; /* the records of a starting agent may exceed the limit */
-    assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
-    unsigned count = 0;
-    do {
-        snprintf(key, sizeof key, SELKIE_KV_RESERVED_PREFIX "%u", count++);
-    } while (selkie_node_kv_set(agent->member.node, &filler) == 0);
-    assert_int_equal(publish("b", RECORD_PASSING, NULL), SELKIE_NODE_E_KV_FULL);
-    char reason[200] = "";
-    memset(reason, 'r', sizeof reason - 1);
-    assert_int_equal(publish("a", RECORD_CRITICAL, reason), 0);
-    assert_string_equal(listed(), "a critical");
-    assert_true(service_catalog_read(agent)->instances.items[0]->record.is_draining);
-}
-
-static void an_unchanged_record_is_not_written_again(void **state) {
-    (void)state;
-    assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
-    const uint64_t digest = kv_status_of(&agent->kv).digest;
-    assert_int_equal(publish("a", RECORD_PASSING, NULL), 0);
-    assert_int_equal(kv_status_of(&agent->kv).digest, digest);
 }
 
 static void write_raw(const char *key, const void *value, size_t size, bool is_ephemeral) {
@@ -230,8 +212,6 @@ int main(void) {
         cmocka_unit_test(the_format_of_records_is_stable),
         CATALOG_TEST(a_marked_instance_is_hidden_until_its_record_arrives),
         CATALOG_TEST(member_data_decides_the_health_of_an_instance_that_it_describes_alone),
-        CATALOG_TEST(a_full_reserved_space_takes_changes_of_status_but_no_new_record),
-        CATALOG_TEST(an_unchanged_record_is_not_written_again),
         CATALOG_TEST(only_the_invalid_record_is_ignored),
         CATALOG_TEST(the_records_of_each_member_are_bounded),
         CATALOG_TEST(a_peer_cannot_damage_or_replace_the_records_of_others),

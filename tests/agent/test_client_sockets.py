@@ -378,11 +378,11 @@ class Drains(Case):
             self.attach(self.web, "web:2", resumed=True)
             self.assertEqual(instances(agent), {"web:1": "draining", "web:2": "draining"})
 
-    def test_a_stored_instance_stays_drained_if_only_the_snapshot_was_written(self):
+    def test_a_stored_instance_stays_drained_if_version_0_4_wrote_only_the_snapshot(self):
         agent = self.serve()
         self.register(self.web, "web:1")
         file = pathlib.Path(f"{self.snapshot}.registrations")
-        before = file.read_text()
+        before = file.read_text().replace('"owns_drains": true,', "")
         self.drain(self.web)
         stop(agent)
         file.write_text(before)

@@ -106,6 +106,27 @@ class Snapshot(Case):
             self.assertEqual(drained, {"kept:1", "moved:2", "late:1"})
             stop(agent)
 
+    def test_the_registrations_decide_if_the_snapshot_is_older(self):
+        flags = (*WEB, "--tag", "service=tagged", "--tag", "port=2")
+        agent = self.start(*flags)
+        self.register(agent, "db:1")
+        for command, state in ("drain", "draining"), ("undrain", "passing"):
+            until(lambda: self.snapshot.exists() and not info(agent)["snapshot"]["writing"], agent)
+            older = self.snapshot.read_bytes()
+            self.assertEqual(agent.run(command, "web", "db", "tagged")[0], 0)
+            stop(agent)
+            self.snapshot.write_bytes(older)
+            agent = self.start(*flags)
+            self.assertEqual(instances(agent), dict.fromkeys(("web:80", "db:1", "tagged:2"), state))
+
+    def test_a_service_that_was_added_to_the_tags_keeps_its_drain(self):
+        for state in "passing", "draining":
+            agent = self.start()
+            request(agent, "PATCH", "tags", {"service": "web", "port": "80"})
+            self.assertEqual(instances(agent), {"web:80": state})
+            self.assertEqual(agent.run("drain", "web:80")[0], 0)
+            stop(agent)
+
     def test_another_file_at_its_path_is_never_overwritten(self):
         for content in (_selkie.run("keygen")[1].encode(), b"selkie\n", 2**21 * b"x"):
             self.snapshot.write_bytes(content)

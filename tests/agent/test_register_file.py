@@ -1,5 +1,8 @@
 """The file in which registrations survive a restart of the agent."""
 
+import json
+import pathlib
+import re
 import unittest
 
 from _agents import until
@@ -136,6 +139,38 @@ class Storing(Case):
         self.assertEqual(request(agent, "POST", "deregister", {"service": "worker"})[0], 200)
         self.assertNotIn("worker:9000", self.stored())
         self.assertIn("worker:9000", instances(agent))
+
+
+class ManyServices(Case):
+    def register_file(self, agent, count):
+        path = self.agents.folder / "services.json"
+        path.write_text(json.dumps({"services": [{"name": f"s{number}"} for number in range(count)]}))
+        return agent.run("register", path)
+
+    def count_stored(self):
+        return len(json.loads(self.file.read_text())["definitions"])
+
+    @unittest.skipUnless(pathlib.Path("/proc/self/io").exists(), "needs the I/O accounting of Linux")
+    def test_the_file_is_not_written_once_per_service(self):
+        agent = self.start()
+        self.assertEqual(self.register_file(agent, 200), (0, "", ""))
+        self.assertEqual(self.count_stored(), 200)
+        written = int(re.search(r"wchar: (\d+)", pathlib.Path(f"/proc/{agent.process.pid}/io").read_text())[1])
+        self.assertLess(written, 20 * self.file.stat().st_size)
+
+    def test_the_services_before_a_refused_one_are_stored(self):
+        agent = self.start("--service", "s2:1 id=s2")
+        self.assertIn("the earlier services are registered, but not s2", self.register_file(agent, 4)[2])
+        self.assertEqual(self.count_stored(), 2)
+
+    def test_a_registration_is_stored_even_if_no_more_follow(self):
+        agent = self.start()
+        self.assertEqual(request(agent, "POST", "register", {"service": "web:80", "more": 1})[0], 400)
+        self.register(agent, "web:80", more=True)
+        until(self.file.exists, agent)
+        self.register(agent, "db:1", more=True)
+        stop(agent)
+        self.assertEqual(self.stored(), ["web:80", "db:1"])
 
 
 class CopyOfVersion04(Case):

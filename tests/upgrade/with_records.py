@@ -30,6 +30,22 @@ class Registrations(Case):
             self.expect(**{name: "passing"})
             self.assertEqual(self.copy.exists(), version == OLD)
 
+    def test_the_drains_that_version_0_4_has_only_in_its_snapshot_outlast_upgrades_and_rollbacks(self):
+        self.machine.run("selkie register web:1", "selkie register web:2")
+        for version, drained in (NEW, 1), (OLD, 2), (NEW, 1), (OLD, None), (NEW, 2):
+            self.machine.run("selkie undrain web")
+            if drained:
+                self.machine.run(f"selkie drain web:{drained}")
+            self.machine.change_to(version)
+            self.expect(**{f"web:{port}": "draining" if port == drained else "passing" for port in (1, 2)})
+
+    def test_an_instance_in_the_format_of_consul_outlasts_a_rollback(self):
+        self.machine.change_to(NEW)
+        self.machine.run("""echo '{"service": {"name": "web", "port": 80}}' | selkie register -""")
+        self.expect(web="passing")
+        self.machine.change_to(OLD)
+        self.expect(web="passing")
+
     def test_a_copy_that_a_crash_has_left_revives_nothing_in_either_version(self):
         self.machine.run("selkie register --id gone web:80")
         stale = self.copy.read_bytes()

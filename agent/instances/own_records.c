@@ -1,0 +1,248 @@
+#include "agent/instances/own_records.h"
+
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
+#include "base/panic.h"
+#include "cli/memory.h"
+
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- What the store should have ---- */
+
+struct encoded_record {
+    char key[RECORD_KEY_SIZE];
+    unsigned char bytes[SELKIE_KV_VALUE_MAX];
+    size_t size; /* 0: it is too large */
+    size_t cost;
+};
+
+static void list_tags(struct instance_record *record, const json_t *tags) {
+    const char **list = memory_zeroed(json_array_size(tags) + 1, sizeof *list);
+    for (; record->tag_count < json_array_size(tags); record->tag_count++) {
+        list[record->tag_count] = json_string_value(json_array_get(tags, record->tag_count));
+    }
+    record->tags = list;
+}
+
+static void list_pairs(struct instance_record *record, const json_t *details) {
+    json_t *meta = json_object_get(details, "meta"), *addresses = json_object_get(details, "tagged_addresses"), *value;
+    struct record_meta *pairs = memory_zeroed(json_object_size(meta) + 1, sizeof *pairs);
+    struct record_address *tagged = memory_zeroed(json_object_size(addresses) + 1, sizeof *tagged);
+    const char *key;
+    json_object_foreach(meta, key, value) {
+        pairs[record->meta_count++] = (struct record_meta){key, json_string_value(value)};
+    }
+    json_object_foreach(addresses, key, value) {
+        tagged[record->tagged_address_count++] =
+            (struct record_address){key, json_text_of(value, "address"), (uint16_t)json_count_of(value, "port")};
+    }
+    record->meta = pairs;
+    record->tagged_addresses = tagged;
+}
+
+/* `record` has the state of the instance: its drain and its checks. */
+static void encode_record(struct encoded_record *encoded, const struct instance_spec *spec,
+                          struct instance_record record) {
+    char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
+    json_t *tags = instance_spec_tags(spec);
+    const json_t *warning_weight = json_object_get(spec->details, "warning_weight");
+    record.id = instance_id_format(&spec->id, id);
+    record.service = spec->id.service;
+    record.host = instance_id_format_host(&spec->id, host);
+    record.port = selkie_inet_port(&spec->id.address);
+    record.weight = spec->weight;
+    record.warning_weight = warning_weight != NULL ? (uint16_t)json_integer_value(warning_weight) : 1;
+    record.is_strict = spec->is_strict;
+    record.is_strict_implied = spec->is_strict_implied;
+    record.has_tag_override = json_flag_of(spec->details, "tag_override");
+    list_tags(&record, tags);
+    list_pairs(&record, spec->details);
+    record_key(record.service, record.id, encoded->key);
+    encoded->size = record_encode(&record, encoded->bytes);
+    encoded->cost = record_cost(&record, encoded->size);
+    free((void *)record.tags);
+    free((void *)record.meta);
+    free((void *)record.tagged_addresses);
+    json_decref(tags);
+}
+
+bool instance_spec_fits_record(const struct instance_spec *spec) {
+    const json_t *named = json_object_get(spec->details, "checks");
+    struct record_check *checks = memory_zeroed(json_array_size(named) + 1, sizeof *checks);
+    struct instance_record record = {.checks = checks};
+    struct encoded_record encoded;
+    for (; record.check_count < json_array_size(named); record.check_count++) {
+        const json_t *check = json_array_get(named, record.check_count);
+        const char *type = json_object_get(check, "http") != NULL ? "http" : "tcp"; /* as long as "ttl" */
+        checks[record.check_count] =
+            (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"), type, RECORD_PASSING};
+    }
+    encode_record(&encoded, spec, record);
+    free(checks);
+    return encoded.size > 0;
+}
+
+/* ---- What it has ---- */
+
+struct own_record {
+    const char *key; /* follows the struct */
+    size_t cost;
+    const struct own_instance *writer;
+};
+
+static int compare_record_keys(const void *a, const void *b) {
+    return strcmp(((const struct own_record *)a)->key, ((const struct own_record *)b)->key);
+}
+
+static struct own_record *find_own_record(const struct own_records *own, const char *key) {
+    void *const *node = tfind(&(struct own_record){.key = key}, &own->by_key, compare_record_keys);
+    return node != NULL ? *node : NULL;
+}
+
+static struct own_record *find_written(const struct own_records *own, const struct own_instance *instance) {
+    char key[RECORD_KEY_SIZE], id[INSTANCE_ID_SIZE];
+    struct own_record *found =
+        find_own_record(own, record_key(own_id(instance)->service, instance_id_format(own_id(instance), id), key));
+    return found != NULL && found->writer == instance ? found : NULL;
+}
+
+bool own_records_have(const struct own_records *own, const struct own_instance *instance) {
+    return find_written(own, instance) != NULL;
+}
+
+static struct own_record *add_own_record(struct own_records *own, const char *key) {
+    struct own_record *added = memory_zeroed(1, sizeof *added + strlen(key) + 1);
+    added->key = memcpy(added + 1, key, strlen(key) + 1);
+    if (tsearch(added, &own->by_key, compare_record_keys) == NULL) {
+        memory_exhausted();
+    }
+    own->count++;
+    own->digest += record_key_digest(key);
+    return added;
+}
+
+static void remove_own_record(struct own_records *own, struct own_record *removed) {
+    (void)tdelete(removed, &own->by_key, compare_record_keys);
+    own->count--;
+    own->cost -= removed->cost;
+    own->digest -= record_key_digest(removed->key);
+    SELKIE_ASSERT(own->count > 0 || (own->cost == 0 && own->digest == 0));
+    free(removed);
+}
+
+void own_records_free(struct own_records *own) {
+    while (own->by_key != NULL) {
+        remove_own_record(own, *(struct own_record **)own->by_key);
+    }
+}
+
+static bool is_stored(const selkie_node *node, const struct selkie_kv_entry *wanted) {
+    const struct selkie_inet self = own_member(node).address;
+    struct selkie_kv_entry entry = {.key = wanted->key, .is_ephemeral = true};
+    memcpy(&entry.member, &self, SELKIE_INET_ADDR_SIZE); /* before all generations of this member */
+    return selkie_node_kv_next(node, wanted->key, &entry, &entry) && memcmp(&entry.member, &self, sizeof self) == 0 &&
+           entry.value_size == wanted->value_size && memcmp(entry.value, wanted->value, entry.value_size) == 0;
+}
+
+/* ---- The difference ---- */
+
+int own_records_announce(const struct own_table *table) {
+    const struct selkie_node_member self = own_member(table->node);
+    const uint32_t digest = table->records.digest;
+    return selkie_node_record_digest(&self) != digest ? selkie_node_set_record_digest(table->node, digest) : 0;
+}
+
+/* `before` is the published record with this key, or NULL. */
+static int validate_record(const struct own_records *own, const struct encoded_record *encoded,
+                           const struct own_record *before, struct error *error) {
+    char id[INSTANCE_ID_SIZE];
+    if (encoded->size == 0) {
+        error_set(error, "the instance is too large: its description has at most 16 KiB, and %d items in each list",
+                  RECORD_ITEMS_MAX);
+        return SELKIE_NODE_E_KV_TOO_LARGE;
+    }
+    struct instance_record *decoded = record_decode(encoded->key, encoded->bytes, encoded->size);
+    const bool is_valid =
+        decoded != NULL && (before == NULL || strcmp(instance_id_format(own_id(before->writer), id), decoded->id) == 0);
+    free(decoded);
+    if (!is_valid) {
+        error_set(error, "the instance has an invalid name, host or ID, or text that is not UTF-8");
+        return SELKIE_NODE_E_INVALID;
+    }
+    const size_t cost = own->cost - (before != NULL ? before->cost : 0) + encoded->cost;
+    if (cost > MEMBER_RECORD_BYTES_MAX || (before == NULL && own->count >= MEMBER_RECORDS_MAX)) {
+        error_set(error, "this member has too many instances: at most %d can have a record, with %d MiB in all",
+                  MEMBER_RECORDS_MAX, MEMBER_RECORD_BYTES_MAX >> 20);
+        return SELKIE_NODE_E_KV_FULL;
+    }
+    return 0;
+}
+
+static int write_entry(const struct own_table *table, const struct encoded_record *encoded, struct error *error) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = encoded->key,
+                                          .value = encoded->bytes,
+                                          .value_size = encoded->size,
+                                          .is_ephemeral = true,
+                                          .may_be_reserved = true,
+                                          .may_exceed_limit = table->is_starting};
+    const int failed = is_stored(table->node, &entry) ? 0 : selkie_node_kv_set(table->node, &entry);
+    char text[SELKIE_ERRMSG_SIZE];
+    const char *why = failed == SELKIE_NODE_E_KV_FULL ? selkie_node_kv_validate(table->node, &entry, text) : NULL;
+    if (failed != 0) {
+        error_set(error, "cannot publish the instance: %s", why != NULL ? why : own_strerror(table->node, failed));
+    }
+    if (failed == SELKIE_NODE_E_KV_FULL) {
+        struct selkie_kv_status status;
+        selkie_node_kv_get_status(table->node, &status);
+        const uint64_t size = status.reserved_size + SELKIE_KV_ENTRY_COST + strlen(entry.key) + entry.value_size;
+        error->code = size > status.limit ? OWN_SPACE_FULL : OWN_SHARE_FULL;
+    }
+    return failed;
+}
+
+static int write_record(struct own_table *table, const struct own_instance *instance, const char *drain_reason,
+                        struct error *error) {
+    struct own_records *own = &table->records;
+    struct encoded_record encoded;
+    encode_record(&encoded, &instance->definition.spec,
+                  (struct instance_record){.is_draining = instance->drain != NULL,
+                                           .drain_reason = drain_reason,
+                                           .checks = instance->checks,
+                                           .check_count = instance->check_count});
+    struct own_record *record = find_own_record(own, encoded.key);
+    int failed = validate_record(own, &encoded, record, error);
+    failed = failed != 0 ? failed : write_entry(table, &encoded, error);
+    if (failed == 0) {
+        record = record != NULL ? record : add_own_record(own, encoded.key);
+        own->cost += encoded.cost - record->cost;
+        record->cost = encoded.cost;
+        record->writer = instance;
+        (void)own_records_announce(table); /* before the entry takes the room. The publisher tries again */
+    }
+    return failed;
+}
+
+int own_records_write(struct own_table *table, const struct own_instance *instance, struct error *error) {
+    char lower[SERVICE_NAME_SIZE];
+    if (!own_rights_require(table->node, "service:", service_name_lower(own_id(instance)->service, lower), error) ||
+        !own_rights_require(table->node, "store-read", "", error)) {
+        return own_is_revoked(table->node) ? SELKIE_NODE_E_REVOKED : SELKIE_NODE_E_NOT_ALLOWED;
+    }
+    const int failed = write_record(table, instance, instance->drain, error);
+    if (failed == SELKIE_NODE_E_NO_KV) {
+        error_set(error, "the instance needs a record in the key-value store, which is off: set `kv on`");
+    }
+    const bool lacks_room = failed == SELKIE_NODE_E_KV_FULL || failed == SELKIE_NODE_E_KV_TOO_LARGE;
+    return lacks_room && instance->drain != NULL ? write_record(table, instance, NULL, error) : failed;
+}
+
+/* After any other error, the member is leaving or has lost the right, and the others drop the entry themselves. */
+void own_records_withdraw(struct own_table *table, const struct own_instance *instance) {
+    struct own_record *record = find_written(&table->records, instance);
+    if (record != NULL && selkie_node_kv_delete_reserved(table->node, record->key, true) != SELKIE_NODE_E_NO_MEMORY) {
+        remove_own_record(&table->records, record);
+    }
+}

@@ -1,0 +1,26 @@
+/* The records of this member (record.h), and their digest in its member data. For the table and its publisher. */
+#ifndef SELKIE_AGENT_INSTANCES_OWN_RECORDS_H
+#define SELKIE_AGENT_INSTANCES_OWN_RECORDS_H
+
+#include "agent/instances/own_table.h"
+
+/* Adds or replaces the record with the instance's service and ID. An unchanged record is not written again, and a change
+ * of status succeeds even if the reserved space is full. The reason for draining is left out if it does not fit.
+ *
+ * Returns 0, or changes nothing and describes one of these errors of the node: INVALID, KV_TOO_LARGE, KV_FULL (also at
+ * the limits of one member), NO_KV, NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */
+int own_records_write(struct own_table *table, const struct own_instance *instance, struct error *error);
+
+/* Returns true if this row has written a record that no other row has replaced. */
+bool own_records_have(const struct own_records *own, const struct own_instance *instance);
+
+/* Withdraws such a record, unless the node is out of memory. */
+void own_records_withdraw(struct own_table *table, const struct own_instance *instance);
+
+/* Puts the digest into member data. Only the first digest needs room. Returns an error of the node. */
+int own_records_announce(const struct own_table *table);
+
+/* Withdraws nothing. */
+void own_records_free(struct own_records *own);
+
+#endif

@@ -1,0 +1,234 @@
+#include "agent/instances/own_rules.h"
+
+#include "agent/base/own_member.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+bool own_rules_has_election(const struct own_table *table, const char *service) {
+    return table->host.has_election != NULL && table->host.has_election(table->host.context, service);
+}
+
+/* ---- The service in the tags ---- */
+
+static const char *service_tag(const struct own_table *table) {
+    const struct selkie_node_member self = own_member(table->node);
+    const char *service = selkie_node_tag(&self, "service");
+    return service != NULL ? service : "";
+}
+
+bool own_rules_covers_tags(const struct instance_id *id, const char *service) {
+    return strcasecmp(id->service, service) == 0 && selkie_inet_is_unspecified(&id->address) &&
+           instance_id_suits_node(id);
+}
+
+/* Returns an instance of the operator that hides this service of the tags, or NULL. Port 0 matches any port. */
+static const struct own_instance *find_hiding(const struct own_table *table, const char *service, uint16_t port) {
+    OWN_INSTANCES_EACH (each, table) {
+        const struct instance_id *id = own_id(each);
+        if (each->origin != ORIGIN_CLIENT && own_rules_covers_tags(id, service) && !instance_id_is_name(id) &&
+            (port == 0 || selkie_inet_port(&id->address) == port)) {
+            return each;
+        }
+    }
+    return NULL;
+}
+
+static bool would_hide_tags(const struct own_table *table, const struct instance_id *id) {
+    return own_rules_covers_tags(id, service_tag(table)) && find_hiding(table, id->service, 0) == NULL;
+}
+
+bool own_rules_check_tags(const struct own_table *table, const char *service, uint16_t port, struct error *error) {
+    const struct own_instance *hiding = find_hiding(table, service, 0);
+    char id[INSTANCE_ID_SIZE];
+    return hiding == NULL || find_hiding(table, service, port) != NULL ||
+           error_set(error,
+                     "the tags service and port would have no effect, because this member has the instance %s: add "
+                     "another instance with `selkie register %s:%u`",
+                     instance_id_format(own_id(hiding), id), service, port);
+}
+
+/* ---- The instances of client sockets ---- */
+
+/* Returns NULL if the two can coexist. */
+static const char *conflict_reason(const struct own_table *table, const struct instance_id *client,
+                                   const struct instance_id *other) {
+    if ((client->given[0] != '\0' || other->given[0] != '\0') && instance_id_equal(client, other)) {
+        return "both have the same ID";
+    }
+    if (strcasecmp(client->service, other->service) != 0) {
+        return NULL;
+    }
+    if (instance_id_is_name(other)) {
+        return "it would hide the service in the tags";
+    }
+    if (selkie_inet_port(&other->address) == selkie_inet_port(&client->address)) {
+        return "NAME:PORT would no longer select that instance";
+    }
+    return own_rules_has_election(table, client->service) ? "an election needs exactly one instance of the service"
+                                                          : NULL;
+}
+
+/* `replaced` may be NULL. */
+static bool check_no_conflict(const struct own_table *table, const struct instance_id *client,
+                              const struct own_instance *replaced, struct error *error) {
+    char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
+    OWN_INSTANCES_EACH (other, table) {
+        const char *reason = conflict_reason(table, client, own_id(other));
+        if (reason != NULL && other != replaced && other->origin != ORIGIN_TAGS) {
+            return error_set(error, "%s conflicts with this member's %s: %s", instance_id_format(client, text),
+                             instance_id_format(own_id(other), other_text), reason);
+        }
+    }
+    return true;
+}
+
+bool own_rules_has_conflict(const struct own_table *table, const struct instance_id *id) {
+    struct error ignored;
+    return !check_no_conflict(table, id, NULL, &ignored) || would_hide_tags(table, id);
+}
+
+static void evict_clients(struct own_table *table, const struct instance_id *winner) {
+    OWN_INSTANCES_EACH (each, table) {
+        if (each->origin == ORIGIN_CLIENT && own_id(each) != winner &&
+            conflict_reason(table, own_id(each), winner) != NULL) {
+            each->fate = OWN_EVICTED;
+        }
+    }
+}
+
+void own_rules_evict_for_elections(struct own_table *table) {
+    OWN_INSTANCES_EACH (each, table) {
+        if (own_rules_has_election(table, own_id(each)->service)) {
+            evict_clients(table, own_id(each));
+        }
+    }
+}
+
+void own_rules_evict_for_tags(struct own_table *table) {
+    struct instance_id id = {.service = ""};
+    snprintf(id.service, sizeof id.service, "%s", service_tag(table));
+    if (find_hiding(table, id.service, 0) == NULL) {
+        evict_clients(table, &id);
+    }
+}
+
+/* ---- Admission. `old` is the instance with the same ID, or NULL ---- */
+
+static struct selkie_inet server_address(const struct own_table *table, const struct instance_id *id) {
+    struct selkie_inet address =
+        selkie_inet_is_unspecified(&id->address) ? own_member(table->node).address : id->address;
+    selkie_inet_set_port(&address, selkie_inet_port(&id->address));
+    return address;
+}
+
+/* NAME:PORT and NAME:ADDRESS:PORT with the member's address are one server, and a drain must not miss half of it.
+ * Instances with IDs may share a server. */
+static bool check_no_alias(const struct own_table *table, const struct instance_id *id, struct error *error) {
+    const struct selkie_inet address = server_address(table, id);
+    char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
+    if (id->given[0] != '\0' || !instance_id_suits_node(id)) {
+        return true;
+    }
+    OWN_INSTANCES_EACH (each, table) {
+        if (!each->is_in_node || strcasecmp(own_id(each)->service, id->service) != 0) {
+            continue;
+        }
+        const struct instance_id other = own_table_public_id(table, each);
+        const struct selkie_inet other_address = server_address(table, &other);
+        if (selkie_inet_same_address(&other_address, &address) && !instance_id_same_endpoint(&other, id)) {
+            return error_set(error, "the instance %s exists already as %s, at the address of this member",
+                             instance_id_format(id, text), instance_id_format_endpoint(&other, other_text));
+        }
+    }
+    return true;
+}
+
+static bool admit_setting(struct own_table *table, const struct instance_id *id, const struct own_instance *old,
+                          struct error *error) {
+    char text[INSTANCE_ID_SIZE];
+    if (old != NULL) {
+        return old->origin == ORIGIN_SETTINGS ||
+               error_set(error, "this instance is registered: run `selkie deregister %s%s` first",
+                         own_selector_prefix(id), instance_id_format(id, text));
+    }
+    OWN_INSTANCES_EACH (each, table) {
+        if (each->origin == ORIGIN_TAGS && own_rules_covers_tags(id, own_id(each)->service)) {
+            each->fate = OWN_REMOVED;
+        }
+    }
+    if (!instance_id_is_name(id)) {
+        return check_no_alias(table, id, error);
+    }
+    const struct own_instance *hiding = find_hiding(table, id->service, 0);
+    return hiding == NULL ||
+           error_set(error, "--tag service=%s would have no effect, because %s is registered: use --service instead",
+                     id->service, instance_id_format(own_id(hiding), text));
+}
+
+static bool admit_registration(const struct own_table *table, const struct instance_id *id,
+                               const struct own_instance *old, bool is_client, struct error *error) {
+    char text[INSTANCE_ID_SIZE];
+    if (old != NULL && old->origin == ORIGIN_SETTINGS) {
+        return error_set(error, "the instance %s is in the settings of the agent: %s", instance_id_format(id, text),
+                         is_client ? "it is the operator's" : "change it there");
+    }
+    if (would_hide_tags(table, id)) {
+        return error_set(error, "the instance %s would replace the service in this member's tags%s",
+                         instance_id_format(id, text),
+                         is_client ? "" : ": give that service a `service` line in the settings");
+    }
+    return (old != NULL && instance_id_same_endpoint(own_id(old), id)) ||
+           (check_no_alias(table, id, error) && (!is_client || check_no_conflict(table, id, old, error)));
+}
+
+/* A check is reported by its ID alone. A client socket cannot hold an ID against the operator. */
+static bool claim_check_ids(struct own_table *table, const struct own_request *request, const struct own_instance *old,
+                            bool is_client, struct error *error) {
+    char id[INSTANCE_ID_SIZE];
+    for (size_t i = 0; i < request->check_count; i++) {
+        struct own_instance *other = own_table_find_check(table, request->checks[i].id);
+        if (other == NULL || other == old) {
+            continue;
+        }
+        if (is_client || other->origin != ORIGIN_CLIENT) {
+            return error_set(error, "the instance %s has a check with the ID %s already",
+                             instance_id_format(own_id(other), id), request->checks[i].id);
+        }
+        other->fate = OWN_EVICTED;
+    }
+    return true;
+}
+
+static bool check_replaceable(const struct own_table *table, const struct definition *definition,
+                              enum instance_origin origin, struct error *error) {
+    const struct instance_id *id = &definition->spec.id;
+    const struct own_instance *old = own_table_find_registration(table, id);
+    char text[INSTANCE_ID_SIZE];
+    if (old == NULL ||
+        (old->origin == origin ? !old->definition.is_attached && !definition->is_attached : origin != ORIGIN_CLIENT)) {
+        return true;
+    }
+    instance_id_format(id, text);
+    return error_set(error, "%s is registered already%s: `selkie deregister %s%s` removes that registration", text,
+                     old->definition.is_attached ? ", for a running command" : "", own_selector_prefix(id), text);
+}
+
+enum service_result own_rules_admit(struct own_table *table, const struct own_request *request,
+                                    enum instance_origin origin, struct error *error) {
+    const struct instance_spec *spec = &request->definition->spec;
+    const bool is_client = origin == ORIGIN_CLIENT;
+    if (!check_replaceable(table, request->definition, origin, error)) {
+        return SERVICE_CONFLICT;
+    }
+    if (!is_client) {
+        evict_clients(table, &spec->id);
+    }
+    const struct own_instance *old = own_table_find(table, &spec->id);
+    const bool has_record = request->needs_record || instance_spec_needs_record(spec);
+    const bool good = (request->is_setting ? admit_setting(table, &spec->id, old, error)
+                                           : admit_registration(table, &spec->id, old, is_client, error)) &&
+                      (!has_record || claim_check_ids(table, request, old, is_client, error));
+    return good ? SERVICE_OK : SERVICE_INVALID;
+}

@@ -1,0 +1,308 @@
+#include "agent/instances/own_states.h"
+
+#include "cli/memory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define OPERATOR "operator "
+#define CLIENT "client "
+#define SETTING "setting "
+
+enum { KEY_SIZE = sizeof OPERATOR + INSTANCE_ID_SIZE };
+
+static const char *format_key(char key[KEY_SIZE], const char *kind, const struct instance_id *id) {
+    char text[INSTANCE_ID_SIZE];
+    snprintf(key, KEY_SIZE, "%s%s", kind, instance_id_format(id, text));
+    return key;
+}
+
+/* Its name may also be the ID of a registration, so the service that `selkie tags` has added has a kind of its own. */
+static const char *key_of(char key[KEY_SIZE], const struct own_instance *instance) {
+    static const char *const kinds[] = {[ORIGIN_SETTINGS] = OPERATOR,
+                                        [ORIGIN_TAGS] = "tags ",
+                                        [ORIGIN_REGISTRATION] = OPERATOR,
+                                        [ORIGIN_CLIENT] = CLIENT};
+    return format_key(key, kinds[instance->origin], own_id(instance));
+}
+
+/* Returns the ID in a key of this kind, or NULL. */
+static const char *id_in_key(const char *key, const char *kind) {
+    return strncmp(key, kind, strlen(kind)) == 0 ? key + strlen(kind) : NULL;
+}
+
+/* `text` may be NULL. */
+static bool read_endpoint(struct instance_id *endpoint, const char *text) {
+    struct error ignored;
+    return text != NULL && instance_id_read(endpoint, text, &ignored);
+}
+
+static const char *held_drain(const struct own_table *table, const char *key) {
+    return json_string_value(json_object_get(json_object_get(table->held_states, key), "drain"));
+}
+
+static void release_key(struct own_table *table, const char *key) {
+    table->is_unsaved |= json_object_del(table->held_states, key) == 0;
+}
+
+/* ---- The snapshot ---- */
+
+/* Returns a row at this endpoint that is in member data, or NULL. */
+static const struct own_instance *find_published(const struct own_table *table, const struct instance_id *endpoint) {
+    OWN_ROWS_EACH (each, table) {
+        if (each->is_in_node && instance_id_same_endpoint(own_id(each), endpoint)) {
+            return each;
+        }
+    }
+    return NULL;
+}
+
+/* Makes the node forget a drain of the previous run, and returns true if it had one. The only instance of a service is
+ * also stored by name. */
+static bool take_from_snapshot(const struct own_table *table, const struct instance_id *id) {
+    struct instance_id name = instance_id_endpoint(id);
+    selkie_inet_set_port(&name.address, 0);
+    if (!instance_id_suits_node(id) || find_published(table, id) != NULL || find_published(table, &name) != NULL) {
+        return false;
+    }
+    const bool had_instance = selkie_node_remove_instance(table->node, id->service, &id->address) == 0;
+    return selkie_node_remove_instance(table->node, id->service, &name.address) == 0 || had_instance;
+}
+
+static void hold_drain(struct own_table *table, const char *key) {
+    if (!json_is_object(json_object_get(table->held_states, key))) {
+        json_put(table->held_states, key, json_object());
+    }
+    if (held_drain(table, key) == NULL) {
+        json_put(json_object_get(table->held_states, key), "drain", json_text(""));
+        table->is_unsaved = true;
+    }
+}
+
+/* Returns false if version 0.3 has ended the drain. */
+static bool confirm_drain(const struct own_table *table, const char *key, bool is_in_snapshot) {
+    json_t *state = json_object_get(table->held_states, key);
+    const bool has_ended = json_flag_of(state, "drain_in_snapshot") && !is_in_snapshot;
+    (void)json_object_del(state, "drain_in_snapshot");
+    if (has_ended) {
+        (void)json_object_del(state, "drain");
+    }
+    return !has_ended;
+}
+
+/* Returns true if a drained setting of this service has not returned: it may have a new port or ID. */
+static bool misses_setting(const struct own_table *table, const char *service) {
+    struct instance_id endpoint;
+    struct error ignored;
+    const char *key;
+    json_t *value;
+    json_object_foreach(table->held_states, key, value) {
+        if (id_in_key(key, SETTING) != NULL && read_endpoint(&endpoint, json_string_value(value)) &&
+            strcasecmp(endpoint.service, service) == 0 &&
+            instance_id_give(&endpoint, id_in_key(key, SETTING), &ignored) &&
+            own_table_find(table, &endpoint) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The node cannot list its drains, so they are taken over when their endpoints return. A wrapper may return only after
+ * a further restart. Apart from stored instances of clients, what the snapshot still has is the operator's. */
+static void take_over_drain(struct own_table *table, const struct own_instance *instance) {
+    const struct definition *definition = &instance->definition;
+    struct instance_id endpoint = instance_id_endpoint(own_id(instance));
+    char key[KEY_SIZE];
+    const bool is_marked =
+        json_flag_of(json_object_get(table->held_states, key_of(key, instance)), "drain_in_snapshot");
+    if (definition->is_resumed && held_drain(table, key) != NULL && !is_marked) {
+        return;
+    }
+    const bool is_client = instance->origin == ORIGIN_CLIENT;
+    const bool is_in_snapshot = take_from_snapshot(table, &endpoint);
+    const bool counts = !table->file_owns_drains || (definition->is_attached && !is_client) ||
+                        (instance->origin == ORIGIN_SETTINGS && misses_setting(table, endpoint.service));
+    const struct own_instance *sharer = find_published(table, &endpoint);
+    (void)confirm_drain(table, key, is_in_snapshot || is_client || (sharer != NULL && sharer->drain != NULL));
+    if (is_client && !table->is_starting) {
+        service_name_lower(own_id(instance)->service, endpoint.service);
+        format_key(key, OPERATOR, &endpoint);
+    }
+    if (is_in_snapshot && counts) {
+        hold_drain(table, key);
+    }
+}
+
+/* ---- Restoring ---- */
+
+void own_states_restore(struct own_table *table, const json_t *contents) {
+    const json_t *states = json_object_get(contents, "states"), *drains = json_object_get(contents, "client_drains");
+    struct instance_id endpoint;
+    char key[KEY_SIZE];
+    table->held_states = json_is_object(states) ? json_deep_copy(states) : json_object();
+    table->file_owns_drains = json_flag_of(contents, "owns_drains");
+    for (size_t i = 0; i < json_array_size(drains); i++) {
+        if (read_endpoint(&endpoint, json_string_value(json_array_get(drains, i))) &&
+            confirm_drain(table, format_key(key, CLIENT, &endpoint), take_from_snapshot(table, &endpoint)) &&
+            !table->file_owns_drains) {
+            hold_drain(table, key);
+        }
+    }
+}
+
+static void restore_checks(struct own_instance *instance, const json_t *saved) {
+    for (size_t i = 0; i < instance->check_count; i++) {
+        struct record_check *check = &instance->checks[i];
+        for (enum record_status status = RECORD_PASSING; status <= RECORD_CRITICAL; status++) {
+            if (strcmp(check->type, "ttl") == 0 &&
+                strcmp(json_text_of(saved, check->id), record_status_name(status)) == 0) {
+                check->status = status;
+                instance->has_saved_checks = true;
+            }
+        }
+    }
+}
+
+void own_states_resume(struct own_table *table, struct own_instance *instance) {
+    char key[KEY_SIZE];
+    if (table->held_states == NULL) {
+        return;
+    }
+    take_over_drain(table, instance);
+    if (instance->definition.is_resumed) {
+        const char *reason = held_drain(table, key_of(key, instance));
+        instance->drain = reason != NULL ? memory_copy(reason) : NULL;
+        restore_checks(instance, json_object_get(json_object_get(table->held_states, key), "checks"));
+    }
+}
+
+void own_states_release(struct own_table *table, const struct own_instance *instance) {
+    char key[KEY_SIZE];
+    release_key(table, key_of(key, instance));
+    if (instance->origin == ORIGIN_SETTINGS) {
+        release_key(table, format_key(key, SETTING, own_id(instance)));
+    } else if (instance->origin == ORIGIN_REGISTRATION) { /* the operator has taken the instance over */
+        release_key(table, format_key(key, CLIENT, own_id(instance)));
+    }
+}
+
+void own_states_drop_removed_settings(struct own_table *table) {
+    json_t *before = json_copy(table->held_states), *value;
+    struct instance_id endpoint;
+    char key[KEY_SIZE];
+    const char *name;
+    json_object_foreach(before, name, value) {
+        if (id_in_key(name, SETTING) == NULL) {
+            continue;
+        }
+        snprintf(key, sizeof key, OPERATOR "%s", id_in_key(name, SETTING));
+        release_key(table, key);
+        release_key(table, name);
+        if (read_endpoint(&endpoint, json_string_value(value)) &&
+            held_drain(table, format_key(key, OPERATOR, &endpoint)) == NULL) {
+            (void)take_from_snapshot(table, &endpoint);
+        }
+    }
+    json_decref(before);
+}
+
+void own_states_expire(struct own_table *table) {
+    json_t *kept = json_object();
+    char key[KEY_SIZE];
+    OWN_ROWS_EACH (each, table) {
+        json_t *state = each->is_dormant ? json_object_get(table->held_states, key_of(key, each)) : NULL;
+        if (state != NULL) {
+            json_put(kept, key, json_incref(state));
+        }
+    }
+    table->is_unsaved |= json_object_size(kept) != json_object_size(table->held_states);
+    json_decref(table->held_states);
+    table->held_states = kept;
+}
+
+/* ---- Describing ---- */
+
+json_t *own_states_describe_checks(const struct own_instance *instance) {
+    json_t *statuses = json_object();
+    for (size_t i = 0; i < instance->check_count; i++) {
+        const struct record_check *check = &instance->checks[i];
+        if (strcmp(check->type, "ttl") == 0 && check->status != RECORD_STARTING) {
+            json_put(statuses, check->id, json_text(record_status_name(check->status)));
+        }
+    }
+    return statuses;
+}
+
+static void put_unless_empty(json_t *object, const char *key, json_t *value) {
+    if (json_object_size(value) > 0) {
+        json_put(object, key, json_incref(value));
+    }
+    json_decref(value);
+}
+
+/* Frees the object, and returns its text without the braces. */
+static char *format_fields(json_t *object) {
+    char *line = json_line(object), *fields = memory_copy_part(line + 1, strlen(line) - 2);
+    free(line);
+    return fields;
+}
+
+void own_states_update(struct own_table *table, struct own_instance *instance) {
+    char key[KEY_SIZE], endpoint[INSTANCE_ID_SIZE];
+    json_t *fields = json_object(), *state = json_object();
+    if (instance->drain != NULL) {
+        json_put(state, "drain", json_text(instance->drain));
+    }
+    if (instance->drain != NULL && instance->origin == ORIGIN_SETTINGS) {
+        json_put(fields, format_key(key, SETTING, own_id(instance)),
+                 json_text(instance_id_format_endpoint(own_id(instance), endpoint)));
+    }
+    put_unless_empty(state, "checks", own_states_describe_checks(instance));
+    put_unless_empty(fields, key_of(key, instance), state);
+    release_key(table, key); /* a duplicate would damage the file */
+    char *text = format_fields(fields);
+    table->is_unsaved |= strcmp(text, instance->state_text) != 0;
+    free(instance->state_text);
+    instance->state_text = text;
+}
+
+/* If another instance has the endpoint of a held drain, the drain in the snapshot is that instance's. */
+static char *format_client_drains(const struct own_table *table) {
+    json_t *list = json_array(), *state;
+    struct instance_id endpoint;
+    char text[INSTANCE_ID_SIZE];
+    const char *key;
+    json_append(list, json_null());
+    OWN_INSTANCES_EACH (each, table) {
+        if (each->origin == ORIGIN_CLIENT && each->drain != NULL) {
+            json_append(list, json_text(instance_id_format_endpoint(own_id(each), text)));
+        }
+    }
+    json_object_foreach(table->held_states, key, state) {
+        if (held_drain(table, key) != NULL && read_endpoint(&endpoint, id_in_key(key, CLIENT)) &&
+            !instance_id_is_name(&endpoint) && find_published(table, &endpoint) == NULL) {
+            json_append(list, json_text(id_in_key(key, CLIENT)));
+        }
+    }
+    return json_line(list);
+}
+
+char *own_states_format(const struct own_table *table) {
+    static const char frame[] = " \"owns_drains\": true,\n \"client_drains\": %s,\n \"states\": {%s";
+    char *drains = format_client_drains(table);
+    char *held = format_fields(table->held_states != NULL ? json_incref(table->held_states) : json_object());
+    size_t size = sizeof frame + strlen(drains) + strlen(held);
+    OWN_INSTANCES_EACH (each, table) {
+        size += strlen(each->state_text) + 1;
+    }
+    char *text = memory_resize(NULL, size, 1), *end = text + snprintf(text, size, frame, drains, held);
+    OWN_INSTANCES_EACH (each, table) {
+        end = stpcpy(stpcpy(end, each->state_text[0] != '\0' && end[-1] != '{' ? "," : ""), each->state_text);
+    }
+    memcpy(end, "}", sizeof "}");
+    free(drains);
+    free(held);
+    return text;
+}

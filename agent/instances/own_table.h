@@ -1,0 +1,195 @@
+/* The table of this member's instances: those of the settings, the service in the tags, and registrations. It does no
+ * I/O and reads no clock.
+ *
+ *     own_table_put, _remove, _drain, _set_checks  ->  the table  ->  own_table_commit  ->  member data and records
+ *                                                          |
+ *                                                          +->  the file (own_states.h, registry/contents.h)
+ *
+ * Operations change only the table. Only the node knows what fits, so added and removed rows are tentative until
+ * own_table_commit. If the node refuses a row, the table drops the tentative changes, and is published as always.
+ *
+ * Member data has one entry per endpoint, which instances with different IDs share. An instance has a record if its
+ * description needs one, if it shares its entry, or if it does not fit into member data. It keeps the record until it
+ * is removed, because other members could see the record go before the entry has changed. */
+#ifndef SELKIE_AGENT_INSTANCES_OWN_TABLE_H
+#define SELKIE_AGENT_INSTANCES_OWN_TABLE_H
+
+#include "agent/instances/record.h"
+#include "agent/instances/result.h"
+#include "base/list.h"
+
+#include <sys/un.h>
+
+/* An instance, and how long its registration lasts. A setting has only `spec` and `is_resumed`. */
+struct definition {
+    struct instance_spec spec; /* a name alone: the service in the tags */
+    uint64_t ttl_us;           /* 0: it does not expire */
+    bool is_attached;          /* it lasts as long as the client's connection, and is not stored */
+    bool is_resumed;           /* it gets the state that it had in the previous run of the agent */
+    bool reports_loss;         /* if its connection closes before it is deregistered, the instance is lost */
+    /* The path of the client socket that owns it; "": the control socket. No field of a request sets it. */
+    char client_socket[sizeof((struct sockaddr_un *)0)->sun_path];
+};
+
+enum instance_origin { ORIGIN_SETTINGS, ORIGIN_TAGS /* `selkie tags` */, ORIGIN_REGISTRATION, ORIGIN_CLIENT };
+
+/* What the next commit does with a row. After that, a row is GONE until the node no longer has anything of it. */
+enum own_fate { OWN_KEPT, OWN_REPLACED, OWN_REMOVED, OWN_EVICTED, OWN_GONE };
+
+/* A row. A new definition makes a new row. Other modules write only the last group of fields. */
+struct own_instance {
+    struct list_link link;
+    enum instance_origin origin;
+    enum own_fate fate;
+    bool is_new;     /* not committed yet */
+    bool is_dormant; /* a registration that could not be restored: it is stored, but not published */
+    enum selkie_health health;
+    char *drain; /* the reason; NULL: not drained */
+    struct record_check *checks;
+    size_t check_count;
+    bool has_saved_checks; /* its TTL checks began with their status of the previous run */
+    char *state_text;      /* its fields of the object in own_states.h */
+
+    bool is_in_node, has_record;
+    bool is_stale;   /* it has changed since it was published */
+    bool is_pending; /* the node has not taken its latest change */
+
+    struct definition definition;
+
+    void *runner;        /* of its checks. It passes to the row that replaces this one */
+    void *stream;        /* of an attached registration */
+    uint64_t expires_ms; /* of a registration with a TTL */
+    char *file_entry;    /* a cache, which the table frees */
+};
+
+/* Each callback may be NULL, and must not change the table. */
+struct own_host {
+    void *context;
+    bool (*has_election)(void *context, const char *service);
+    void (*removed)(void *context, struct own_instance *instance); /* a commit has removed or evicted it */
+    void (*postponed)(void *context, const struct own_instance *instance, const char *why); /* it is now pending */
+};
+
+/* Set the first three fields, and zero the others. */
+struct own_table {
+    selkie_node *node;
+    struct own_host host;
+    bool is_starting; /* until the owner clears it: a full store postpones a record, and does not refuse it */
+    bool is_unsaved;  /* the contents of the file have changed. Whoever writes the file clears it */
+
+    struct list rows;            /* oldest first */
+    struct own_instance **index; /* sorted by ID; NULL: not built since the last change */
+    size_t index_size;
+    struct own_records {
+        void *by_key; /* a tree of the published records */
+        size_t count, cost;
+        uint32_t digest;
+    } records;
+    json_t *held_states; /* of instances that have not returned since the restart: see own_states.h */
+    bool file_owns_drains;
+};
+
+static inline bool own_instance_is_offered(const struct own_instance *instance) {
+    return instance->fate == OWN_KEPT && !instance->is_dormant;
+}
+
+static inline bool own_instance_is_registered(const struct own_instance *instance) {
+    return instance->fate == OWN_KEPT && instance->origin >= ORIGIN_REGISTRATION;
+}
+
+static inline const struct instance_id *own_id(const struct own_instance *instance) {
+    return &instance->definition.spec.id;
+}
+
+/* Returns the first offered instance from this link on, or NULL. */
+struct own_instance *own_table_skip(struct list_link *link);
+
+/* All rows, and the offered instances. */
+#define OWN_ROWS_EACH(each, table) LIST_EACH (each, &(table)->rows, struct own_instance, link)
+#define OWN_INSTANCES_EACH(each, table)                                                                                \
+    for (struct own_instance * (each) = own_table_skip((table)->rows.first); (each) != NULL;                           \
+         (each) = own_table_skip((each)->link.next))
+
+/* Leaves the node alone, and calls no callback. */
+void own_table_free(struct own_table *table);
+
+/* ---- Finding. The functions return NULL if there is no such instance ---- */
+
+struct own_instance *own_table_find(const struct own_table *table, const struct instance_id *id);
+
+/* The same by the exact text of the ID, in logarithmic time. */
+struct own_instance *own_table_look_up(struct own_table *table, const char *id);
+
+/* Also finds a dormant registration. */
+struct own_instance *own_table_find_registration(const struct own_table *table, const struct instance_id *id);
+
+struct own_instance *own_table_find_check(const struct own_table *table, const char *check_id);
+
+/* Returns the first instance that an entry of member data stands for. */
+struct own_instance *own_table_find_by_entry(const struct own_table *table, const struct selkie_node_instance *entry);
+
+/* Returns the identity that readers see: the service in the tags has its port only in member data. */
+struct instance_id own_table_public_id(const struct own_table *table, const struct own_instance *instance);
+
+/* ---- Operations ---- */
+
+struct own_request {
+    const struct definition *definition;
+    bool is_setting;
+    bool needs_record;                 /* even if its description needs none */
+    const struct record_check *checks; /* with their initial status. No text is NULL */
+    size_t check_count;
+};
+
+/* Adds an instance, or replaces the one with its ID, which passes on its health and its drain. Evicts the instances of
+ * client sockets that conflict with it (own_rules.h). Copies the request. After an error, call own_table_abort. */
+enum service_result own_table_put(struct own_table *table, const struct own_request *request, struct error *error);
+
+/* Adds a dormant registration, unless the ID is registered. Returns the registration. */
+struct own_instance *own_table_put_dormant(struct own_table *table, const struct definition *definition);
+
+void own_table_remove(struct own_table *table, struct own_instance *instance);
+
+/* The reason may be "". NULL ends the drain, and includes own_table_recheck: the server has probably been restarted. */
+void own_table_drain(struct own_table *table, struct own_instance *instance, const char *reason);
+
+/* Forgets the results of all checks but TTL checks. */
+void own_table_recheck(struct own_instance *instance);
+
+/* Copies the checks. An instance keeps its health while a check has no result yet, and none fails. */
+void own_table_set_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,
+                          size_t count);
+
+/* Returns true if the file would store the same for both. */
+bool definition_equal(const struct definition *a, const struct definition *b);
+
+/* ---- Publishing ---- */
+
+/* Codes of an error with SERVICE_STORE_FULL: the space for all records, or what this member's credential may use. */
+enum { OWN_SPACE_FULL = 1, OWN_SHARE_FULL };
+
+/* Publishes the table, and frees the rows that are gone. After an error, the tentative changes are dropped, while
+ * drains and results of checks stay, as pending. Also call it when the member's tags have changed. */
+enum service_result own_table_commit(struct own_table *table, struct error *error);
+
+/* Drops the tentative changes. */
+void own_table_abort(struct own_table *table);
+
+/* Publishes the table, but leaves its changes tentative: a reload has further steps that can fail. */
+enum service_result own_table_publish(struct own_table *table, struct error *error);
+
+/* Returns false while own_table_retry has something to do. */
+bool own_table_is_published(const struct own_table *table);
+
+/* Publishes the pending instances again, or all: records may have been lost with a credential. Returns true if some
+ * are still pending. */
+bool own_table_retry(struct own_table *table, bool includes_all);
+
+/* If instances no longer fit into member data, leaves out one more, so that a tag or an election can have its room.
+ * Returns false if it has not. */
+bool own_table_make_room(struct own_table *table);
+
+/* For own_table_commit: moves such instances into member data, as far as there is room. */
+void own_table_fill_node(struct own_table *table);
+
+#endif

@@ -1,0 +1,139 @@
+#include "agent/registry/contents.h"
+
+#include "agent/instances/own_states.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- Reading ---- */
+
+static bool read_owner(struct definition *definition, const json_t *owner, struct error *error) {
+    const size_t length = json_string_length(owner);
+    if (owner == NULL) {
+        return true;
+    }
+    if (length == 0 || length >= sizeof definition->client_socket) {
+        return error_set(error, "\"client_socket\": the path of a socket is expected");
+    }
+    memcpy(definition->client_socket, json_string_value(owner), length + 1);
+    return true;
+}
+
+static bool read_instance(struct definition *definition, const json_t *entry, struct error *error) {
+    const char *words = json_string_value(json_object_get(entry, "instance"));
+    if (words != NULL) {
+        return instance_spec_read(&definition->spec, words, error);
+    }
+    json_t *object = json_loads(json_text_of(entry, "definition"), JSON_REJECT_DUPLICATES, NULL);
+    const bool good =
+        object != NULL ? definition_read(definition, object, error) : error_set(error, "\"instance\" is expected");
+    json_decref(object);
+    return good;
+}
+
+static bool deliver_entry(const json_t *entry, registry_on_entry *on_entry, void *context, struct error *error) {
+    struct definition definition = {.ttl_us = 0};
+    const bool good = read_instance(&definition, entry, error) &&
+                      read_owner(&definition, json_object_get(entry, "client_socket"), error) &&
+                      definition_read_ttl(json_object_get(entry, "ttl_s"), &definition.ttl_us, error);
+    if (good) {
+        definition.spec.is_strict_implied = definition.spec.is_strict && json_flag_of(entry, "strict_implied");
+        definition.is_resumed = true;
+        definition.is_attached = definition.reports_loss = false;
+        on_entry(context, &definition);
+    }
+    instance_spec_free(&definition.spec);
+    return good;
+}
+
+/* `number` counts the entries of the file. */
+static bool deliver_entries(const json_t *entries, size_t *number, registry_on_entry *on_entry, void *context,
+                            struct error *error) {
+    bool good = true;
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        ++*number;
+        if (!deliver_entry(json_array_get(entries, i), on_entry, context, error)) {
+            error_prefix(error, "entry %zu: ", *number);
+            good = false;
+        }
+    }
+    return good;
+}
+
+bool registry_contents_read(const json_t *contents, registry_on_entry *on_entry, void *context, struct error *error) {
+    const json_t *entries = json_object_get(contents, "registrations");
+    size_t number = 0;
+    if (json_integer_value(json_object_get(contents, "version")) != REGISTRY_VERSION || !json_is_array(entries)) {
+        return error_set(error, "\"version\" and \"registrations\" are expected");
+    }
+    const bool good = deliver_entries(entries, &number, on_entry, context, error);
+    return deliver_entries(json_object_get(contents, "definitions"), &number, on_entry, context, error) && good;
+}
+
+/* ---- Writing ---- */
+
+static char *format_definition(const struct definition *definition) {
+    json_t *object = definition_describe(definition), *value;
+    const char *name;
+    void *next;
+    json_object_foreach_safe(object, next, name, value) {
+        if (json_is_null(value)) {
+            (void)json_object_del(object, name);
+        }
+    }
+    json_put(object, "strict", json_boolean(definition->spec.is_strict));
+    json_put(object, "resumed", json_false());
+    return json_line(object);
+}
+
+static char *format_entry(const struct definition *definition) {
+    const bool is_basic = instance_spec_is_basic(&definition->spec);
+    char *words = is_basic ? instance_spec_format(&definition->spec) : format_definition(definition);
+    json_t *entry = json_object();
+    json_put(entry, is_basic ? "instance" : "definition", json_text(words));
+    if (definition->ttl_us != 0) {
+        json_put(entry, "ttl_s", json_seconds(definition->ttl_us));
+    }
+    if (definition->client_socket[0] != '\0') {
+        json_put(entry, "client_socket", json_text(definition->client_socket));
+    }
+    if (definition->spec.is_strict_implied) {
+        json_put(entry, "strict_implied", json_true());
+    }
+    free(words);
+    return json_line(entry);
+}
+
+enum { FRAME_SIZE = 200 /* bytes of the file outside its lists and objects */ };
+
+#define ENTRY_SEPARATOR ",\n  "
+
+/* Returns the new end of the text. */
+static char *put_entries(char *end, const struct own_table *table, bool are_basic) {
+    end = stpcpy(end, are_basic ? " \"registrations\": [" : " \"definitions\": [");
+    OWN_ROWS_EACH (each, table) {
+        if (each->fate == OWN_KEPT && each->file_entry != NULL &&
+            instance_spec_is_basic(&each->definition.spec) == are_basic) {
+            end = stpcpy(stpcpy(end, end[-1] != '[' ? ENTRY_SEPARATOR : "\n  "), each->file_entry);
+        }
+    }
+    return stpcpy(end, "\n ],\n");
+}
+
+/* Each change rewrites the file, so it is joined from texts that were encoded before, in one allocation. */
+char *registry_contents_format(struct own_table *table) {
+    char *states = own_states_format(table);
+    size_t size = FRAME_SIZE + strlen(states);
+    OWN_ROWS_EACH (each, table) {
+        if (own_instance_is_registered(each) && !each->definition.is_attached) {
+            each->file_entry = each->file_entry != NULL ? each->file_entry : format_entry(&each->definition);
+            size += strlen(ENTRY_SEPARATOR) + strlen(each->file_entry);
+        }
+    }
+    char *text = memory_resize(NULL, size, 1);
+    char *end = put_entries(text + snprintf(text, size, "{\n \"version\": %d,\n", REGISTRY_VERSION), table, true);
+    memcpy(stpcpy(put_entries(end, table, false), states), "\n}", sizeof "\n}");
+    free(states);
+    return text;
+}

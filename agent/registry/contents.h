@@ -1,0 +1,28 @@
+/* What the file of registrations holds. This code does no I/O. Each `instance` has the syntax of the setting `service`:
+ *
+ *     {"version": 1, "registrations": [{"instance": "web:8080 tag=canary", "ttl_s": 30}]}
+ *
+ * An entry that was registered through a client socket has that socket's path in `client_socket`.
+ *
+ * Entries that are not basic (instance_spec_is_basic) are in the list `definitions`, and have `definition` instead of
+ * `instance`: the body of POST /v1/register as a string, so that no object within it can pass for an entry of a damaged
+ * file. Version 0.4 refuses a definition with anything that it does not know, so `strict_implied` is a field of the
+ * entry. instances/own_states.h has the other fields of the file.
+ *
+ * Readers ignore fields that they do not know. The version changes only if that would be wrong. */
+#ifndef SELKIE_AGENT_REGISTRY_CONTENTS_H
+#define SELKIE_AGENT_REGISTRY_CONTENTS_H
+
+#include "agent/registry/definition.h"
+
+enum { REGISTRY_VERSION = 1 };
+
+typedef void registry_on_entry(void *context, const struct definition *definition);
+
+/* Calls `on_entry` for each valid entry. Returns false if the contents are damaged. */
+bool registry_contents_read(const json_t *contents, registry_on_entry *on_entry, void *context, struct error *error);
+
+/* Returns the text of the file, which the caller frees. */
+char *registry_contents_format(struct own_table *table);
+
+#endif

@@ -1,0 +1,25 @@
+/* Runs the health checks of own instances, and enters their results into the table. */
+#ifndef SELKIE_AGENT_SERVICES_OWN_CHECKS_H
+#define SELKIE_AGENT_SERVICES_OWN_CHECKS_H
+
+#include "agent/services/services.h"
+
+void own_checks_init_host(struct services *services);
+
+/* own_table_put, with the checks that the instance is going to run. Its record lists them from the start: without them,
+ * the instance would pass, and the store might have no room for them later. */
+enum service_result own_checks_put_instance(struct services *services, const struct definition *definition,
+                                            bool is_setting, struct error *error);
+
+/* Call it for each new row when it is committed, and commit again. New checks first run after `delay_ms`. */
+void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms);
+
+/* Only checks that begin from now on count. */
+void own_checks_restart(struct own_instance *instance);
+
+void own_checks_stop(struct own_instance *instance);
+
+/* Never returns NULL. */
+const struct checks *own_checks_of(const struct own_instance *instance);
+
+#endif

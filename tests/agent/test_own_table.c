@@ -1,0 +1,191 @@
+/* The table of own instances, and what it publishes. */
+#define _POSIX_C_SOURCE 200809L
+#include "agent/base/own_member.h"
+#include "agent/instances/own_states.h"
+#include "agent/registry/contents.h"
+#include "served.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/test.h"
+
+static struct served served;
+static struct own_table table;
+static struct error error;
+
+static int start(void **state) {
+    (void)state;
+    served_init_with_store(&served, 8192);
+    table = (struct own_table){.node = served.agent.member.node};
+    return 0;
+}
+
+static int stop(void **state) {
+    (void)state;
+    own_table_free(&table);
+    served_free(&served);
+    return 0;
+}
+
+static void put_as(struct definition definition, const char *words) {
+    assert_true(instance_spec_read(&definition.spec, words, &error));
+    assert_int_equal(own_table_put(&table, &(struct own_request){.definition = &definition}, &error), SERVICE_OK);
+    instance_spec_free(&definition.spec);
+}
+
+static void put(const char *words) {
+    put_as((struct definition){.is_resumed = true}, words);
+}
+
+static void commit(void) {
+    assert_int_equal(own_table_commit(&table, &error), SERVICE_OK);
+}
+
+/* Lists the entries of member data, and then the records. */
+static const char *published(void) {
+    static char text[1000];
+    const struct selkie_node_member self = own_member(table.node);
+    struct selkie_node_instance instance;
+    struct selkie_kv_entry entry;
+    uint32_t digest = 0;
+    int size = 0;
+    text[0] = '\0';
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
+        size += snprintf(text + size, 100, "%s:%u %s;", instance.service, selkie_inet_port(&instance.address),
+                         selkie_service_state_name(instance.state));
+    }
+    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(table.node, RECORD_PREFIX, at, &entry);
+         at = &entry) {
+        struct instance_record *record = record_decode(entry.key, entry.value, entry.value_size);
+        size += snprintf(text + size, 100, "[%s %u %s%s%s]", record->id, record->port,
+                         record_status_name(record_worst_status(record)), record->is_draining ? " drained" : "",
+                         record->is_strict_implied ? " implied" : "");
+        digest += record_key_digest(entry.key);
+        free(record);
+    }
+    assert_int_equal(selkie_node_record_digest(&self), digest);
+    return text;
+}
+
+static void fill_reserved_space(void) {
+    char key[32];
+    const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key, .may_be_reserved = true};
+    unsigned count = 0;
+    do {
+        snprintf(key, sizeof key, SELKIE_KV_RESERVED_PREFIX "%u", count++);
+    } while (selkie_node_kv_set(table.node, &filler) == 0);
+}
+
+static void set_status(const char *id, enum record_status status) {
+    own_table_set_checks(&table, own_table_look_up(&table, id), &(struct record_check){"c", "", "tcp", status}, 1);
+}
+
+static void an_abort_publishes_the_table_as_it_was(void **state) {
+    (void)state;
+    put("web:80 id=a");
+    put("db:1");
+    assert_string_equal(published(), "");
+    commit();
+    own_table_drain(&table, own_table_look_up(&table, "db:1"), "");
+    own_table_remove(&table, own_table_look_up(&table, "db:1"));
+    put("api:81 id=a");
+    assert_int_equal(own_table_publish(&table, &error), SERVICE_OK);
+    assert_string_equal(published(), "api:81 passing;[a 81 passing]");
+    own_table_abort(&table);
+    assert_string_equal(published(), "db:1 draining;web:80 passing;[a 80 passing]");
+}
+
+static void a_refused_instance_evicts_no_client(void **state) {
+    (void)state;
+    put_as((struct definition){.client_socket = "/web"}, "web:80");
+    commit();
+    fill_reserved_space();
+    table.is_unsaved = false;
+    put("web:80 id=a");
+    assert_int_equal(own_table_commit(&table, &error), SERVICE_STORE_FULL);
+    assert_int_equal(error.code, OWN_SPACE_FULL);
+    assert_string_equal(published(), "web:80 passing;");
+    assert_false(table.is_unsaved);
+}
+
+static void a_full_reserved_space_takes_changes_of_status(void **state) {
+    (void)state;
+    char reason[200] = "";
+    memset(reason, 'r', sizeof reason - 1);
+    put("web:80 id=a");
+    set_status("a", RECORD_PASSING);
+    commit();
+    fill_reserved_space();
+    set_status("a", RECORD_CRITICAL);
+    own_table_drain(&table, own_table_look_up(&table, "a"), reason);
+    commit();
+    assert_string_equal(published(), "web:80 draining;[a 80 critical drained]");
+}
+
+static void a_renewal_writes_neither_the_record_nor_the_file(void **state) {
+    (void)state;
+    struct selkie_kv_status before, after;
+    put("web:80 id=a");
+    commit();
+    table.is_unsaved = false;
+    selkie_node_kv_get_status(table.node, &before);
+    put("web:80 id=a");
+    commit();
+    selkie_node_kv_get_status(table.node, &after);
+    assert_int_equal(after.digest, before.digest);
+    assert_false(table.is_unsaved);
+}
+
+static void only_a_dormant_registration_keeps_its_drain_for_over_an_hour(void **state) {
+    (void)state;
+    struct definition dormant = {.is_resumed = true};
+    json_t *contents = json_pack("{s{s{ss}s{ss}}}", "states", "operator a:1", "drain", "", "operator b:1", "drain", "");
+    own_states_restore(&table, contents);
+    json_decref(contents);
+    assert_true(instance_spec_read(&dormant.spec, "a:1", &error));
+    (void)own_table_put_dormant(&table, &dormant);
+    own_states_expire(&table);
+    put("a:1");
+    put("b:1");
+    commit();
+    assert_string_equal(published(), "a:1 draining;b:1 passing;");
+}
+
+static void put_definition(void *context, const struct definition *definition) {
+    (void)context;
+    assert_int_equal(own_table_put(&table, &(struct own_request){.definition = definition}, &error), SERVICE_OK);
+    commit();
+}
+
+static void an_implied_strict_is_stored_outside_the_definition(void **state) {
+    (void)state;
+    struct definition definition;
+    json_t *body = json_pack("{ssss}", "service", "web:80", "strict", "implied");
+    assert_true(definition_read(&definition, body, &error));
+    put_definition(NULL, &definition);
+    char *text = registry_contents_format(&table);
+    assert_non_null(strstr(text, "\\\"strict\\\":true"));
+    json_t *contents = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
+    own_table_remove(&table, own_table_look_up(&table, "web:80"));
+    assert_true(registry_contents_read(contents, put_definition, NULL, &error));
+    assert_string_equal(published(), "web:80 passing;[web:80 80 passing implied]");
+    json_decref(contents);
+    json_decref(body);
+    free(text);
+}
+
+#define TABLE_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        TABLE_TEST(an_abort_publishes_the_table_as_it_was),
+        TABLE_TEST(a_refused_instance_evicts_no_client),
+        TABLE_TEST(a_full_reserved_space_takes_changes_of_status),
+        TABLE_TEST(a_renewal_writes_neither_the_record_nor_the_file),
+        TABLE_TEST(only_a_dormant_registration_keeps_its_drain_for_over_an_hour),
+        TABLE_TEST(an_implied_strict_is_stored_outside_the_definition),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
