@@ -69,7 +69,7 @@ struct agent {
     size_t client_socket_count; /* those that are open */
     json_t *audit_lines;        /* the recent lines of the audit log, with their repeats; NULL: not serving */
     uv_timer_t audit_timer;
-    struct dns *dns;               /* NULL: off */
+    struct dns *dns;               /* NULL: not serving */
     struct seed_searches searches; /* the programs that list hosts to join */
     struct registry *registry;
     struct watchdog *watchdog; /* NULL: systemd does not watch the agent */

@@ -7,7 +7,6 @@
 #include "agent/catalog/catalog.h"
 #include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
-#include "agent/dns/dns.h"
 #include "agent/jobs/job_store.h"
 #include "agent/jobs/quorum.h"
 #include "agent/jobs/runs.h"
@@ -36,7 +35,6 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     if (change == SELKIE_NODE_FAILED) {
         lost_follow_failure(agent, member);
     }
-    dns_follow(agent->dns, member);
     if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) { /* the node logs the first itself */
         notify_change(agent, change, member);
     }

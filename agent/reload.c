@@ -277,7 +277,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     json_t *waiting = NULL;
     if (read_secrets(agent, options, &secrets, error) &&
         check_change(agent, options, &secrets, force, failure, error) &&
-        http_tokens_read(options, &secrets.keys, &http_tokens, error) && dns_open(agent, options, error) &&
+        http_tokens_read(options, &secrets.keys, &http_tokens, error) && dns_open(agent->dns, options, error) &&
         change_node(agent, options, &secrets, error)) {
         waiting = list_waiting(agent, options);
         agent->kv.awaits_restart = options->kv.is_on && !agent->options.kv.is_on;
@@ -290,7 +290,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     } else {
         origins_locate(origins, error);
     }
-    dns_close_others(agent);
+    dns_close_others(agent->dns);
     services_use_settings(&agent->services); /* also after an error, to complete the rollback */
     if (waiting != NULL) {
         registry_retry(agent->registry);

@@ -180,11 +180,27 @@ static bool serve_http(struct agent *agent, struct error *error) {
            start_listeners(agent, &consul, agent->consul_listeners, &agent->consul_listener_count, error);
 }
 
+static bool addresses_overlap(const struct selkie_inet *a, const struct selkie_inet *b) {
+    return tcp_socket_covers(a, b) || tcp_socket_covers(b, a);
+}
+
+static const char *find_port_user(void *host, const struct selkie_inet *address) {
+    const struct agent *agent = host;
+    const struct selkie_inet member = selkie_uv_bound(&agent->member);
+    for (size_t i = 0; i < agent->http_listener_count; i++) {
+        if (addresses_overlap(&agent->http_listeners[i].address, address)) {
+            return "http";
+        }
+    }
+    return addresses_overlap(&member, address) ? "bind" : NULL;
+}
+
 bool serve(struct agent *agent, struct error *error) {
     agent->started_at = (uint64_t)time(NULL);
     history_init(&agent->history);
     log_listen(api_publish_log_line, agent);
-    const bool good = serve_http(agent, error) && dns_open(agent, &agent->options, error) &&
+    agent->dns = dns_new(&agent->context, agent->catalog, find_port_user, agent);
+    const bool good = serve_http(agent, error) && dns_open(agent->dns, &agent->options, error) &&
                       serve_clients(agent, error) && serve_commands(agent, error);
     if (!good) {
         serve_close_client_sockets(agent);
@@ -201,5 +217,5 @@ void serve_stop(struct agent *agent) {
     consul_stop(agent);
     stop_listeners(agent->http_listeners, agent->http_listener_count);
     stop_listeners(agent->consul_listeners, agent->consul_listener_count);
-    dns_stop(agent);
+    dns_stop(agent->dns);
 }

@@ -42,7 +42,7 @@ endforeach()
 # The sources of a target beside its own, and how many runs of it take a few seconds.
 set(needs_handle_data world.c plain_codec.c)
 set(needs_credentials host.c wire.c)
-set(needs_dns ${PROJECT_SOURCE_DIR}/tests/agent/dns/dig.c)
+set(needs_dns ${PROJECT_SOURCE_DIR}/tests/agent/dns/dig.c ${PROJECT_SOURCE_DIR}/tests/agent/dns/made_up.c)
 set(needs_dns_tcp loopback.c)
 set(needs_envelope host.c wire.c)
 set(needs_events host.c wire.c)

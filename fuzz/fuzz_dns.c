@@ -1,46 +1,29 @@
 /* Fuzzes the questions of DNS clients. Whatever comes, an answer is a valid message, has at most the size that this
- * client may get, and repeats the question. The first byte of the input chooses the kind of client, and whether
- * the agent is joining. */
+ * client may get, and repeats the question. The first byte of the input chooses the kind of client, and the
+ * readiness of the catalog. */
 #include <string.h>
 
 #include "agent/dns/answer.h"
 #include "fuzz/input.h"
 #include "tests/agent/dns/dig.h"
+#include "tests/agent/dns/made_up.h"
 
-enum { LOCAL = 1, OVER_TCP = 2, PRIVATE = 4, JOINING = 8, CROWD_SIZE = 100 };
+enum { LOCAL = 1, OVER_TCP = 2, PRIVATE = 4, READINESS_SHIFT = 3, CROWD_SIZE = 100 };
 
 static const struct selkie_node_member members[] = {
     {.name = "web-1", .tags = "service=web\0port=8080\0", .address = {.ip = {[10] = 0xff, 0xff, 10, 0, 0, 1}}},
     {.name = "db.eu.1", .tags = "service=web\0port=8081\0", .address = {.ip = {[10] = 0xff, 0xff, 10, 0, 0, 2}}},
     {.name = "a b", .tags = "service=db\0port=5432\0", .address = {.ip = {0x20, 1, 13, 0xb8, [15] = 3}}},
     {.name = "web-1", .tags = "service=web\0", .address = {.ip = {0x20, 1, 13, 0xb8, [15] = 4}}},
-    {.name = "", .tags = "", .address = {.ip = {[10] = 0xff, 0xff, 127, 0, 0, 1}}, .is_self = true},
 };
 
-/* More members offer the service "crowd" than fit into a datagram. */
-static struct selkie_inet crowd_address(unsigned index) {
-    return (struct selkie_inet){.ip = {[10] = 0xff, 0xff, 10, 0, 1, (uint8_t)index}};
-}
-
-static bool find_member(const void *context, const struct selkie_inet *address, struct selkie_node_member *member) {
-    const struct selkie_inet in_crowd = crowd_address(address->ip[15]);
-    (void)context;
-    if (selkie_inet_same_address(&in_crowd, address)) {
-        *member = (struct selkie_node_member){.name = "", .tags = "service=crowd\0port=80\0", .address = in_crowd};
-        return true;
-    }
-    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
-        if (selkie_inet_same_address(&members[i].address, address)) {
-            *member = members[i];
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The first member leads `web`. */
-static const struct listing *find_leader(const struct directory *directory, const char *election) {
-    return strcmp(election, "web") == 0 ? directory_find_listing(directory, &members[0].address, "web") : NULL;
+static bool find_election(const selkie_node *node, const char *name, struct selkie_node_election *election) {
+    if (strcmp(name, "web") != 0) {
+        return selkie_node_election(node, name, election);
+    }
+    *election = (struct selkie_node_election){.term = 1, .leader = members[0].address, .service = "web"};
+    return true;
 }
 
 static void must_be_valid(const struct dns_reply *reply, const uint8_t *question, size_t size) {
@@ -56,30 +39,40 @@ static void must_be_valid(const struct dns_reply *reply, const uint8_t *question
     }
 }
 
-static void add_members(struct directory *directory) {
+/* More members offer the service "crowd" than fit into a datagram. */
+static void start_responder(struct dns_responder *responder) {
+    static const struct dns_settings settings = {.domain = DNS_DEFAULT_DOMAIN, .ttl_s = 5};
+    static const char *const tags[] = {"v1.2"};
+    static const struct instance_record named = {
+        .id = "a", .service = "by_name", .host = "a.example", .port = 80, .tags = tags, .tag_count = 1};
+    const selkie_node *node = made_up_node("", "127.0.0.1:7946");
+    struct catalog *catalog = made_up_catalog(node);
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
-        directory_follow(directory, &members[i].address);
+        catalog_follow(catalog, SELKIE_NODE_JOINED, &members[i]);
     }
     for (unsigned i = 0; i < CROWD_SIZE; i++) {
-        const struct selkie_inet address = crowd_address(i);
-        directory_follow(directory, &address);
+        const struct selkie_node_member member = {.name = "",
+                                                  .tags = "service=crowd\0port=80\0",
+                                                  .address = {.ip = {[10] = 0xff, 0xff, 10, 0, 1, (uint8_t)i}}};
+        catalog_follow(catalog, SELKIE_NODE_JOINED, &member);
     }
+    made_up_record(catalog, &members[0].address, &named);
+    dns_responder_init(responder, catalog, node, &settings, 0);
+    responder->find_election = find_election;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
-    static const struct dns_settings settings = {.domain = DNS_DEFAULT_DOMAIN, .ttl_s = 5};
-    static struct dns_responder responder = {
-        .settings = &settings, .directory = {.find = find_member}, .find_leader = find_leader};
+    static struct dns_responder responder;
+    static struct catalog_view view;
     static struct dns_reply reply;
     struct input input = {bytes, size};
     unsigned kind = input_u8(&input);
     struct dns_client client = {.is_local = (kind & LOCAL) != 0, .uses_tcp = (kind & OVER_TCP) != 0};
-    static bool has_members;
     client.from.ip[0] = (kind & PRIVATE) != 0 ? 0xfd : 0x20;
-    responder.is_joining = (kind & JOINING) != 0;
-    if (!has_members) {
-        add_members(&responder.directory);
-        has_members = true;
+    view.readiness = (enum catalog_readiness)((kind >> READINESS_SHIFT) % (CATALOG_LEAVING + 1));
+    if (responder.view == NULL) {
+        start_responder(&responder);
+        responder.view = &view;
     }
     size_t left = input.left;
     uint8_t *question = malloc(left > 0 ? left : 1); /* so that each byte too many is noticed */

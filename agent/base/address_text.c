@@ -120,3 +120,16 @@ unsigned address_text_count(const char *list) {
     }
     return count;
 }
+
+bool address_text_is_host_name(const char *name) {
+    enum { LABEL_MAX = 63 };
+    size_t label;
+    do {
+        label = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
+        if (label == 0 || label > LABEL_MAX || name[0] == '-' || name[label - 1] == '-') {
+            return false;
+        }
+        name += label;
+    } while (*name++ == '.');
+    return name[-1] == '\0';
+}

@@ -35,4 +35,8 @@ bool address_text_check_seeds(const char *list, struct error *error);
 /* Returns the number of items. */
 unsigned address_text_count(const char *list);
 
+/* Returns true if resolvers and programs accept this name as a host name: letters, digits, hyphens and underscores, with
+ * single dots between them. */
+bool address_text_is_host_name(const char *name);
+
 #endif

@@ -23,8 +23,6 @@ enum {
     TRANSFERS_END = 254
 };
 
-const char *const dns_result_names[] = {"answered", "empty", "no-such-name", "refused", "invalid", "not-ready"};
-
 /* The state of building one response. */
 struct task {
     struct dns_responder *responder;
@@ -34,7 +32,6 @@ struct task {
     struct dns_answer answer;
     size_t capacity;
     uint8_t *bytes;      /* of the response */
-    bool is_partial;     /* not all hosts fit */
     uint64_t seen[SEEN]; /* hashes of records, because several hosts may share an address */
 };
 
@@ -64,7 +61,7 @@ static struct selkie_inet find_client_address(const struct task *task, const str
         return *address;
     }
     if (task->client->is_local) {
-        return listing->member->is_self ? task->responder->local_address : *address;
+        return listing->names->member->is_self ? task->responder->local_address : *address;
     }
     return selkie_inet_is_loopback(address) || selkie_inet_is_placeholder(address) ? task->client->at : *address;
 }
@@ -95,11 +92,15 @@ static size_t write_name(const struct task *task, const char *key, uint8_t bytes
 
 /* Writes a valid host name that resolves to this address only: the member's name if that qualifies, otherwise the name of
  * the address. No two instances of a service get the same name, because haproxy by default uses the address of one name
- * for one server only. */
+ * for one server only. An instance at a host name has that name. */
 static size_t write_host(const struct task *task, const struct listing *listing, uint8_t bytes[DNS_NAME_SIZE]) {
     char key[DNS_NAME_SIZE], with_port[sizeof "65535." + DNS_NAME_SIZE];
-    const struct directory_entry *host = listing->member->host;
-    bool uses_member_name = !listing->has_own_address && !listing->shares_address && host != NULL && host->count == 1;
+    if (listing->has_host_name) {
+        return dns_write_name(bytes, listing->instance->address);
+    }
+    const struct directory_entry *host = listing->names->host;
+    bool is_unique = host != NULL && (listing->names->member->is_failed ? host->count : host->live_count) == 1;
+    bool uses_member_name = is_unique && !listing->has_own_address && !listing->shares_address;
     size_t size = uses_member_name ? write_name(task, host->key, bytes) : 0;
     if (size > 0) {
         return size;
@@ -118,6 +119,13 @@ static void answer_name(struct task *task, const struct listing *listing) {
 }
 
 /* ---- Services ---- */
+
+/* A CNAME must be the only record of its name. With a TTL, a resolver would also follow it for SRV queries. */
+static void answer_alias(struct task *task, const struct listing *listing) {
+    uint8_t data[DNS_NAME_SIZE];
+    task->answer.ttl_s = 0;
+    (void)dns_add(&task->answer, DNS_ANSWER, DNS_QUESTION_AT, DNS_CNAME, data, write_host(task, listing, data));
+}
 
 /* The priority makes clients prefer nearby instances. Returns the offset of the target, or 0 if no record was added. */
 static size_t answer_service(struct task *task, const struct host *host) {
@@ -143,10 +151,11 @@ static size_t answer_services(struct task *task) {
             return i;
         }
     }
-    for (size_t i = 0; i < list->count && !task->is_partial; i++) {
+    for (size_t i = 0; i < list->count && !list->found.is_partial; i++) {
         struct selkie_inet address = find_client_address(task, list->hosts[i].listing);
         const uint8_t *target = task->answer.bytes + targets[i];
-        if (targets[i] != 0 && is_new(task, DNS_A, target, strlen((const char *)target))) {
+        if (targets[i] != 0 && !list->hosts[i].listing->has_host_name &&
+            is_new(task, DNS_A, target, strlen((const char *)target))) {
             add_address(task, DNS_ADDITIONAL, targets[i], &address);
         }
     }
@@ -156,10 +165,8 @@ static size_t answer_services(struct task *task) {
 /* ---- Tags ---- */
 
 /* A record for each tag. A long one continues in further strings. */
-static void answer_tags(struct task *task, const struct selkie_inet *address) {
-    struct selkie_node_member member;
-    const char *tag = directory_get_member(&task->responder->directory, address, &member) ? member.tags : "";
-    for (; *tag != '\0'; tag++) {
+static void answer_tags(struct task *task, const struct catalog_member *member) {
+    for (const char *tag = member->is_failed ? "" : member->tags; *tag != '\0'; tag++) {
         uint8_t data[TXT_CAPACITY];
         size_t size = 0;
         do {
@@ -208,9 +215,11 @@ static void answer_host(struct task *task, const struct listing *listing) {
         }
         return;
     }
-    answer_address(task, &address);
+    if (!listing->has_host_name) {
+        answer_address(task, &address);
+    }
     if (task->name.kind == NAME_MEMBER && !listing->has_own_address && asks_for(task, DNS_TXT)) {
-        answer_tags(task, &listing->member->address);
+        answer_tags(task, listing->names->member);
     }
 }
 
@@ -218,6 +227,11 @@ static void answer_host(struct task *task, const struct listing *listing) {
 static size_t add_hosts(struct task *task) {
     const struct host_list *list = &task->responder->hosts;
     bool has_ports = task->name.kind == NAME_SERVICE || task->name.kind == NAME_LEADER;
+    if (list->count > 0 && !list->found.has_ip &&
+        (asks_for(task, DNS_A) || asks_for(task, DNS_AAAA) || asks_for(task, DNS_CNAME))) {
+        answer_alias(task, list->hosts[0].listing);
+        return list->count;
+    }
     for (size_t i = 0; i < list->count; i++) {
         answer_host(task, list->hosts[i].listing);
         if (task->answer.is_cut) {
@@ -245,7 +259,7 @@ static bool answer_hosts(struct task *task) {
     begin_response(task);
     hosts_keep(list, add_hosts(task));
     begin_response(task);
-    task->is_partial = true;
+    list->found.is_partial = true;
     (void)add_hosts(task);
     task->answer.is_cut = true;
     return true;
@@ -255,7 +269,7 @@ static bool answer_hosts(struct task *task) {
 static void drop_other_family(struct task *task) {
     struct host_list *list = &task->responder->hosts;
     uint16_t type = task->question->type;
-    if (type != DNS_A && type != DNS_AAAA) {
+    if (!list->found.has_ip || (type != DNS_A && type != DNS_AAAA)) {
         return;
     }
     size_t kept = 0;
@@ -268,8 +282,7 @@ static void drop_other_family(struct task *task) {
     list->count = kept;
 }
 
-/* Returns false if the client gets no instance of the service, whatever type it asks for. */
-static bool answer_selected_hosts(struct task *task, struct directory_entry *entry) {
+static void answer_selected_hosts(struct task *task, struct directory_entry *entry) {
     struct host_list *list = &task->responder->hosts;
     const struct directory *directory = &task->responder->directory;
     const struct selection_key key = {.tag = task->name.tag,
@@ -277,24 +290,26 @@ static bool answer_selected_hosts(struct task *task, struct directory_entry *ent
                                       .at = task->client->at,
                                       .type = task->question->type,
                                       .is_client_local = task->client->is_local};
-    struct selection_outcome outcome;
-    if (selection_load(list, directory, entry, &key, &outcome)) {
-        task->is_partial = outcome.is_partial;
+    if (selection_load(list, directory, entry, &key)) {
         (void)add_hosts(task);
-        task->answer.is_cut = task->answer.is_cut || outcome.is_partial;
-        return outcome.has_instances;
+        task->answer.is_cut = task->answer.is_cut || list->found.is_partial;
+        return;
     }
     hosts_list(list, directory, entry, task->name.tag);
-    outcome.has_instances = answer_hosts(task);
-    outcome.is_partial = task->is_partial;
+    (void)answer_hosts(task);
     drop_other_family(task);
-    selection_store(list, directory, entry, &key, outcome);
-    return outcome.has_instances;
+    selection_store(list, directory, entry, &key);
 }
 
 /* ---- Queries ----
  *
  * These functions return the result that applies if they have added no record. */
+
+/* One NXDOMAIN makes a load balancer drop all servers, so only a catalog that is ready denies what it does not know. */
+static enum dns_result answer_unknown(const struct task *task) {
+    const enum catalog_readiness readiness = task->responder->view->readiness;
+    return readiness == CATALOG_READY || readiness == CATALOG_UNANSWERED ? DNS_WAS_MISSING : DNS_WAS_NOT_READY;
+}
 
 /* Returns false if nothing has this name. */
 static bool answer_key(struct task *task) {
@@ -312,44 +327,49 @@ static enum dns_result answer_member(struct task *task) {
     if (answer_key(task)) {
         return DNS_WAS_EMPTY;
     }
-    if (task->responder->is_joining) {
-        return DNS_WAS_NOT_READY;
-    }
     names_below(task->name.key, below);
     const struct directory *directory = &task->responder->directory;
     const struct directory_entry *entry = directory_find(directory, below);
-    return entry != NULL && hosts_has_member(&task->responder->hosts, directory, entry) ? DNS_WAS_EMPTY
-                                                                                        : DNS_WAS_MISSING;
+    if (entry != NULL && hosts_has_member(directory, entry)) {
+        return DNS_WAS_EMPTY;
+    }
+    return directory_find(directory, task->name.key) != NULL ? DNS_WAS_MISSING : answer_unknown(task);
 }
 
 /* While joining, even the known instances are withheld: a load balancer would drop all the others. */
 static enum dns_result answer_instances(struct task *task, struct dns_reply *reply) {
-    struct dns_responder *responder = task->responder;
-    struct directory_entry *entry = directory_find(&responder->directory, task->name.key);
-    if (responder->is_joining || entry == NULL) {
-        return responder->is_joining ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+    const struct host_findings *found = &task->responder->hosts.found;
+    struct directory_entry *entry = directory_find(&task->responder->directory, task->name.key);
+    if (entry == NULL || task->responder->view->readiness == CATALOG_JOINING) {
+        return answer_unknown(task);
     }
-    bool has_instances = answer_selected_hosts(task, entry);
-    reply->failing = responder->hosts.all_fail ? entry : NULL;
-    reply->kept = responder->hosts.has_kept ? entry : NULL;
-    if (has_instances) {
-        return DNS_WAS_EMPTY;
+    answer_selected_hosts(task, entry);
+    reply->failing = found->all_fail ? entry : NULL;
+    reply->kept = found->has_kept ? entry : NULL;
+    if (found->has_answer || found->has_unchecked) {
+        return found->has_answer ? DNS_WAS_EMPTY : DNS_WAS_NOT_READY;
     }
-    return responder->hosts.has_unchecked ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+    return found->is_known && !dns_awaits_members(task->responder) ? DNS_WAS_MISSING : answer_unknown(task);
 }
 
+/* The node is asked each time, because a lease can end without any change of a member. An agent that is cut off says
+ * that there is no leader: after SERVFAIL, its clients would go on writing to the last one. */
 static enum dns_result answer_leader(struct task *task) {
     struct dns_responder *responder = task->responder;
-    const struct listing *leader = responder->find_leader(&responder->directory, task->name.key);
+    struct selkie_node_election election;
+    const struct listing *leader = NULL;
+    if (responder->find_election(responder->hosts.node, task->name.key, &election) && election.term != 0) {
+        leader = directory_find_leader(&responder->directory, &election.leader, election.service);
+    }
     if (leader == NULL) {
-        return responder->is_joining ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
+        return dns_awaits_members(responder) ? DNS_WAS_NOT_READY : DNS_WAS_MISSING;
     }
     hosts_list_one(&responder->hosts, &responder->directory, leader);
     return answer_hosts(task) ? DNS_WAS_EMPTY : DNS_WAS_MISSING;
 }
 
 static enum dns_result answer_question(struct task *task, struct dns_reply *reply) {
-    if (task->responder->is_revoked && task->name.kind != NAME_FOREIGN) {
+    if (task->responder->view->readiness == CATALOG_REVOKED && task->name.kind != NAME_FOREIGN) {
         return DNS_WAS_NOT_READY;
     }
     switch (task->name.kind) {
@@ -422,7 +442,6 @@ void dns_answer(struct dns_responder *responder, const struct dns_client *client
     task.bytes = reply->bytes;
     size_t public_max = min_size(UDP_PUBLIC_MAX, UDP_TIMES * size);
     task.capacity = is_public ? min_size(wanted, public_max) : wanted;
-    task.is_partial = false;
     responder->hosts.is_client_local = client->is_local;
     names_read(&task.name, code == DNS_NO_ERROR ? question.name : "", responder->settings->domain);
     begin_response(&task);
@@ -431,4 +450,35 @@ void dns_answer(struct dns_responder *responder, const struct dns_client *client
     }
     reply->is_capped = task.answer.is_cut && task.capacity < wanted;
     reply->size = dns_end(&task.answer, code);
+}
+
+/* ---- The responder ---- */
+
+bool dns_awaits_members(const struct dns_responder *responder) {
+    return responder->view->readiness == CATALOG_JOINING || responder->view->readiness == CATALOG_ARRIVING;
+}
+
+static bool find_election(const selkie_node *node, const char *name, struct selkie_node_election *election) {
+    return selkie_node_election(node, name, election);
+}
+
+static uint64_t find_round_trip_us(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_node_member member;
+    return selkie_node_find(node, address, &member) ? member.round_trip_us : 0;
+}
+
+void dns_responder_init(struct dns_responder *responder, struct catalog *catalog, const selkie_node *node,
+                        const struct dns_settings *settings, uint64_t seed) {
+    const struct catalog_view *view = catalog_update(catalog);
+    *responder = (struct dns_responder){.settings = settings,
+                                        .view = view,
+                                        .find_election = find_election,
+                                        .local_address = view->self->address,
+                                        .hosts = {.node = node, .round_trip_us = find_round_trip_us, .random = seed}};
+    directory_init(&responder->directory, catalog, seed);
+}
+
+void dns_responder_free(struct dns_responder *responder) {
+    directory_free(&responder->directory);
+    networks_free(&responder->networks);
 }

@@ -1,4 +1,4 @@
-/* Builds the response to a DNS query, as a function of the query, the members and the client. */
+/* Builds the response to a DNS query, as a function of the query, the catalog and the client. It does no I/O. */
 #ifndef SELKIE_AGENT_DNS_ANSWER_H
 #define SELKIE_AGENT_DNS_ANSWER_H
 
@@ -17,28 +17,11 @@ struct dns_client {
     struct selkie_inet at; /* the local address that the query was sent to */
 };
 
-extern const char *const dns_result_names[]; /* in the order of enum dns_result */
-
-/* The result of a query, for metrics. */
-enum dns_result {
-    DNS_WAS_ANSWERED,
-    DNS_WAS_EMPTY,   /* the name has no records of this type */
-    DNS_WAS_MISSING, /* there is no such name */
-    DNS_WAS_REFUSED, /* we are not authoritative for the name or class */
-    DNS_WAS_INVALID,
-    DNS_WAS_NOT_READY, /* the answer is not known yet: SERVFAIL, so that clients keep what they have, or ask elsewhere */
-    DNS_RESULTS
-};
-
-/* Returns the member that leads an election, or its instance if the election has a service. NULL: nobody leads. */
-typedef const struct listing *leader_finder(const struct directory *directory, const char *election);
-
 struct dns_responder {
     const struct dns_settings *settings;
     struct directory directory;
-    leader_finder *find_leader;
-    bool is_revoked;                  /* the directory is no longer updated */
-    bool is_joining;                  /* the directory may still lack members */
+    const struct catalog_view *view;
+    bool (*find_election)(const selkie_node *node, const char *name, struct selkie_node_election *election);
     struct selkie_inet local_address; /* where programs on this machine reach this member */
     struct networks networks;
     struct host_list hosts;
@@ -61,7 +44,15 @@ typedef const struct dns_reply *dns_asked(void *context, const struct dns_client
 /* Returns true for a client on this machine: its address is loopback, or the address that it queried. */
 bool dns_is_local(const struct selkie_inet *from, const struct selkie_inet *at);
 
-/* Builds the response to a message. */
+/* The responder follows the catalog from now on. The catalog, the node and the settings must outlive it. */
+void dns_responder_init(struct dns_responder *responder, struct catalog *catalog, const selkie_node *node,
+                        const struct dns_settings *settings, uint64_t seed);
+void dns_responder_free(struct dns_responder *responder);
+
+/* Returns true while the catalog waits for the other members, or for their data. */
+bool dns_awaits_members(const struct dns_responder *responder);
+
+/* Builds the response to a message. Call catalog_update and set hosts.now_ms first. */
 void dns_answer(struct dns_responder *responder, const struct dns_client *client, const void *bytes, size_t size,
                 struct dns_reply *reply);
 

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum {
     NEAR_US = 2000, /* members with a shorter round-trip time share the load, also if one machine is busy */
@@ -34,19 +35,17 @@ static uint8_t distance_of(uint64_t round_trip_us) {
 
 /* Looking up a member is the most expensive step, so distances are cached. They also have hysteresis: otherwise members
  * near a threshold would flap in and out of truncated responses. */
-static void update_distance(const struct host_list *list, const struct directory *directory,
-                            struct directory_member *member) {
-    struct selkie_node_member source;
-    if (list->now_ms < member->distance_expires_ms || !directory_get_member(directory, &member->address, &source)) {
+static void update_distance(const struct host_list *list, struct member_names *names) {
+    if (list->now_ms < names->distance_expires_ms || names->member->is_failed) {
         return;
     }
-    uint64_t us = source.round_trip_us;
-    bool is_close = distance_of(us / 2) <= member->distance && member->distance <= distance_of(2 * us);
-    if (!is_close || !member->is_measured) {
-        member->distance = distance_of(us);
+    uint64_t us = list->round_trip_us(list->node, &names->member->address);
+    bool is_close = distance_of(us / 2) <= names->distance && names->distance <= distance_of(2 * us);
+    if (!is_close || !names->is_measured) {
+        names->distance = distance_of(us);
     }
-    member->is_measured = us > 0;
-    member->distance_expires_ms = list->now_ms + (us > 0 ? DISTANCE_MS : FIRST_DISTANCE_MS);
+    names->is_measured = us > 0;
+    names->distance_expires_ms = list->now_ms + (us > 0 ? DISTANCE_MS : FIRST_DISTANCE_MS);
 }
 
 /* ---- Loopback and link-local addresses ---- */
@@ -61,19 +60,24 @@ static bool is_link_local_v4(const struct selkie_inet *address) {
 
 /* If the member has a link-local address too, the whole cluster shares that link. */
 static bool is_local_to_member(const struct listing *listing) {
+    if (listing->has_host_name) {
+        const char *host = listing->instance->address;
+        return strcasecmp(host, "localhost") == 0 || strcasecmp(host, "localhost.") == 0;
+    }
     return selkie_inet_is_loopback(&listing->address) ||
-           (is_link_local_v4(&listing->address) && !is_link_local_v4(&listing->member->address));
+           (is_link_local_v4(&listing->address) && !is_link_local_v4(&listing->names->member->address));
 }
 
 /* A member with a loopback address can be on another machine, where a second agent relays its gossip. It is on this
  * machine if the whole cluster is, or if it has answered a direct probe: only those have a round-trip time. */
 static bool is_on_this_machine(const struct host_list *list, const struct directory *directory,
-                               struct directory_member *member) {
+                               struct member_names *names) {
+    const struct catalog_member *member = names->member;
     if (member->is_self || !selkie_inet_is_loopback(&member->address)) {
         return member->is_self;
     }
-    update_distance(list, directory, member);
-    return directory->routable_count == 0 || member->is_measured;
+    update_distance(list, names);
+    return directory->routable_count == 0 || names->is_measured;
 }
 
 /* For a remote client, answer.c replaces the loopback address of a member by an address of this machine. That would not
@@ -86,57 +90,36 @@ static bool is_reachable(const struct host_list *list, const struct directory *d
     if (!is_local_to_member(listing)) {
         return true;
     }
-    return (list->is_client_local || !listing->has_own_address) && is_on_this_machine(list, directory, listing->member);
+    return (list->is_client_local || !listing->has_own_address) && is_on_this_machine(list, directory, listing->names);
 }
 
 /* ---- Failed members ---- */
 
 static bool has_failed(const struct listing *listing) {
-    return listing->member->status == SELKIE_MEMBER_FAILED;
+    return listing->names->member->is_failed;
 }
 
-static bool keeps_failed(const struct host_list *list, const struct directory *directory,
-                         const struct directory_entry *entry) {
-    bool keeps = directory_suspects_partition(directory);
-    for (size_t i = 0; i < entry->count && keeps; i++) {
-        const struct listing *listing = entry->listings[i];
-        bool is_passing = !has_failed(listing) && listing->state == LISTING_PASSING;
-        keeps = !listing->is_strict && !(is_passing && is_reachable(list, directory, listing));
+/* For a listing of a failed member. Its name or address belongs to a live member, if one has taken it. */
+static bool is_kept(const struct directory *directory, const struct listing *listing) {
+    if (listing->instance != NULL) {
+        return catalog_is_kept_in_dns(directory->catalog, listing->instance);
     }
-    return keeps;
-}
-
-static bool has_kept_instance(const struct host_list *list, const struct directory *directory,
-                              const struct directory_member *member) {
-    const struct directory_entry *checked = NULL;
-    for (size_t i = 0; i < member->count; i++) {
-        const struct listing *listing = &member->listings[i];
-        if (listing->is_instance && listing->state == LISTING_PASSING && listing->entry != checked) {
-            checked = listing->entry;
-            if (keeps_failed(list, directory, checked)) {
-                return true;
-            }
+    const struct catalog_instances instances = listing->names->member->instances;
+    for (size_t i = 0; i < instances.count && listing->entry->live_count == 0; i++) {
+        if (catalog_is_kept_in_dns(directory->catalog, instances.items[i])) {
+            return true;
         }
     }
     return false;
 }
 
-/* For a listing of a failed member, in an entry that keeps such listings. */
-static bool is_kept(const struct host_list *list, const struct directory *directory, const struct listing *listing) {
-    return listing->is_instance ? listing->state == LISTING_PASSING
-                                : has_kept_instance(list, directory, listing->member);
-}
-
-bool hosts_has_member(const struct host_list *list, const struct directory *directory,
-                      const struct directory_entry *entry) {
-    bool found = false;
-    for (size_t i = 0; i < entry->count && !found; i++) {
-        found = !has_failed(entry->listings[i]);
+bool hosts_has_member(const struct directory *directory, const struct directory_entry *entry) {
+    LIST_EACH (listing, &entry->listings, const struct listing, link) {
+        if (entry->live_count > 0 || is_kept(directory, listing)) {
+            return true;
+        }
     }
-    for (size_t i = 0; i < entry->count && !found; i++) {
-        found = has_kept_instance(list, directory, entry->listings[i]->member);
-    }
-    return found;
+    return false;
 }
 
 /* ---- Selection ---- */
@@ -144,7 +127,7 @@ bool hosts_has_member(const struct host_list *list, const struct directory *dire
 static void clear_list(struct host_list *list) {
     list->count = 0;
     list->highest = UINT32_MAX;
-    list->all_fail = list->has_kept = list->has_unchecked = false;
+    list->found = (struct host_findings){0};
 }
 
 /* Drops half of the hosts, always the same half. */
@@ -160,6 +143,8 @@ static void halve_list(struct host_list *list) {
 }
 
 static void add_host(struct host_list *list, const struct listing *listing) {
+    list->found.has_answer = true;
+    list->found.has_ip |= !listing->has_host_name;
     while (list->count == HOSTS_MAX && listing->rank <= list->highest && list->highest > 0) {
         halve_list(list);
     }
@@ -168,36 +153,48 @@ static void add_host(struct host_list *list, const struct listing *listing) {
     }
 }
 
-static bool has_tag(const struct listing *listing, const char *tag) {
-    if (tag[0] == '\0' || listing->tags == NULL) {
-        return tag[0] == '\0';
+enum tag_match { TAG_ABSENT, TAG_BELOW, TAG_PRESENT };
+
+static enum tag_match match_tag(const struct instance_record *record, const char *tag) {
+    enum tag_match match = TAG_ABSENT;
+    for (size_t i = 0; i < record->tag_count; i++) {
+        if (strcasecmp(record->tags[i], tag) == 0) {
+            return TAG_PRESENT;
+        }
+        for (const char *dot = record->tags[i]; (dot = strchr(dot, '.')) != NULL;) {
+            match = strcasecmp(++dot, tag) == 0 ? TAG_BELOW : match;
+        }
     }
-    const struct selkie_node_instance instance = {.struct_size = sizeof instance, .tags = listing->tags};
-    return selkie_node_instance_has_tag(&instance, tag);
+    return match;
 }
 
-static enum listing_state find_eligible_state(const struct host_list *list, const struct directory *directory,
-                                              const struct directory_entry *entry) {
-    enum listing_state best = LISTING_FAILING;
-    for (size_t i = 0; i < entry->count && best != LISTING_PASSING; i++) {
-        const struct listing *listing = entry->listings[i];
+/* A member counts as a passing instance. */
+static enum instance_health health_of(const struct listing *listing) {
+    return listing->instance != NULL ? listing->instance->health : INSTANCE_PASSING;
+}
+
+static enum instance_health find_eligible_health(const struct host_list *list, const struct directory *directory,
+                                                 const struct directory_entry *entry) {
+    enum instance_health best = INSTANCE_FAILING;
+    LIST_EACH (listing, &entry->listings, const struct listing, link) {
         if (has_failed(listing)) {
             continue;
         }
-        if (listing->is_strict) {
-            best = LISTING_PASSING;
-        } else if (listing->state < best && is_reachable(list, directory, listing)) {
-            best = listing->state;
+        if (best == INSTANCE_PASSING || listing->instance == NULL || listing->instance->record.is_strict) {
+            return INSTANCE_PASSING;
+        }
+        if (listing->instance->health < best && is_reachable(list, directory, listing)) {
+            best = listing->instance->health;
         }
     }
     return best;
 }
 
-static void set_distances(struct host_list *list, const struct directory *directory) {
+static void set_distances(struct host_list *list) {
     for (size_t i = 0; i < list->count; i++) {
-        struct directory_member *member = list->hosts[i].listing->member;
-        update_distance(list, directory, member);
-        list->hosts[i].distance = member->distance;
+        struct member_names *names = list->hosts[i].listing->names;
+        update_distance(list, names);
+        list->hosts[i].distance = names->distance;
     }
 }
 
@@ -241,27 +238,29 @@ void hosts_keep(struct host_list *list, size_t count) {
 
 void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
                 const char *tag) {
-    enum listing_state eligible = find_eligible_state(list, directory, entry);
-    bool keeps = keeps_failed(list, directory, entry);
+    const enum instance_health eligible = find_eligible_health(list, directory, entry);
+    struct host_findings *found = &list->found;
     clear_list(list);
-    for (size_t i = 0; i < entry->count; i++) {
-        const struct listing *listing = entry->listings[i];
-        if (listing->rank > list->highest || !has_tag(listing, tag) || !is_reachable(list, directory, listing)) {
+    LIST_EACH (listing, &entry->listings, const struct listing, link) {
+        if (listing->rank > list->highest) {
             continue;
         }
-        if (has_failed(listing)) {
-            if (keeps && is_kept(list, directory, listing)) {
-                add_host(list, listing);
-                list->has_kept = true;
-            }
-        } else if (listing->state == eligible) {
+        const enum tag_match match = tag[0] == '\0' ? TAG_PRESENT : match_tag(&listing->instance->record, tag);
+        if (match == TAG_ABSENT || !is_reachable(list, directory, listing)) {
+            continue;
+        }
+        found->is_known = true;
+        if (has_failed(listing) ? !is_kept(directory, listing) : health_of(listing) != eligible) {
+            found->has_unchecked |= !has_failed(listing) && health_of(listing) == INSTANCE_STARTING;
+        } else if (match == TAG_BELOW) {
+            found->has_answer = true;
+        } else {
             add_host(list, listing);
-        } else if (listing->state == LISTING_UNCHECKED) {
-            list->has_unchecked = true;
+            found->has_kept |= has_failed(listing);
         }
     }
-    list->all_fail = eligible == LISTING_FAILING && list->count > 0 && !list->has_kept;
-    set_distances(list, directory);
+    found->all_fail = eligible == INSTANCE_FAILING && list->count > 0 && !found->has_kept;
+    set_distances(list);
     sort(list);
 }
 
@@ -270,7 +269,7 @@ void hosts_list_one(struct host_list *list, const struct directory *directory, c
     if (is_reachable(list, directory, listing)) {
         add_host(list, listing);
     }
-    set_distances(list, directory);
+    set_distances(list);
 }
 
 /* ---- The cache of selections ---- */
@@ -280,15 +279,20 @@ enum { LISTINGS_MIN = 16, LIFETIME_MS = 1000 };
 /* One allocation, which ends with the text of the key's tag. */
 struct selection {
     struct selection_key key;
-    struct selection_outcome outcome;
+    struct host_findings found;
     uint64_t version, expires_ms;
-    bool all_fail, has_kept, has_unchecked;
     size_t count;
     struct host hosts[];
 };
 
-static bool is_valid(const struct selection *selection, const struct directory *directory, uint64_t now_ms) {
-    return selection != NULL && selection->version == directory->version && now_ms < selection->expires_ms;
+/* It also changes when the catalog begins or ceases to keep instances, which changes no listing. */
+static uint64_t find_service_version(const struct directory *directory, const struct directory_entry *entry) {
+    const struct listing *first = LIST_FRONT(&entry->listings, struct listing, link);
+    return catalog_find_service(directory->catalog, first->instance->record.service)->version;
+}
+
+static bool is_valid(const struct selection *selection, uint64_t version, uint64_t now_ms) {
+    return selection != NULL && selection->version == version && now_ms < selection->expires_ms;
 }
 
 static bool is_same_key(const struct selection_key *a, const struct selection_key *b) {
@@ -297,16 +301,17 @@ static bool is_same_key(const struct selection_key *a, const struct selection_ke
 }
 
 bool selection_load(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
-                    const struct selection_key *key, struct selection_outcome *outcome) {
-    for (size_t i = 0; entry->selections != NULL && i < ENTRY_SELECTIONS; i++) {
+                    const struct selection_key *key) {
+    if (entry->selections == NULL) {
+        return false;
+    }
+    const uint64_t version = find_service_version(directory, entry);
+    for (size_t i = 0; i < ENTRY_SELECTIONS; i++) {
         const struct selection *selection = entry->selections[i];
-        if (is_valid(selection, directory, list->now_ms) && is_same_key(&selection->key, key)) {
+        if (is_valid(selection, version, list->now_ms) && is_same_key(&selection->key, key)) {
             memcpy(list->hosts, selection->hosts, selection->count * sizeof *list->hosts);
             hosts_keep(list, selection->count);
-            list->all_fail = selection->all_fail;
-            list->has_kept = selection->has_kept;
-            list->has_unchecked = selection->has_unchecked;
-            *outcome = selection->outcome;
+            list->found = selection->found;
             return true;
         }
     }
@@ -315,15 +320,16 @@ bool selection_load(struct host_list *list, const struct directory *directory, c
 
 /* If all slots are in use, the selection is not stored: a slot becomes free within a second. */
 void selection_store(const struct host_list *list, const struct directory *directory, struct directory_entry *entry,
-                     const struct selection_key *key, struct selection_outcome outcome) {
+                     const struct selection_key *key) {
     if (entry->count < LISTINGS_MIN) {
         return;
     }
     if (entry->selections == NULL) {
         entry->selections = memory_zeroed(ENTRY_SELECTIONS, sizeof(struct selection *));
     }
+    const uint64_t version = find_service_version(directory, entry);
     size_t slot = 0;
-    while (slot < ENTRY_SELECTIONS && is_valid(entry->selections[slot], directory, list->now_ms)) {
+    while (slot < ENTRY_SELECTIONS && is_valid(entry->selections[slot], version, list->now_ms)) {
         slot++;
     }
     if (slot == ENTRY_SELECTIONS) {
@@ -336,12 +342,9 @@ void selection_store(const struct host_list *list, const struct directory *direc
         return;
     }
     *selection = (struct selection){.key = *key,
-                                    .outcome = outcome,
-                                    .version = directory->version,
+                                    .found = list->found,
+                                    .version = version,
                                     .expires_ms = list->now_ms + LIFETIME_MS,
-                                    .all_fail = list->all_fail,
-                                    .has_kept = list->has_kept,
-                                    .has_unchecked = list->has_unchecked,
                                     .count = list->count};
     memcpy(selection->hosts, list->hosts, hosts_size);
     selection->key.tag = memcpy(selection->hosts + list->count, key->tag, tag_size);

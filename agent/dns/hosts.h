@@ -12,16 +12,28 @@ struct host {
     uint8_t distance; /* 0 is nearest; hosts at the same distance share the load */
 };
 
+/* What a selection has found out, beside its hosts. */
+struct host_findings {
+    bool is_known;      /* a listing has the tag, whatever its state */
+    bool all_fail;      /* the hosts are failing instances, because the service has no others */
+    bool has_kept;      /* some hosts are instances of failed members */
+    bool has_unchecked; /* an instance was left out only because it has not been checked yet */
+    bool has_ip;        /* a host has an IP address */
+    bool has_answer;    /* there are hosts, or there would be for a tag below this one: v1.2 is below 2 */
+    bool is_partial;    /* set by answer.c: not all hosts fit into the response */
+};
+
 struct host_list {
+    const selkie_node *node;
+    uint64_t (*round_trip_us)(const selkie_node *node, const struct selkie_inet *member); /* 0: not measured */
+
     /* Set these before each call. */
     uint64_t now_ms;
     bool is_client_local; /* the client runs on this machine */
 
     struct host hosts[HOSTS_MAX];
     size_t count;
-    bool all_fail;      /* the hosts are failing instances, because the service has no others */
-    bool has_kept;      /* some hosts are instances of failed members */
-    bool has_unchecked; /* an instance was left out only because it has not been checked yet */
+    struct host_findings found;
 
     uint32_t highest; /* private: hosts with a higher rank do not fit */
     uint64_t random;  /* state of the random generator; any initial value works */
@@ -33,15 +45,13 @@ struct host_list {
  * unchecked instances; if there are none either, the failing instances, because their checks may be wrong. If any
  * instance is strict, only passing instances are eligible.
  *
- * Those rules are about live members. If none of them has a passing instance, no instance is strict and the directory
- * suspects a partition, the instances that were passing when their members failed are kept as well. The names of
- * those members then resolve too, because they are the targets of SRV records. */
+ * Those rules are about live members. The instances of failed members that the catalog keeps are listed as well. The
+ * names of those members then resolve too, because they are the targets of SRV records. */
 void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
                 const char *tag);
 
 /* Returns true if an entry of names has a member that is live, or whose instances are kept. */
-bool hosts_has_member(const struct host_list *list, const struct directory *directory,
-                      const struct directory_entry *entry);
+bool hosts_has_member(const struct directory *directory, const struct directory_entry *entry);
 
 /* Lists one host whatever its state, unless the client cannot reach it. */
 void hosts_list_one(struct host_list *list, const struct directory *directory, const struct listing *listing);
@@ -57,7 +67,7 @@ void hosts_keep(struct host_list *list, size_t count);
  * A cache of the instances that were selected for a response, so that a query for a large service costs in proportion to
  * the response and not to the service. Each response is still shuffled and written anew.
  *
- * A selection is valid until the directory changes, so a failed instance is never served from the cache. It also expires
+ * A selection is valid until its service changes, so a failed instance is never served from the cache. It also expires
  * after a second, because distances change without notice. */
 
 /* Everything about a query that decides which instances of a service it gets. */
@@ -69,17 +79,12 @@ struct selection_key {
     bool is_client_local;
 };
 
-struct selection_outcome {
-    bool has_instances; /* even if none has an address of the type that was asked for */
-    bool is_partial;    /* not all fit */
-};
-
-/* Fills the list like hosts_list, and the outcome. Returns false if there is no valid selection. */
+/* Fills the list like hosts_list. Returns false if there is no valid selection. */
 bool selection_load(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
-                    const struct selection_key *key, struct selection_outcome *outcome);
+                    const struct selection_key *key);
 
 /* Stores the list, unless the service is so small that selecting is cheap. */
 void selection_store(const struct host_list *list, const struct directory *directory, struct directory_entry *entry,
-                     const struct selection_key *key, struct selection_outcome outcome);
+                     const struct selection_key *key);
 
 #endif

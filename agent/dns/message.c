@@ -22,6 +22,8 @@ enum {
     DNSSEC_OK = 0x80 /* of EDNS */
 };
 
+const char *const dns_result_names[] = {"answered", "empty", "no-such-name", "refused", "invalid", "not-ready"};
+
 static unsigned get_u16(const uint8_t *at) {
     return (unsigned)at[0] << 8 | at[1];
 }

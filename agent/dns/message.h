@@ -15,6 +15,7 @@ enum {
 enum dns_type {
     DNS_A = 1,
     DNS_NS = 2,
+    DNS_CNAME = 5,
     DNS_SOA = 6,
     DNS_PTR = 12,
     DNS_TXT = 16,
@@ -35,6 +36,19 @@ enum dns_code {
     DNS_REFUSED = 5,
     DNS_BAD_VERSION = 16, /* of EDNS */
     DNS_SILENCE = -1      /* the message is not a query, and gets no response */
+};
+
+extern const char *const dns_result_names[]; /* in the order of enum dns_result */
+
+/* The result of a query, for metrics. */
+enum dns_result {
+    DNS_WAS_ANSWERED,
+    DNS_WAS_EMPTY,   /* the name has no records of this type */
+    DNS_WAS_MISSING, /* there is no such name */
+    DNS_WAS_REFUSED, /* we are not authoritative for the name or class */
+    DNS_WAS_INVALID,
+    DNS_WAS_NOT_READY, /* the answer is not known yet: SERVFAIL, so that clients keep what they have, or ask elsewhere */
+    DNS_RESULTS
 };
 
 struct dns_question {

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyz0123456789"
 
-enum { LABEL_MAX = 63, IPV4_AT = 12 /* the offset in an IPv4-mapped IPv6 address */ };
+enum { IPV4_AT = 12 /* the offset in an IPv4-mapped IPv6 address */ };
 
 /* ---- Writing ---- */
 
@@ -58,18 +58,6 @@ void names_by_service(const char *service, char key[DNS_NAME_SIZE]) {
     (void)write_key(key, service, ".service");
 }
 
-bool names_is_host(const char *name) {
-    size_t label;
-    do {
-        label = strspn(name, LETTERS "-_");
-        if (label == 0 || label > LABEL_MAX || name[0] == '-' || name[label - 1] == '-') {
-            return false;
-        }
-        name += label;
-    } while (*name++ == '.');
-    return name[-1] == '\0';
-}
-
 /* ---- Reading ---- */
 
 /* Removes the suffix and returns true, if the name ends with it. */
@@ -82,9 +70,16 @@ static bool strip_suffix(char *name, const char *end) {
     return true;
 }
 
-/* Services, tags and elections are named by one such label. */
+/* In a member name or a tag, a dot within a label is equivalent to a dot between labels. */
+static void unescape_dots(char *text) {
+    for (char *dot = text; (dot = strchr(dot, '\1')) != NULL;) {
+        *dot = '.';
+    }
+}
+
+/* Services and elections are named by one such label. */
 static bool is_label(const char *text) {
-    return text[0] != '\0' && text[strspn(text, LETTERS "-")] == '\0';
+    return text[0] != '\0' && text[strspn(text, LETTERS "-_")] == '\0';
 }
 
 /* Members do not say what protocol a service speaks, so both mean all instances. */
@@ -94,7 +89,7 @@ static bool is_protocol(const char *label) {
 
 /* `web`, `canary.web`, `_web._tcp` or `_web._canary`. Sets the key to `web`, and returns `kind` if the text is valid. */
 static enum name_kind read_labels(struct name *name, char *text, enum name_kind kind) {
-    char *dot = strchr(text, '.');
+    char *dot = strrchr(text, '.');
     const char *subject = text, *tag = "";
     if (dot == NULL && text[0] == '_') { /* resolvers ask for each suffix of `_web._canary` in turn (RFC 9156) */
         return is_label(text + 1) ? NAME_EMPTY_NONTERMINAL : NAME_MISSING;
@@ -104,12 +99,13 @@ static enum name_kind read_labels(struct name *name, char *text, enum name_kind 
         *dot = '\0';
         subject = is_rfc_2782 ? text + 1 : dot + 1;
         tag = is_rfc_2782 ? dot + 2 : text;
-        if (!is_label(tag)) {
+        if (tag[0] == '\0') {
             return NAME_MISSING;
         }
         tag = is_rfc_2782 && is_protocol(tag) ? "" : tag;
     }
     snprintf(name->tag, sizeof name->tag, "%s", tag);
+    unescape_dots(name->tag);
     return is_label(subject) && write_key(name->key, subject, kind == NAME_SERVICE ? ".service" : "") ? kind
                                                                                                       : NAME_MISSING;
 }
@@ -119,11 +115,8 @@ static enum name_kind read_leader(struct name *name, char *text) {
     return name->tag[0] == '\0' ? kind : NAME_MISSING;
 }
 
-/* In a member name, a dot within a label is equivalent to a dot between labels. */
 static enum name_kind read_member(struct name *name, char *text) {
-    for (char *dot = text; (dot = strchr(dot, '\1')) != NULL;) {
-        *dot = '.';
-    }
+    unescape_dots(text);
     return names_by_name(text, name->key) ? NAME_MEMBER : NAME_MISSING;
 }
 

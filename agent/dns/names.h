@@ -4,7 +4,7 @@
  *     0a000005.addr        a member or an instance by its IP address; 32 digits for IPv6
  *     8081.0a000005.addr   the same: the target of an SRV record, if several instances share the address
  *     web.service          the instances of a service; also _web._tcp.service and _web._tcp
- *     canary.web.service   the instances with a tag; also _web._canary.service and _web._canary
+ *     canary.web.service   the instances with a tag, which may contain dots; also _web._canary.service and _web._canary
  *     db.leader            the leader of an election; also _db._tcp.leader
  *
  * A *key* is such a name in lower case and without the domain, in the form that the directory lists. */
@@ -50,9 +50,5 @@ void names_below(const char *parent, char key[DNS_NAME_SIZE]);
 
 /* Writes web.service. */
 void names_by_service(const char *service, char key[DNS_NAME_SIZE]);
-
-/* Returns true if resolvers and programs accept this name as a host name: letters, digits, hyphens and underscores, with
- * single dots between them. */
-bool names_is_host(const char *name);
 
 #endif

@@ -1,6 +1,6 @@
 #include "agent/settings/dns.h"
 
-#include "agent/dns/names.h"
+#include "agent/base/address_text.h"
 #include "cli/setting.h"
 
 #include <ctype.h>
@@ -23,7 +23,7 @@ bool dns_settings_read_domain(void *values, const struct setting *setting, const
         domain[i] = (char)tolower((unsigned char)start[i]);
     }
     domain[length] = '\0';
-    if (!names_is_host(domain)) {
+    if (!address_text_is_host_name(domain)) {
         return error_set(error, "\"%s\" is not a domain: expected one such as consul or cluster.example.com", text);
     }
     memcpy(settings_in(values, setting)->domain, domain, length + 1);

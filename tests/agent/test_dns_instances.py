@@ -27,6 +27,15 @@ class Instances(_dns_case.Case):
         self.assertIn(struct.pack(">HH", 300, 8081) + b"\x080a010002\x04addr\x06selkie\0", answer)
         self.assertIn(bytes((10, 1, 0, 2)), response(address, "0a010002.addr.selkie"))
 
+    def test_instances_that_member_data_cannot_hold_resolve(self):
+        agent, address = self.start()
+        services = "node_exporter:9100 tag=v1.2", "backup:none", "app:app1.internal:80"
+        self.agents.start("--profile", "local", *(f"--service={service}" for service in services), join=agent)
+        for name in ("v1.2.node_exporter", "backup", "app"):
+            until(lambda: _dns.ask(address, f"{name}.service.selkie") == ("NOERROR", 1), agent)
+        cname = struct.pack(">HHIH", 5, 1, 0, 15) + b"\x04app1\x08internal\0"
+        self.assertIn(cname, response(address, "app.service.selkie"))
+
     def test_the_name_of_an_election_follows_its_leader(self):
         agent, address = self.start("--dns-ttl", "30s")
         self.assertEqual(_dns.ask(address, "db.leader.selkie"), ("NXDOMAIN", 0))

@@ -46,6 +46,13 @@ def run(*command, text=None):
         raise AssertionError(f"{' '.join(map(str, command))}: {done.stderr}")
 
 
+def drop(*matches):
+    """Replaces the firewall rules of the test's own namespace."""
+    rules = "".join(f"{match} drop\n" for match in matches)
+    chain = f"chain input {{\ntype filter hook input priority 0\n{rules}}}"
+    run("nft", "-f", "-", text=f"flush ruleset\ntable ip selkie {{\n{chain}\n}}\n")
+
+
 class Network:
     """A switch, and the agents on the hosts at its ports."""
 

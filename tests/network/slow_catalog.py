@@ -9,15 +9,10 @@ import _dns
 import _kv
 from _agents import request, until
 from _consul_api import ask
+from _network import drop
 
 LARGE = "udp length > 1100"  # the records of these tests need such packets, and gossip does not
 READS_OF_A_SERVICE = "health/service", "health/checks", "catalog/service"
-
-
-def drop(*matches):
-    rules = "".join(f"{match} drop\n" for match in matches)
-    chain = f"chain input {{\ntype filter hook input priority 0\n{rules}}}"
-    _network.run("nft", "-f", "-", text=f"flush ruleset\ntable ip selkie {{\n{chain}\n}}\n")
 
 
 def port(agent):

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { NAME_SIZE = 4 * 255 + 1, A = 1, NS = 2, SOA = 6, PTR = 12, TXT = 16, AAAA = 28, SRV = 33, OPT = 41 };
+enum { NAME_SIZE = 4 * 255 + 1, A = 1, NS = 2, CNAME = 5, SOA = 6, PTR = 12, TXT = 16, AAAA = 28, SRV = 33, OPT = 41 };
 
 /* ---- Questions ---- */
 
@@ -127,8 +127,8 @@ static void say_data(struct reader *reader, unsigned type, size_t size) {
         }
         say(reader, " ");
         say_name(reader);
-    } else if (type == PTR || type == NS) {
-        say(reader, type == PTR ? " PTR " : " NS ");
+    } else if (type == PTR || type == NS || type == CNAME) {
+        say(reader, type == PTR ? " PTR " : type == NS ? " NS " : " CNAME ");
         say_name(reader);
     } else if (type == SOA) {
         say(reader, " SOA ");

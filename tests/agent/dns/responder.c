@@ -1,9 +1,12 @@
 #include "responder.h"
 
+#include "made_up.h"
+
 #include <string.h>
 
 struct dns_settings settings;
 struct dns_responder responder;
+struct catalog_view view;
 struct dns_reply reply;
 char text[DIG_TEXT_SIZE];
 
@@ -12,46 +15,42 @@ char text[DIG_TEXT_SIZE];
 static struct selkie_node_member members[MEMBERS_MAX];
 static selkie_node *nodes[MEMBERS_MAX]; /* only to encode the instances of a member */
 static size_t member_count;
+static selkie_node *own_node;
+static struct catalog *catalog;
 
-static bool find_member(const void *context, const struct selkie_inet *address, struct selkie_node_member *member) {
-    (void)context;
+static uint64_t find_round_trip_us(const selkie_node *node, const struct selkie_inet *address) {
+    (void)node;
     for (size_t i = 0; i < member_count; i++) {
         if (selkie_inet_same_address(&members[i].address, address)) {
-            *member = members[i];
-            return true;
+            return members[i].round_trip_us;
         }
     }
-    return false;
+    return 0;
+}
+
+void report(const struct selkie_node_member *member) {
+    catalog_follow(catalog, SELKIE_NODE_UPDATED, member);
 }
 
 struct selkie_node_member *add(const char *name, const char *address, const char *tags) {
     struct selkie_node_member *member = &members[member_count++];
     *member = (struct selkie_node_member){.struct_size = sizeof *member, .name = name, .tags = tags};
     assert_true(selkie_inet_parse(&member->address, address));
-    directory_follow(&responder.directory, &member->address);
+    report(member);
     return member;
 }
 
-static uint64_t now(void *context) {
-    (void)context;
-    return SELKIE_S(1);
-}
-
-static int send_nothing(void *context, const struct selkie_inet *to, const void *bytes, size_t size) {
-    (void)context, (void)to, (void)bytes, (void)size;
-    return 0;
+void offer_record(const struct selkie_node_member *member, struct instance_record record) {
+    made_up_record(catalog, &member->address, &record);
 }
 
 void offer(struct selkie_node_member *member, const char *service, const char *address,
            struct selkie_node_instance instance) {
-    static const struct selkie_host host = {.struct_size = sizeof host, .now = now, .send = send_nothing};
-    struct selkie_node_options options = {.struct_size = sizeof options, .host = &host};
-    selkie_node **node = &nodes[member - members];
+    selkie_node **node = member->is_self ? &own_node : &nodes[member - members];
     struct selkie_cursor cursor = {0};
     struct selkie_node_member self;
     if (*node == NULL) {
-        assert_true(selkie_inet_parse(&options.address, "127.0.0.1:7946"));
-        assert_int_equal(selkie_node_new(node, &options), 0);
+        *node = made_up_node("", "127.0.0.1:7946");
     }
     instance.struct_size = sizeof instance;
     instance.service = service;
@@ -60,26 +59,45 @@ void offer(struct selkie_node_member *member, const char *service, const char *a
     assert_int_equal(selkie_node_drain_instance(*node, service, &instance.address, instance.is_draining), 0);
     assert_true(selkie_node_next(*node, &cursor, &self));
     member->services = self.services;
-    directory_follow(&responder.directory, &member->address);
+    report(member);
+}
+
+static void start_responder(const char *name, const char *address) {
+    member_count = 0;
+    settings = (struct dns_settings){.domain = DNS_DEFAULT_DOMAIN};
+    own_node = made_up_node(name, address);
+    catalog = made_up_catalog(own_node);
+    dns_responder_init(&responder, catalog, own_node, &settings, 0);
+    view.readiness = CATALOG_READY;
+    responder.view = &view;
+    responder.hosts.round_trip_us = find_round_trip_us;
+    assert_true(selkie_inet_parse(&responder.local_address, "10.0.0.1:7946"));
+}
+
+struct selkie_node_member *add_self(const char *address) {
+    (void)responder_tear_down(NULL);
+    start_responder("self", address);
+    struct selkie_node_member *self = add("self", address, "");
+    self->is_self = true;
+    return self;
 }
 
 int responder_set_up(void **state) {
     (void)state;
-    member_count = 0;
-    settings = (struct dns_settings){.domain = DNS_DEFAULT_DOMAIN};
-    responder = (struct dns_responder){.settings = &settings, .directory = {.find = find_member}};
-    return selkie_inet_parse(&responder.local_address, "10.0.0.1:7946") ? 0 : -1;
+    start_responder("agent", "127.0.0.99:7946");
+    return 0;
 }
 
 int responder_tear_down(void **state) {
-    const struct directory *directory = &responder.directory;
     (void)state;
-    directory_clear(&responder.directory);
+    dns_responder_free(&responder);
+    catalog_free(catalog);
+    selkie_node_free(own_node);
     for (size_t i = 0; i < member_count; i++) {
         selkie_node_free(nodes[i]);
         nodes[i] = NULL;
     }
-    return directory->entries == NULL && directory->members == NULL && directory->routable_count == 0 ? 0 : -1;
+    return 0;
 }
 
 /* ---- Clients ---- */

@@ -166,16 +166,17 @@ static void members_come_and_go(void **state) {
     struct selkie_node_member *member = add("web-1", "10.0.0.5:7946", "service=web\0port=80\0");
     (void)state;
     member->status = SELKIE_MEMBER_SUSPECT;
+    report(member);
     assert_non_null(strstr(ask("web.service.selkie", A), "10.0.0.5"));
     member->status = SELKIE_MEMBER_FAILED;
-    directory_follow(&responder.directory, &member->address);
+    report(member);
     assert_string_equal(ask("web.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
     assert_string_equal(ask("web-1.node.selkie", A), "NXDOMAIN\n" AUTHORITY);
     assert_string_equal(ask("5.0.0.10.in-addr.arpa", PTR), "REFUSED\n");
     member->status = SELKIE_MEMBER_ALIVE;
     member->name = "web-2";
     member->tags = "service=db\0";
-    directory_follow(&responder.directory, &member->address);
+    report(member);
     assert_non_null(strstr(ask("web-2.node.selkie", A), "10.0.0.5"));
     assert_non_null(strstr(ask("db.service.selkie", A), "10.0.0.5"));
     assert_string_equal(ask("web.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
@@ -199,10 +200,9 @@ static void members_at_one_address_give_one_record(void **state) {
 
 /* The address that others use may be that of a router, and loopback addresses mean nothing elsewhere. */
 static void each_client_gets_addresses_that_it_reaches(void **state) {
-    struct selkie_node_member *self = add("self", "203.0.113.1:7946", "service=web\0port=80\0");
+    struct selkie_node_member *self = add_self("203.0.113.1:7946");
     (void)state;
-    self->is_self = true;
-    directory_follow(&responder.directory, &self->address);
+    offer(self, "web", "0.0.0.0:80", (struct selkie_node_instance){0});
     add("local", "127.0.0.1:7946", "service=db\0port=80\0")->round_trip_us = 100;
     assert_non_null(strstr(ask("web.service.selkie", A), " A 10.0.0.1\n"));
     assert_non_null(strstr(ask("_web._tcp.service.selkie", SRV), "additional self.node.selkie A 10.0.0.1\n"));
@@ -297,7 +297,7 @@ static void a_name_that_is_too_long_for_the_domain_is_no_target(void **state) {
 static void a_joining_agent_denies_nothing(void **state) {
     (void)state;
     add("self", "10.0.0.1:7946", "service=web\0port=80\0");
-    responder.is_joining = true;
+    view.readiness = CATALOG_JOINING;
     assert_string_equal(ask("self.node.selkie", A), "NOERROR\nself.node.selkie A 10.0.0.1\n");
     assert_string_equal(ask("self.node.selkie", AAAA), "NOERROR\n" AUTHORITY);
     assert_string_equal(ask("1.0.0.10.in-addr.arpa", PTR), "NOERROR\n1.0.0.10.in-addr.arpa PTR self.node.selkie\n");
@@ -307,6 +307,28 @@ static void a_joining_agent_denies_nothing(void **state) {
     assert_string_equal(ask("_web._tcp.service.selkie", SRV), "SERVFAIL\n"); /* it knows only one of the instances */
     assert_int_equal(reply.result, DNS_WAS_NOT_READY);
     assert_string_equal(ask("nonsense.selkie", A), "NXDOMAIN\n" AUTHORITY);
+}
+
+static void a_catalog_that_is_not_ready_serves_what_it_has_and_denies_no_unknown_name(void **state) {
+    static const enum catalog_readiness states[] = {CATALOG_ARRIVING, CATALOG_RESTORING, CATALOG_MINORITY,
+                                                    CATALOG_CUT_OFF, CATALOG_LEAVING};
+    (void)state;
+    offer(add("one", "10.0.0.1:7946", "service=web\0"), "old", "0.0.0.0:80",
+          (struct selkie_node_instance){.is_draining = true});
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+        const char *denial = states[i] == CATALOG_ARRIVING ? "SERVFAIL\n" : "NXDOMAIN\n" AUTHORITY;
+        view.readiness = states[i];
+        assert_string_equal(ask("web.service.selkie", A), "NOERROR\nweb.service.selkie A 10.0.0.1\n");
+        assert_string_equal(ask("db.service.selkie", A), "SERVFAIL\n");
+        assert_string_equal(ask("canary.web.service.selkie", A), "SERVFAIL\n");
+        assert_string_equal(ask("two.node.selkie", A), "SERVFAIL\n");
+        assert_string_equal(ask("old.service.selkie", A), denial);
+        assert_string_equal(ask("db.leader.selkie", A), denial);
+    }
+    view.readiness = CATALOG_UNANSWERED;
+    assert_string_equal(ask("db.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
+    view.readiness = CATALOG_REVOKED;
+    assert_string_equal(ask("web.service.selkie", A), "SERVFAIL\n");
 }
 
 int main(void) {
@@ -325,6 +347,7 @@ int main(void) {
         TEST(the_domain_and_the_ttl_are_settings),
         TEST(a_name_that_is_too_long_for_the_domain_is_no_target),
         TEST(a_joining_agent_denies_nothing),
+        TEST(a_catalog_that_is_not_ready_serves_what_it_has_and_denies_no_unknown_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

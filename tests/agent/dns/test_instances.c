@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define WITH(...) ((struct selkie_node_instance){__VA_ARGS__})
+#define RECORD(its_id, name, ...) ((struct instance_record){.id = its_id, .service = name, __VA_ARGS__})
 #define PASSING WITH(.health = SELKIE_HEALTH_PASSING)
 
 /* Returns the last digits of the addresses in ascending order, or the code of a response without records. */
@@ -123,9 +124,8 @@ static void the_states_of_all_instances_decide(void **state) {
 }
 
 static void a_loopback_instance_is_only_for_its_own_machine(void **state) {
-    struct selkie_node_member *self = add("self", "10.0.0.1:7946", ""), *other = add("other", "10.0.0.2:7946", "");
+    struct selkie_node_member *self = add_self("10.0.0.1:7946"), *other = add("other", "10.0.0.2:7946", "");
     (void)state;
-    self->is_self = true;
     offer(other, "web", "127.0.0.2:80", PASSING);
     offer(other, "web", "10.1.0.3:80", WITH(.health = SELKIE_HEALTH_FAILING));
     assert_string_equal(addresses("web.service.selkie"), "3");
@@ -136,9 +136,8 @@ static void a_loopback_instance_is_only_for_its_own_machine(void **state) {
 }
 
 static void link_local_instances_are_only_for_clients_that_can_use_them(void **state) {
-    struct selkie_node_member *self = add("self", "10.0.0.1:7946", ""), *other = add("other", "10.0.0.2:7946", "");
+    struct selkie_node_member *self = add_self("10.0.0.1:7946"), *other = add("other", "10.0.0.2:7946", "");
     (void)state;
-    self->is_self = true;
     offer(other, "web", "[fe80::1]:80", PASSING);
     offer(other, "web", "169.254.0.2:80", PASSING);
     offer(other, "web", "10.1.0.3:80", WITH(.health = SELKIE_HEALTH_FAILING));
@@ -150,6 +149,70 @@ static void link_local_instances_are_only_for_clients_that_can_use_them(void **s
     assert_string_equal(ask_as(PRIVATE, "web.service.selkie", A, 0), "NOERROR\nweb.service.selkie A 10.1.0.3\n");
     offer(add("neighbour", "169.254.0.5:7946", ""), "db", "169.254.0.6:80", PASSING);
     assert_string_equal(addresses("db.service.selkie"), "6");
+}
+
+/* ---- What only records can describe ---- */
+
+static void a_service_may_have_an_underscore_and_no_port(void **state) {
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
+    (void)state;
+    offer_record(one, RECORD("a", "Node_exporter", .port = 0));
+    assert_string_equal(addresses("node_exporter.service.selkie"), "1");
+    assert_string_equal(ask("node_exporter.service.selkie", SRV), "NOERROR\n" AUTHORITY);
+    offer_record(one, RECORD("b", "node_exporter", .port = 9100));
+    assert_non_null(strstr(ask("_node_exporter._tcp.selkie", SRV), " SRV 1 1 9100 one.node.selkie\n"));
+}
+
+static void a_tag_may_have_dots_but_a_service_may_not(void **state) {
+    static const char *const tags[] = {"V1.2.3", "a=b"};
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
+    (void)state;
+    offer_record(one, RECORD("a", "web", .port = 80, .tags = tags, .tag_count = 2));
+    offer_record(one, RECORD("b", "v1.web", .port = 80));
+    assert_string_equal(addresses("v1.2.3.web.service.selkie"), "1");
+    assert_string_equal(addresses("a=b.web.service.selkie"), "1");
+    assert_string_equal(addresses("2.3.web.service.selkie"), "NOERROR"); /* RFC 8020 */
+    assert_string_equal(addresses("3.web.service.selkie"), "NOERROR");
+    assert_string_equal(addresses("v1.web.service.selkie"), "NXDOMAIN");
+}
+
+static void host_names_give_one_cname_unless_an_instance_has_an_ip_address(void **state) {
+    static const unsigned types[] = {A, A, AAAA, AAAA, CNAME, ANY};
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
+    (void)state;
+    settings.ttl_s = 5;
+    for (char host[] = "a.example."; host[0] <= 'z'; host[0]++) { /* with and without the cache */
+        offer_record(one, RECORD(host, "web", .host = host, .port = 80));
+        for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+            assert_non_null(strstr(ask("web.service.selkie", types[i]), "NOERROR\nweb.service.selkie CNAME "));
+            assert_int_equal(count("\n"), 2);
+        }
+    }
+    offer(one, "web", "0.0.0.0:80", PASSING);
+    assert_string_equal(ask("web.service.selkie", A), "NOERROR\nweb.service.selkie ttl 5 A 10.0.0.1\n");
+    assert_string_equal(ask("web.service.selkie", AAAA), "NOERROR\n" AUTHORITY);
+    assert_non_null(strstr(ask("web.service.selkie", SRV), " SRV 1 1 80 z.example\n"));
+    assert_int_equal(count(" SRV "), 27);
+    assert_int_equal(count("additional"), 1);
+}
+
+static void useless_host_names_are_in_no_answer(void **state) {
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
+    (void)state;
+    offer_record(one, RECORD("a", "web", .host = "localhost", .port = 80));
+    offer_record(one, RECORD("b", "web", .host = "a..b", .port = 80));
+    assert_string_equal(ask("web.service.selkie", ANY), "NXDOMAIN\n" AUTHORITY);
+}
+
+static void instances_at_one_endpoint_share_a_stable_record(void **state) {
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
+    (void)state;
+    offer_record(one, RECORD("a", "web", .port = 80));
+    offer_record(one, RECORD("b", "web", .port = 80, .weight = 7));
+    for (int i = 0; i < 20; i++) {
+        assert_non_null(strstr(ask("web.service.selkie", SRV), " SRV 1 7 80 one.node.selkie\n"));
+        assert_int_equal(count(" SRV "), 1);
+    }
 }
 
 /* ---- Large services, whose selections are cached ---- */
@@ -169,9 +232,8 @@ static void offer_many(void) {
 }
 
 static void repeated_queries_of_different_kinds_get_their_own_answers(void **state) {
-    struct selkie_node_member *self = add("self", "10.0.0.1:7946", "");
+    struct selkie_node_member *self = add_self("10.0.0.1:7946");
     (void)state;
-    self->is_self = true;
     offer_many();
     offer(self, "web", "127.0.0.4:80", PASSING);
     offer(self, "web", "[fd00::1]:80", PASSING);
@@ -204,7 +266,7 @@ static void a_change_shows_in_the_next_answer_of_a_large_service(void **state) {
     offer(many[5], "web", "0.0.0.0:80", WITH(.health = SELKIE_HEALTH_FAILING));
     assert_null(strstr(ask("web.service.selkie", A), "10.0.1.105\n"));
     many[6]->status = SELKIE_MEMBER_FAILED;
-    directory_follow(&responder.directory, &many[6]->address);
+    report(many[6]);
     assert_null(strstr(ask("web.service.selkie", A), "10.0.1.106\n"));
     offer(add("new", "10.0.2.1:7946", ""), "web", "0.0.0.0:80", PASSING);
     assert_non_null(strstr(ask("web.service.selkie", A), "10.0.2.1\n"));
@@ -237,19 +299,22 @@ static void each_instance_of_a_truncated_answer_comes_first_equally_often(void *
 static const struct selkie_node_member *leader;
 
 /* The election `db` has the service `redis`, and `cron` has none. */
-static const struct listing *find_leader(const struct directory *directory, const char *election) {
-    bool is_db = strcmp(election, "db") == 0;
-    bool has_leader = leader != NULL && (is_db || strcmp(election, "cron") == 0);
-    return has_leader ? directory_find_listing(directory, &leader->address, is_db ? "redis" : "") : NULL;
+static bool find_election(const selkie_node *node, const char *name, struct selkie_node_election *election) {
+    const bool is_db = strcmp(name, "db") == 0;
+    (void)node;
+    *election = (struct selkie_node_election){.term = 1, .leader = leader->address};
+    snprintf(election->service, sizeof election->service, "%s", is_db ? "redis" : "");
+    return is_db || strcmp(name, "cron") == 0;
 }
 
 static void the_name_of_an_election_leads_to_the_leader_and_is_never_cached(void **state) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", ""), *two = add("two", "10.0.0.2:7946", "");
     (void)state;
     settings.ttl_s = 30;
-    responder.find_leader = find_leader;
+    responder.find_election = find_election;
     offer(one, "redis", "0.0.0.0:6379", PASSING);
     offer(two, "redis", "10.1.0.3:6380", PASSING);
+    offer_record(one, RECORD("unknown-to-elections", "redis", .port = 1));
     leader = one;
     assert_string_equal(ask("DB.leader.selkie", A), "NOERROR\nDB.leader.selkie A 10.0.0.1\n");
     assert_string_equal(ask("db.leader.selkie", AAAA), "NOERROR\n" AUTHORITY);
@@ -262,9 +327,9 @@ static void the_name_of_an_election_leads_to_the_leader_and_is_never_cached(void
     offer(two, "redis", "10.1.0.4:6380", PASSING); /* nobody knows which is meant */
     assert_string_equal(addresses("db.leader.selkie"), "NXDOMAIN");
     two->status = SELKIE_MEMBER_FAILED;
-    directory_follow(&responder.directory, &two->address);
+    report(two);
     assert_string_equal(ask("cron.leader.selkie", A), "NXDOMAIN\n" AUTHORITY);
-    responder.is_joining = true;
+    view.readiness = CATALOG_JOINING;
     assert_string_equal(addresses("cron.leader.selkie"), "SERVFAIL");
 }
 
@@ -275,6 +340,11 @@ int main(void) {
         TEST(the_states_of_all_instances_decide),
         TEST(a_loopback_instance_is_only_for_its_own_machine),
         TEST(link_local_instances_are_only_for_clients_that_can_use_them),
+        TEST(a_service_may_have_an_underscore_and_no_port),
+        TEST(a_tag_may_have_dots_but_a_service_may_not),
+        TEST(host_names_give_one_cname_unless_an_instance_has_an_ip_address),
+        TEST(useless_host_names_are_in_no_answer),
+        TEST(instances_at_one_endpoint_share_a_stable_record),
         TEST(repeated_queries_of_different_kinds_get_their_own_answers),
         TEST(a_change_shows_in_the_next_answer_of_a_large_service),
         TEST(each_instance_of_a_truncated_answer_comes_first_equally_often),

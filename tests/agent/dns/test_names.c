@@ -1,4 +1,5 @@
 /* What the names in questions mean, and which names of members are those of hosts. */
+#include "agent/base/address_text.h"
 #include "agent/dns/names.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@ static void each_name_has_its_meaning(void **state) {
         {"_v2.selkie", NAME_EMPTY_NONTERMINAL, NULL},
         {"_.service.selkie", NAME_MISSING, NULL},
         {"_web._.service.selkie", NAME_MISSING, NULL},
-        {"_v2.web.service.selkie", NAME_MISSING, NULL},
+        {"_v2.web.service.selkie", NAME_SERVICE, "web.service _v2"},
         {"v2\1web.service.selkie", NAME_MISSING, NULL},
         {"8081.0a000005.addr.selkie", NAME_MEMBER, "0a000005.addr"},
         {"10000005.addr.selkie", NAME_MEMBER, "10000005.addr"},
@@ -39,8 +40,9 @@ static void each_name_has_its_meaning(void **state) {
         {"db.leader.selkie", NAME_LEADER, "db"},
         {"_db._tcp.leader.selkie", NAME_LEADER, "db"},
         {"v2.db.leader.selkie", NAME_MISSING, NULL},
-        {"web._tcp.service.selkie", NAME_MISSING, NULL},
-        {"v2.eu.web.service.selkie", NAME_MISSING, NULL},
+        {"_a_b._tcp.service.selkie", NAME_SERVICE, "a_b.service"},
+        {"v2.eu.web.service.selkie", NAME_SERVICE, "web.service v2.eu"},
+        {"_web._v2\1eu.selkie", NAME_SERVICE, "web.service v2.eu"},
         {"web.selkie", NAME_MISSING, NULL},
         {"5.0.0.10.in-addr.arpa", NAME_ADDRESS, "5.0.0.10.in-addr.arpa"},
         {"", NAME_FOREIGN, NULL},
@@ -88,15 +90,15 @@ static void hosts_have_letters_digits_and_hyphens(void **state) {
     char label[65];
     (void)state;
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
-        assert_true(names_is_host(hosts[i]));
+        assert_true(address_text_is_host_name(hosts[i]));
     }
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        assert_false(names_is_host(others[i]));
+        assert_false(address_text_is_host_name(others[i]));
     }
     memset(label, 'a', 64);
     label[64] = '\0';
-    assert_false(names_is_host(label));
-    assert_true(names_is_host(label + 1));
+    assert_false(address_text_is_host_name(label));
+    assert_true(address_text_is_host_name(label + 1));
 }
 
 /* As bytes, a question has at most 255: a name of a member, ".node", a domain such as ".x", and two more. */

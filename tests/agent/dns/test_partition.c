@@ -1,9 +1,10 @@
-/* When gossip may be cut, DNS keeps the instances of failed members. */
+/* When gossip may be cut, DNS serves the instances that the catalog keeps. */
 #include "responder.h"
 
 #include <stdio.h>
+#include <string.h>
 
-enum { KEEP_MS = 900000, MANY = 20 /* enough for the cache of selections */ };
+enum { MANY = 20 /* enough for the cache of selections */ };
 
 #define WEB "web.service.selkie"
 
@@ -21,7 +22,12 @@ static struct selkie_node_member *add_web(unsigned number, struct selkie_node_in
 
 static void set(struct selkie_node_member *member, enum selkie_member_status status) {
     member->status = status;
-    directory_follow(&responder.directory, &member->address);
+    report(member);
+}
+
+/* With a suspect member, the catalog doubts each further failure. */
+static void begin_cut(void) {
+    set(add("suspect", "10.0.0.9:7946", ""), SELKIE_MEMBER_SUSPECT);
 }
 
 static size_t count_addresses(const char *name) {
@@ -32,6 +38,7 @@ static size_t count_addresses(const char *name) {
 static void all_instances_return_when_the_last_one_fails(void **state) {
     struct selkie_node_member *members[MANY];
     (void)state;
+    begin_cut();
     for (unsigned i = 0; i < MANY; i++) {
         members[i] = add_web(i + 1, passing);
     }
@@ -47,25 +54,21 @@ static void all_instances_return_when_the_last_one_fails(void **state) {
     }
     set(members[7], SELKIE_MEMBER_ALIVE);
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.8\n");
+    set(members[7], SELKIE_MEMBER_SUSPECT);
+    assert_int_equal(count_addresses(WEB), MANY);
 }
 
-static void one_failure_needs_a_second_member_that_is_suspect_or_failed(void **state) {
-    struct selkie_node_member *other = add("other", "10.0.0.2:7946", "");
+static void a_single_failure_is_not_doubted_later(void **state) {
     (void)state;
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
+    begin_cut();
     assert_string_equal(ask(WEB, A), "NXDOMAIN\n" AUTHORITY);
-    set(other, SELKIE_MEMBER_SUSPECT);
-    assert_int_equal(count_addresses(WEB), 1);
-    set(other, SELKIE_MEMBER_ALIVE);
-    assert_int_equal(count_addresses(WEB), 0);
-    set(other, SELKIE_MEMBER_FAILED);
-    assert_int_equal(count_addresses(WEB), 1);
-    set(other, SELKIE_MEMBER_LEFT);
-    assert_int_equal(count_addresses(WEB), 0);
+    assert_string_equal(ask("rack.node.selkie", A), "NXDOMAIN\n" AUTHORITY);
 }
 
 static void only_instances_that_were_passing_are_kept(void **state) {
     (void)state;
+    begin_cut();
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
     set(add_web(2, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING}), SELKIE_MEMBER_FAILED);
     set(add_web(3, (struct selkie_node_instance){.health = SELKIE_HEALTH_UNCHECKED}), SELKIE_MEMBER_FAILED);
@@ -81,10 +84,11 @@ static void only_instances_that_were_passing_are_kept(void **state) {
 static void strict_services_and_leaders_are_not_kept(void **state) {
     struct selkie_node_member *one = add_web(1, passing);
     (void)state;
+    begin_cut();
     set(one, SELKIE_MEMBER_FAILED);
     set(add_web(2, passing), SELKIE_MEMBER_FAILED);
-    assert_null(directory_find_listing(&responder.directory, &one->address, "web"));
-    assert_null(directory_find_listing(&responder.directory, &one->address, ""));
+    assert_null(directory_find_leader(&responder.directory, &one->address, "web"));
+    assert_null(directory_find_leader(&responder.directory, &one->address, ""));
     set(add_web(3, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING, .is_strict = true}),
         SELKIE_MEMBER_FAILED);
     assert_string_equal(ask(WEB, A), "NXDOMAIN\n" AUTHORITY);
@@ -93,9 +97,9 @@ static void strict_services_and_leaders_are_not_kept(void **state) {
 static void the_targets_of_kept_instances_resolve(void **state) {
     struct selkie_node_member *one = add_web(1, passing);
     (void)state;
+    begin_cut();
     offer(one, "web", "10.1.1.2:80", passing);
     set(one, SELKIE_MEMBER_FAILED);
-    assert_string_equal(ask("rack.node.selkie", A), "NXDOMAIN\n" AUTHORITY);
     set(add("other", "10.0.0.2:7946", ""), SELKIE_MEMBER_FAILED);
     (void)ask(WEB, SRV);
     assert_int_equal(count("80 web-1.rack.node.selkie\n") + count("80 0a010102.addr.selkie\n"), 2);
@@ -106,32 +110,21 @@ static void the_targets_of_kept_instances_resolve(void **state) {
     assert_int_equal(count_addresses("web-1.rack.node.selkie") + count_addresses("0a010102.addr.selkie"), 0);
 }
 
-static void each_failure_counts_for_the_configured_time(void **state) {
-    struct selkie_node_member *members[3];
+static void a_live_member_takes_over_the_name_of_a_kept_one(void **state) {
     (void)state;
-    for (unsigned i = 0; i < 3; i++) {
-        members[i] = add_web(i + 1, passing);
-        directory_expire(&responder.directory, i, KEEP_MS);
-        set(members[i], SELKIE_MEMBER_FAILED);
-    }
-    directory_expire(&responder.directory, KEEP_MS - 1, KEEP_MS);
-    set(members[0], SELKIE_MEMBER_FAILED); /* another notification does not restart its time */
-    assert_int_equal(count_addresses(WEB), 3);
-    directory_expire(&responder.directory, KEEP_MS, KEEP_MS);
-    set(members[0], SELKIE_MEMBER_FAILED); /* or bring it back */
-    assert_int_equal(count_addresses(WEB), 2);
-    directory_expire(&responder.directory, KEEP_MS + 1, KEEP_MS);
-    assert_int_equal(count_addresses(WEB), 0);
+    begin_cut();
+    set(add_web(1, passing), SELKIE_MEMBER_FAILED);
+    add("web-1.rack", "10.0.0.2:7946", "service=db\0port=1\0");
+    assert_string_equal(ask("web-1.rack.node.selkie", A), "NOERROR\nweb-1.rack.node.selkie A 10.0.0.2\n");
+    assert_non_null(strstr(ask("db.service.selkie", SRV), " 1 web-1.rack.node.selkie\n"));
+    assert_non_null(strstr(ask(WEB, SRV), " 80 0a000101.addr.selkie\n"));
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        TEST(all_instances_return_when_the_last_one_fails),
-        TEST(one_failure_needs_a_second_member_that_is_suspect_or_failed),
-        TEST(only_instances_that_were_passing_are_kept),
-        TEST(strict_services_and_leaders_are_not_kept),
-        TEST(the_targets_of_kept_instances_resolve),
-        TEST(each_failure_counts_for_the_configured_time),
+        TEST(all_instances_return_when_the_last_one_fails), TEST(a_single_failure_is_not_doubted_later),
+        TEST(only_instances_that_were_passing_are_kept),    TEST(strict_services_and_leaders_are_not_kept),
+        TEST(the_targets_of_kept_instances_resolve),        TEST(a_live_member_takes_over_the_name_of_a_kept_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

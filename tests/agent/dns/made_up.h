@@ -1,0 +1,15 @@
+/* A catalog without a cluster, for the tests and the fuzzer of DNS. They pass its members to catalog_follow. */
+#ifndef MADE_UP_H
+#define MADE_UP_H
+
+#include "agent/catalog/catalog.h"
+
+/* A node that sends nothing, and whose clock stands still. */
+selkie_node *made_up_node(const char *name, const char *address);
+
+struct catalog *made_up_catalog(const selkie_node *node);
+
+/* Adds a record as if the member had written it to the store. */
+void made_up_record(struct catalog *catalog, const struct selkie_inet *member, const struct instance_record *record);
+
+#endif
