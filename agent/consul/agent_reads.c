@@ -4,7 +4,6 @@
 #include "agent/base/own_member.h"
 #include "agent/consul/discovery.h"
 #include "agent/consul/objects.h"
-#include "agent/maintenance.h"
 #include "agent/registry/by_id.h"
 #include "base/minmax.h"
 
@@ -27,6 +26,8 @@ static void write_member(struct consul_answer *answer, const char *before, const
     answer_string(answer, ",\"Addr\":", address_text_format_ip(&member->address, address));
     answer_number(answer, ",\"Port\":", selkie_inet_port(&member->address));
     answer_number(answer, ",\"Status\":", status);
+    answer_raw(answer, ",\"ProtocolMin\":1,\"ProtocolMax\":5,\"ProtocolCur\":2"
+                       ",\"DelegateMin\":2,\"DelegateMax\":5,\"DelegateCur\":4"); /* Serf's, for typed clients */
     answer_string(answer, ",\"Tags\":{\"role\":\"node\",\"build\":\"selkie\",\"vsn\":\"2\",\"dc\":",
                   agent->options.consul.datacenter);
     answer_raw(answer, "}}");
@@ -46,9 +47,13 @@ static bool step_self(const struct consul_call *call, void *cursor, struct consu
     return false;
 }
 
-/* This member comes first. */
+/* This member comes first. Only Consul's servers are in its WAN pool. */
 static bool step_members(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     struct selkie_node_member member;
+    if (consul_flag(call, "wan")) {
+        answer_raw(answer, "[]");
+        return false;
+    }
     if (!selkie_node_next(call->agent->member.node, cursor, &member)) {
         answer_raw(answer, "]");
         return false;
@@ -131,65 +136,178 @@ static const struct instance_record *read_instance(struct listed_instance *own, 
     return record;
 }
 
+static void write_own_service(struct consul_answer *answer, const char *before, const struct consul_call *call,
+                              json_t *object) {
+    struct listed_instance own;
+    const struct instance_record *record = read_instance(&own, object);
+    consul_write_service(answer, before, record, record->host, call->agent->options.consul.datacenter);
+}
+
 static bool step_services(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     json_t *list = by_id_list(&call->agent->services);
-    struct listed_instance own;
     (void)cursor;
     answer_raw(answer, "{");
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const struct instance_record *record = read_instance(&own, json_array_get(list, i));
-        answer_string(answer, i > 0 ? "," : "", record->id);
-        consul_write_service_fields(answer, ":{", record, record->host, false);
-        answer_raw(answer, "}");
+        answer_string(answer, i > 0 ? "," : "", json_text_of(json_array_get(list, i), "id"));
+        write_own_service(answer, ":", call, json_array_get(list, i));
     }
     answer_raw(answer, "}");
     json_decref(list);
     return false;
 }
 
-static void list_own_check(struct consul_answer *answer, const struct agent *agent,
-                           const struct instance_record *service, struct consul_check check) {
-    answer_separate(answer);
-    answer_string(answer, "", check.id);
-    consul_write_check(answer, ":", own_member(agent->member.node).name, service, &check);
+/* Returns the elements of by_id_list whose field has the name in the path. */
+static json_t *select_instances(const struct consul_call *call, const char *field) {
+    json_t *all = by_id_list(&call->agent->services), *selected = json_array();
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        if (strcmp(json_text_of(json_array_get(all, i), field), call->name) == 0) {
+            json_append(selected, json_incref(json_array_get(all, i)));
+        }
+    }
+    json_decref(all);
+    return selected;
 }
 
-static void list_own_checks(struct consul_answer *answer, const struct agent *agent, json_t *object) {
+static void write_unknown_service(struct consul_answer *answer) {
+    answer->status = 404;
+    answer->type = HTTP_PLAIN_TEXT;
+    answer_raw(answer, "unknown service: agent/services lists the services of this agent");
+}
+
+static bool step_own_service(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
+    json_t *list = select_instances(call, "id");
+    (void)cursor;
+    if (json_array_size(list) == 0) {
+        write_unknown_service(answer);
+    } else {
+        write_own_service(answer, "", call, json_array_get(list, 0));
+    }
+    json_decref(list);
+    return false;
+}
+
+/* ---- Checks ---- */
+
+/* Consul's aggregated statuses, from best to worst. */
+static const struct {
+    const char *name;
+    unsigned http_status;
+} aggregates[] = {{"passing", 200}, {"warning", 429}, {"critical", 503}, {"maintenance", 503}};
+
+struct listed_checks {
+    const struct consul_call *call;
+    struct consul_answer *answer;
+    bool is_object; /* with the IDs as keys; otherwise an array */
+    size_t worst;   /* of the checks so far: an index of `aggregates` */
+};
+
+static void list_own_check(struct listed_checks *list, const struct instance_record *service,
+                           struct consul_check check) {
+    const char *aggregate = strcmp(check.type, "maintenance") == 0 ? check.type : check.status;
+    for (size_t i = list->worst; i < sizeof aggregates / sizeof *aggregates; i++) {
+        list->worst = strcmp(aggregates[i].name, aggregate) == 0 ? i : list->worst;
+    }
+    answer_separate(list->answer);
+    if (list->is_object) {
+        answer_string(list->answer, "", check.id);
+    }
+    consul_write_check(list->answer, list->is_object ? ":" : "", own_member(list->call->agent->member.node).name,
+                       service, &check);
+}
+
+static void list_own_maintenance(struct listed_checks *list) {
+    const struct selkie_node_member self = own_member(list->call->agent->member.node);
+    const char *reason = selkie_node_maintenance(&self);
+    if (reason != NULL) {
+        list_own_check(list, NULL, consul_maintenance_check(reason));
+    }
+}
+
+static void list_own_checks(struct listed_checks *list, json_t *object) {
     struct listed_instance own;
     const struct instance_record *record = read_instance(&own, object);
     const char *drain_reason = json_string_value(json_object_get(object, "drain"));
     char id[CONSUL_DRAIN_ID_SIZE];
     for (size_t i = 0; i < record->check_count; i++) {
         const json_t *check = json_array_get(json_object_get(object, "checks"), i);
-        list_own_check(answer, agent, record,
+        list_own_check(list, record,
                        (struct consul_check){json_text_of(check, "id"), json_text_of(check, "name"),
                                              json_text_of(check, "status"), json_text_of(check, "type"),
                                              json_text_of(check, "notes"), json_text_of(check, "output")});
     }
     if (drain_reason != NULL) {
-        list_own_check(answer, agent, record, consul_drain_check(id, record->id, drain_reason));
+        list_own_check(list, record, consul_drain_check(id, record->id, drain_reason));
     }
 }
 
 static bool step_checks(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *list = by_id_list(&call->agent->services);
+    json_t *instances = by_id_list(&call->agent->services);
+    struct listed_checks checks = {.call = call, .answer = answer, .is_object = true};
     (void)cursor;
     answer_raw(answer, "{");
-    if (maintenance_is_on(call->agent)) {
-        list_own_check(answer, call->agent, NULL, consul_maintenance_check(maintenance_reason(call->agent)));
-    }
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        list_own_checks(answer, call->agent, json_array_get(list, i));
+    list_own_maintenance(&checks);
+    for (size_t i = 0; i < json_array_size(instances); i++) {
+        list_own_checks(&checks, json_array_get(instances, i));
     }
     answer_raw(answer, "}");
-    json_decref(list);
+    json_decref(instances);
     return false;
+}
+
+/* Returns an index of `aggregates`. */
+static size_t list_own_health(const struct consul_call *call, json_t *object, struct consul_answer *answer) {
+    struct listed_checks checks = {.call = call, .answer = answer};
+    answer_separate(answer);
+    write_own_service(answer, "{\"Service\":", call, object);
+    answer_raw(answer, ",\"Checks\":[");
+    list_own_maintenance(&checks);
+    list_own_checks(&checks, object);
+    answer_string(answer, "],\"AggregatedStatus\":", aggregates[checks.worst].name);
+    answer_raw(answer, "}");
+    return checks.worst;
+}
+
+/* Load balancers use these routes as health checks, so the status of the response is that of the worst instance. */
+static bool write_own_health(const struct consul_call *call, bool is_by_name, struct consul_answer *answer) {
+    json_t *instances = select_instances(call, is_by_name ? "name" : "id");
+    const char *format = consul_parameter(call, "format");
+    size_t worst = 0;
+    if (json_array_size(instances) == 0) {
+        write_unknown_service(answer);
+        json_decref(instances);
+        return false;
+    }
+    answer_raw(answer, is_by_name ? "[" : "");
+    for (size_t i = 0; i < json_array_size(instances); i++) {
+        worst = max_size(worst, list_own_health(call, json_array_get(instances, i), answer));
+    }
+    answer_raw(answer, is_by_name ? "]" : "");
+    answer->status = aggregates[worst].http_status;
+    if (format != NULL && strcmp(format, "text") == 0) {
+        answer->type = HTTP_PLAIN_TEXT;
+        answer_replace_bytes(answer, aggregates[worst].name, strlen(aggregates[worst].name));
+    }
+    json_decref(instances);
+    return false;
+}
+
+static bool step_health_by_id(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
+    (void)cursor;
+    return write_own_health(call, false, answer);
+}
+
+static bool step_health_by_name(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
+    (void)cursor;
+    return write_own_health(call, true, answer);
 }
 
 const struct consul_read consul_agent_self = {CONSUL_FROM_AGENT, 0, step_self};
 const struct consul_read consul_agent_members = {CONSUL_FROM_AGENT, sizeof(struct selkie_cursor), step_members};
 const struct consul_read consul_agent_services = {CONSUL_FROM_AGENT, 0, step_services};
 const struct consul_read consul_agent_checks = {CONSUL_FROM_AGENT, 0, step_checks};
+const struct consul_read consul_agent_service = {CONSUL_FROM_AGENT, 0, step_own_service};
+const struct consul_read consul_agent_health_by_id = {CONSUL_FROM_AGENT, 0, step_health_by_id};
+const struct consul_read consul_agent_health_by_name = {CONSUL_FROM_AGENT, 0, step_health_by_name};
 const struct consul_read consul_status_leader = {CONSUL_FROM_AGENT, 0, step_leader};
 const struct consul_read consul_status_peers = {CONSUL_FROM_AGENT, 0, step_peers};
 const struct consul_read consul_catalog_datacenters = {CONSUL_FROM_AGENT, 0, step_datacenters};

@@ -28,7 +28,7 @@ void answer_update_hash(struct consul_answer *answer) {
 }
 
 /* Includes the last, partial word. */
-static void hash_all_bytes(struct consul_answer *answer) {
+void answer_pause_hash(struct consul_answer *answer) {
     answer_update_hash(answer);
     const size_t rest = answer->size - answer->hashed_size;
     if (rest > 0) {
@@ -37,9 +37,13 @@ static void hash_all_bytes(struct consul_answer *answer) {
     answer->hashed_size = answer->size;
 }
 
+void answer_resume_hash(struct consul_answer *answer) {
+    answer->hashed_size = answer->size;
+}
+
 uint64_t answer_finish_hash(struct consul_answer *answer) {
     struct sip *hash = &answer->hash;
-    hash_all_bytes(answer);
+    answer_pause_hash(answer);
     hash_word(hash, answer->status);
     for (int i = 0; i < 3; i++) {
         sip_round(hash);
@@ -56,10 +60,10 @@ void answer_init(struct consul_answer *answer, const char *path) {
 }
 
 void answer_replace_bytes(struct consul_answer *answer, const void *bytes, size_t size) {
-    hash_all_bytes(answer);
+    answer_pause_hash(answer);
     answer->size = 0;
     answer_bytes(answer, bytes, size);
-    answer->hashed_size = answer->size;
+    answer_resume_hash(answer);
 }
 
 /* An answer that does not fit is refused, and must leave the emergency reserve to the agent. */
@@ -95,9 +99,8 @@ static size_t append_character(struct consul_answer *answer, const unsigned char
     return size;
 }
 
-void answer_string_part(struct consul_answer *answer, const char *before, const char *text, size_t length) {
+void answer_quote(struct consul_answer *answer, const char *text, size_t length) {
     const unsigned char *at = (const unsigned char *)text, *end = at + length;
-    answer_raw(answer, before);
     answer_raw(answer, "\"");
     while (at < end) {
         const unsigned char *plain = at;
@@ -110,24 +113,13 @@ void answer_string_part(struct consul_answer *answer, const char *before, const 
     answer_raw(answer, "\"");
 }
 
-void answer_string(struct consul_answer *answer, const char *before, const char *text) {
-    answer_string_part(answer, before, text, strlen(text));
-}
-
-void answer_unhashed_string(struct consul_answer *answer, const char *before, const char *text) {
-    hash_all_bytes(answer);
-    answer_string(answer, before, text);
-    answer->hashed_size = answer->size;
-}
-
-void answer_number(struct consul_answer *answer, const char *before, uint64_t number) {
+void answer_digits(struct consul_answer *answer, uint64_t number) {
     char digits[sizeof "18446744073709551615"];
     size_t first = sizeof digits;
     do {
         digits[--first] = (char)('0' + number % 10);
         number /= 10;
     } while (number > 0);
-    answer_raw(answer, before);
     answer_bytes(answer, digits + first, sizeof digits - first);
 }
 

@@ -39,14 +39,25 @@ static inline void answer_raw(struct consul_answer *answer, const char *text) {
     answer_bytes(answer, text, strlen(text));
 }
 
-/* These append `before` as it is, and then a JSON value: answer_string(answer, "{\"Key\":", key). Bytes that are not
- * UTF-8 become U+FFFD. */
-void answer_string(struct consul_answer *answer, const char *before, const char *text);
-void answer_string_part(struct consul_answer *answer, const char *before, const char *text, size_t length);
-void answer_number(struct consul_answer *answer, const char *before, uint64_t number);
+/* Appends a JSON string. Bytes that are not UTF-8 become U+FFFD. */
+void answer_quote(struct consul_answer *answer, const char *text, size_t length);
+void answer_digits(struct consul_answer *answer, uint64_t number);
 
-/* Like answer_string, for a text that differs between agents, or whose changes must not end a wait. */
-void answer_unhashed_string(struct consul_answer *answer, const char *before, const char *text);
+/* These append `before` as it is, and then a JSON value: answer_string(answer, "{\"Key\":", key). They are inline, so
+ * that the length of `before` is a constant. */
+static inline void answer_string(struct consul_answer *answer, const char *before, const char *text) {
+    answer_raw(answer, before);
+    answer_quote(answer, text, strlen(text));
+}
+
+static inline void answer_number(struct consul_answer *answer, const char *before, uint64_t number) {
+    answer_raw(answer, before);
+    answer_digits(answer, number);
+}
+
+/* The hash skips what is appended between these calls: what differs between agents, or must not end a wait. */
+void answer_pause_hash(struct consul_answer *answer);
+void answer_resume_hash(struct consul_answer *answer);
 
 /* Replaces all bytes so far. The hash stays that of the replaced bytes. */
 void answer_replace_bytes(struct consul_answer *answer, const void *bytes, size_t size);

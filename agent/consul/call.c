@@ -4,19 +4,21 @@
 #include "agent/http/target.h"
 #include "cli/memory.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 /* ---- Parameters ---- */
 
-void consul_call_init(struct consul_call *call, struct agent *agent, const char *path, const char *name,
+void consul_call_init(struct consul_call *call, struct agent *agent, const char *route, const char *name,
                       const char *query) {
-    const size_t path_size = strlen(path) + 1, query_size = strlen(query) + 1;
+    const size_t path_size = strlen(route) + strlen(name) + 1, query_size = strlen(query) + 1;
     char *text = memory_resize(NULL, path_size + query_size, 1), *rest = text + path_size;
-    memcpy(text, path, path_size);
+    snprintf(text, path_size, "%s%s", route, name);
     memcpy(rest, query, query_size);
-    *call = (struct consul_call){.agent = agent, .path = text, .name = text + (name - path), .text = text};
+    *call =
+        (struct consul_call){.agent = agent, .route = route, .path = text, .name = text + strlen(route), .text = text};
     struct consul_parameter next;
     for (size_t capacity = 0; http_target_next(&rest, &next.name, &next.value);) {
         call->parameters = memory_for_one_more(call->parameters, call->parameter_count, &capacity, sizeof next);

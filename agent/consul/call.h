@@ -19,6 +19,7 @@ struct consul_parameter {
 struct consul_call {
     struct agent *agent;
     struct http_request *request; /* NULL in the steps of a read, which serve several requests */
+    const char *route;            /* "kv/" */
     const char *path;             /* decoded, after "/v1/": "kv/app/color" */
     const char *name; /* the part after the route: "app/color". Access was checked for exactly this key or prefix */
     /* The remaining fields are private. */
@@ -27,8 +28,8 @@ struct consul_call {
     size_t parameter_count;
 };
 
-/* Copies the path and the query. `name` points into `path`. */
-void consul_call_init(struct consul_call *call, struct agent *agent, const char *path, const char *name,
+/* Copies the texts. `route` is static. The path is the route followed by the name. */
+void consul_call_init(struct consul_call *call, struct agent *agent, const char *route, const char *name,
                       const char *query);
 void consul_call_free(struct consul_call *call);
 
@@ -51,7 +52,7 @@ void consul_respond(struct http_request *request, const char *json);
 void consul_fail(struct http_request *request, unsigned status, const char *message);
 
 /* The same for a feature that selkie lacks. The message names the reason and the alternative. Clients retry silently, so
- * the first refusal of each `kind` is logged, with the message. Neither may contain text from the request. */
+ * the first refusal of each `kind` is logged, with the message. The number of kinds must be bounded. */
 void consul_refuse(const struct consul_call *call, unsigned status, const char *kind, const char *message);
 
 #endif

@@ -237,8 +237,7 @@ static bool step_catalog_nodes(const struct consul_call *call, void *cursor, str
 static void list_service_by_id(const struct listing *listing, const struct catalog_instance *instance) {
     answer_separate(listing->answer);
     answer_string(listing->answer, "", instance->record.id);
-    consul_write_service_fields(listing->answer, ":{", &instance->record, instance->address, false);
-    answer_raw(listing->answer, "}");
+    consul_write_service(listing->answer, ":", &instance->record, instance->address, datacenter_of(listing));
 }
 
 static bool step_catalog_node(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
@@ -333,8 +332,9 @@ static void list_health_entry(const struct listing *listing, const struct catalo
     if (is_healthy(instance) || !consul_flag(listing->call, "passing")) {
         answer_separate(listing->answer);
         write_node(listing, "{\"Node\":", instance->member);
-        consul_write_service_fields(listing->answer, ",\"Service\":{", &instance->record, instance->address, false);
-        answer_raw(listing->answer, "},\"Checks\":[");
+        consul_write_service(listing->answer, ",\"Service\":", &instance->record, instance->address,
+                             datacenter_of(listing));
+        answer_raw(listing->answer, ",\"Checks\":[");
         list_node_checks_for(listing, instance->member, instance->is_held);
         list_service_checks(listing, instance);
         answer_raw(listing->answer, "]}");

@@ -11,6 +11,7 @@ void consul_get_health_state(const struct consul_call *call);
 
 /* agent_reads.c */
 extern const struct consul_read consul_agent_self, consul_agent_members, consul_agent_services, consul_agent_checks,
-    consul_status_leader, consul_status_peers, consul_catalog_datacenters;
+    consul_agent_service, consul_agent_health_by_id, consul_agent_health_by_name, consul_status_leader,
+    consul_status_peers, consul_catalog_datacenters;
 
 #endif

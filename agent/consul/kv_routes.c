@@ -35,8 +35,10 @@ static void append_entry(struct consul_answer *answer, const struct selkie_kv_en
     } else {
         answer_raw(answer, ",\"Value\":null");
     }
+    answer_pause_hash(answer); /* writing the same value again must not make applications reload */
     answer_number(answer, ",\"Flags\":0,\"LockIndex\":0,\"CreateIndex\":", entry->time / 1000);
     answer_number(answer, ",\"ModifyIndex\":", entry->time / 1000);
+    answer_resume_hash(answer);
     answer_raw(answer, "}");
     free(value);
 }

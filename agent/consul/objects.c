@@ -7,6 +7,9 @@
 
 enum { REPEATED_TAGS_SIZE_MAX = 64 << 10 };
 
+/* Typed clients require these fields. They are constants, so that all agents give the same answer. */
+#define RAFT_INDEXES ",\"CreateIndex\":1,\"ModifyIndex\":1"
+
 void consul_write_node_id(struct consul_answer *answer, const char *before, const char *name) {
     char id[] = "xxxxxxxx-xxxx-8xxx-8xxx-xxxxxxxxxxxx"; /* version 8 of RFC 9562: custom */
     struct sip bits = sip_start(fnv64_add(FNV64_INIT, name, strlen(name)), 0);
@@ -26,7 +29,7 @@ void consul_write_meta(struct consul_answer *answer, const char *before, const c
         const char *equals = strchr(tag, '=');
         if (equals != NULL) {
             answer_separate(answer);
-            answer_string_part(answer, "", tag, (size_t)(equals - tag));
+            answer_quote(answer, tag, (size_t)(equals - tag));
             answer_string(answer, ":", equals + 1);
         }
     }
@@ -51,7 +54,7 @@ void consul_write_node_fields(struct consul_answer *answer, const char *before, 
     answer_string(answer, ",\"Datacenter\":", datacenter);
     answer_string(answer, ",\"TaggedAddresses\":{\"lan\":", member->ip);
     answer_string(answer, ",\"wan\":", member->ip);
-    answer_raw(answer, "}");
+    answer_raw(answer, "}" RAFT_INDEXES);
 }
 
 static void write_tagged_addresses(struct consul_answer *answer, const struct instance_record *record) {
@@ -96,6 +99,14 @@ void consul_write_service_fields(struct consul_answer *answer, const char *befor
     }
 }
 
+void consul_write_service(struct consul_answer *answer, const char *before, const struct instance_record *record,
+                          const char *address, const char *datacenter) {
+    answer_raw(answer, before);
+    consul_write_service_fields(answer, "{", record, address, false);
+    answer_string(answer, ",\"Datacenter\":", datacenter);
+    answer_raw(answer, RAFT_INDEXES "}");
+}
+
 /* Each check repeats the tags of its service. Without a limit, one record could add megabytes to an answer. */
 static size_t count_repeated_tags(const struct instance_record *service) {
     size_t count = 0;
@@ -120,8 +131,10 @@ void consul_write_check(struct consul_answer *answer, const char *before, const 
     answer_string(answer, ",\"CheckID\":", check->id);
     answer_string(answer, ",\"Name\":", check->name);
     answer_string(answer, ",\"Status\":", check->status);
-    answer_unhashed_string(answer, ",\"Notes\":", or_empty(check->notes));
-    answer_unhashed_string(answer, ",\"Output\":", or_empty(check->output));
+    answer_pause_hash(answer);
+    answer_string(answer, RAFT_INDEXES ",\"Notes\":", or_empty(check->notes));
+    answer_string(answer, ",\"Output\":", or_empty(check->output));
+    answer_resume_hash(answer);
     answer_string(answer, ",\"Type\":", or_empty(check->type));
     if (service == NULL) {
         answer_raw(answer, ",\"ServiceID\":\"\",\"ServiceName\":\"\",\"ServiceTags\":[]}");

@@ -23,6 +23,10 @@ void consul_write_node_fields(struct consul_answer *answer, const char *before, 
 void consul_write_service_fields(struct consul_answer *answer, const char *before, const struct instance_record *record,
                                  const char *address, bool is_prefixed);
 
+/* A service as an object. */
+void consul_write_service(struct consul_answer *answer, const char *before, const struct instance_record *record,
+                          const char *address, const char *datacenter);
+
 /* The texts may be NULL, except for the first three. */
 struct consul_check {
     const char *id, *name, *status, *type, *notes, *output;

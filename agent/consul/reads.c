@@ -372,7 +372,8 @@ static void on_idle(uv_idle_t *idle) {
 
 /* Returns the selecting parameters as a query string, after a "?". The caller frees it. */
 static char *format_selection(const struct consul_call *call) {
-    static const char *const names[] = {"tag", "node-meta", "passing", "recurse", "keys", "separator", "raw"};
+    static const char *const names[] = {"tag",       "node-meta", "passing", "recurse", "keys",
+                                        "separator", "raw",       "wan",     "format"};
     char *text = memory_copy("?");
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const char *value;
@@ -395,7 +396,7 @@ static struct consul_query *find_or_add_query(const struct consul_call *call, co
     }
     struct consul_query *query = memory_zeroed(1, sizeof *query);
     *query = (struct consul_query){.selection = selection, .read = read, .is_outdated = true};
-    consul_call_init(&query->call, call->agent, call->path, call->name, selection + 1);
+    consul_call_init(&query->call, call->agent, call->route, call->name, selection + 1);
     (void)uv_timer_init(&call->agent->loop, &query->timer);
     query->timer.data = query;
     list_prepend(&consul->queries, &query->link);

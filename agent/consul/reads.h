@@ -1,8 +1,8 @@
 /* Reads, and blocking reads.
  *
- * Requests with the same path and the same selecting parameters (`tag`, `node-meta`, `passing`, `recurse`, `keys`,
- * `separator` and `raw`) share a query. Its answer is produced once for all of them, in time slices, and is freed when it
- * has been sent. A waiting request keeps only a hash. */
+ * Requests with the same path and the same selecting parameters (see format_selection) share a query. Its answer is
+ * produced once for all of them, in time slices, and is freed when it has been sent. A waiting request keeps only a
+ * hash. */
 #ifndef SELKIE_AGENT_CONSUL_READS_H
 #define SELKIE_AGENT_CONSUL_READS_H
 

@@ -5,8 +5,12 @@
 #include "agent/consul/kv_routes.h"
 #include "agent/consul/registration.h"
 #include "agent/http/access.h"
+#include "base/minmax.h"
 
+#include <stdio.h>
 #include <strings.h>
+
+enum { LOGGED_ROUTE_MAX = 64, LOGGED_KINDS_MAX = 64 };
 
 struct consul_route {
     const char *method;
@@ -30,6 +34,9 @@ static const struct consul_route consul_routes[] = {
     {"GET", "agent/members", CONSUL_CATALOG, NULL, &consul_agent_members},
     {"GET", "agent/services", CONSUL_CATALOG, NULL, &consul_agent_services},
     {"GET", "agent/checks", CONSUL_CATALOG, NULL, &consul_agent_checks},
+    {"GET", "agent/service/", CONSUL_CATALOG, NULL, &consul_agent_service},
+    {"GET", "agent/health/service/id/", CONSUL_CATALOG, NULL, &consul_agent_health_by_id},
+    {"GET", "agent/health/service/name/", CONSUL_CATALOG, NULL, &consul_agent_health_by_name},
     {"GET", "status/leader", CONSUL_CATALOG, NULL, &consul_status_leader},
     {"GET", "status/peers", CONSUL_CATALOG, NULL, &consul_status_peers},
     {"PUT", "agent/service/register", CONSUL_REGISTER, consul_register_service, NULL},
@@ -46,6 +53,17 @@ static const struct consul_route consul_routes[] = {
     {"PUT", "kv/", CONSUL_KV_WRITE, consul_put_kv, NULL},
     {"DELETE", "kv/", CONSUL_KV_WRITE, consul_delete_kv, NULL},
 };
+
+/* Returns the rest of the path, or NULL if it has another prefix. A slash inside the prefix matches several. */
+static const char *skip_path_prefix(const char *path, const char *prefix) {
+    for (; *prefix != '\0'; prefix++) {
+        if (*path != *prefix) {
+            return NULL;
+        }
+        path += *prefix == '/' && prefix[1] != '\0' ? strspn(path, "/") : 1;
+    }
+    return path;
+}
 
 /* ---- Refusals ---- */
 
@@ -142,18 +160,32 @@ static bool check_parameters(const struct consul_call *call, const struct consul
     return true;
 }
 
+/* The log gets two segments of the path: what follows may be a key or a token. Clients can invent any number of routes. */
+static void refuse_unknown_route(const struct consul_call *call) {
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+    char kind[sizeof "unknown route " + LOGGED_ROUTE_MAX] = "further unknown routes";
+    size_t length = 0;
+    for (int segment = 0; segment < 2; segment++) {
+        length += strspn(call->path + length, "/");
+        length += strspn(call->path + length, plain);
+    }
+    if (json_object_size(call->agent->consul.logged_refusals) < LOGGED_KINDS_MAX) {
+        snprintf(kind, sizeof kind, "unknown route %.*s", (int)min_size(length, LOGGED_ROUTE_MAX), call->path);
+    }
+    consul_refuse(call, 501, kind,
+                  "selkie's Consul-compatible API does not have this route: docs/consul-api.md lists what it has");
+}
+
 /* Never 404, which clients take for the absence of a key, a service or a check. */
 static void refuse_path(const struct consul_call *call) {
     for (size_t i = 0; i < sizeof refused_paths / sizeof *refused_paths; i++) {
-        const size_t length = strlen(refused_paths[i].path);
-        if (strncmp(call->path, refused_paths[i].path, length) == 0 &&
-            (call->path[length] == '/' || call->path[length] == '\0')) {
+        const char *rest = skip_path_prefix(call->path, refused_paths[i].path);
+        if (rest != NULL && (*rest == '/' || *rest == '\0')) {
             consul_refuse(call, 501, refused_paths[i].path, refused_paths[i].message);
             return;
         }
     }
-    consul_refuse(call, 501, "unknown route",
-                  "selkie's Consul-compatible API does not have this route: docs/consul-api.md lists what it has");
+    refuse_unknown_route(call);
 }
 
 /* ---- Access ---- */
@@ -190,21 +222,28 @@ static bool check_access(const struct consul_call *call, enum consul_access acce
 
 /* ---- Routing ---- */
 
-static bool has_path(const struct consul_route *route, const char *path) {
-    const size_t length = strlen(route->path);
-    return strncmp(path, route->path, length) == 0 && (route->path[length - 1] == '/' || path[length] == '\0');
+/* Returns the name after the route, or NULL if the path has another route. Keys and IDs keep all their slashes. */
+static const char *match_route(const struct consul_route *route, const char *path) {
+    const char *name = skip_path_prefix(path, route->path);
+    if (name == NULL || (name[-1] != '/' && *name != '\0')) {
+        return NULL;
+    }
+    return is_for_store(route) || skip_path_prefix(route->path, "agent/") != NULL ? name : name + strspn(name, "/");
 }
 
 static bool has_method(const struct consul_route *route, const char *method) {
     return strcmp(route->method, strcmp(method, "HEAD") == 0 ? "GET" : method) == 0;
 }
 
-/* Returns a route with another method only if none has this one. */
+/* Returns the longest route that matches, with another method only if it lacks this one. */
 static const struct consul_route *find_consul_route(const char *path, const char *method) {
     const struct consul_route *found = NULL;
     for (size_t i = 0; i < sizeof consul_routes / sizeof *consul_routes; i++) {
-        if (has_path(&consul_routes[i], path) && (found == NULL || has_method(&consul_routes[i], method))) {
-            found = &consul_routes[i];
+        const struct consul_route *route = &consul_routes[i];
+        if (match_route(route, path) != NULL &&
+            (found == NULL || strlen(route->path) > strlen(found->path) ||
+             (strcmp(route->path, found->path) == 0 && has_method(route, method)))) {
+            found = route;
         }
     }
     return found;
@@ -237,10 +276,12 @@ void consul_handle(void *context, struct http_request *request) {
         http_refuse(request, 503, "out of memory: try again later");
         return;
     }
-    const char *path = request->path + (strncmp(request->path, "/v1/", strlen("/v1/")) == 0 ? strlen("/v1/") : 0);
+    const char *path = skip_path_prefix(request->path, "/v1/");
+    path = path != NULL ? path + strspn(path, "/") : request->path;
     const struct consul_route *route = find_consul_route(path, request->method);
     struct consul_call call;
-    consul_call_init(&call, agent, path, route != NULL ? path + strlen(route->path) : path, request->query);
+    consul_call_init(&call, agent, route != NULL ? route->path : "", route != NULL ? match_route(route, path) : path,
+                     request->query);
     call.request = request;
     if (route != NULL) {
         dispatch(&call, route);

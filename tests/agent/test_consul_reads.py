@@ -11,6 +11,7 @@ from _agents import until
 from _consul_api import ask, metric, receive, send, until_waiting
 
 WEB = {"ID": "web/1", "Name": "Web", "Port": 80, "Tags": ["rule=Host(`a`)", 'q"\\\u00e4'], "Meta": {"v": "1"}}
+INDEXES = {"CreateIndex": 1, "ModifyIndex": 1}
 
 
 def statuses(checks):
@@ -25,20 +26,22 @@ class Answers(_consul_api.Case):
         remote = self.until(other, "health/service/wEB", lambda got: got and got[0]["Checks"][1]["Status"] == "warning")
         (entry,) = remote.json
         node = {"ID": str(uuid.UUID(entry["Node"]["ID"])), "Node": "m0", "Address": "127.0.0.1", "Datacenter": "dc1"}
-        node["TaggedAddresses"] = {"lan": "127.0.0.1", "wan": "127.0.0.1"}
+        node |= {"TaggedAddresses": {"lan": "127.0.0.1", "wan": "127.0.0.1"}, **INDEXES}
         service = {"ID": "web/1", "Service": "Web", "Tags": WEB["Tags"], "Address": "127.0.0.1", "Port": 80}
         service |= {"Meta": {"v": "1"}, "Weights": {"Passing": 1, "Warning": 1}, "EnableTagOverride": False}
+        prefixed = {f"Service{'Name' if name == 'Service' else name}": value for name, value in service.items()}
+        service |= {"Datacenter": "dc1", **INDEXES}
         self.assertEqual((entry["Node"], entry["Service"]), ({**node, "Meta": {"rack": "a:1"}}, service))
         self.assertEqual(statuses(entry["Checks"]), {"serfHealth": "passing", "service:web/1": "warning"})
         check = entry["Checks"][1]
         self.assertEqual((check["Output"], check["Type"], check["ServiceTags"]), ("", "ttl", WEB["Tags"]))
+        self.assertLessEqual(INDEXES.items(), check.items())
 
         local = self.until(owner, "health/service/wEB", lambda got: got[0]["Checks"][1]["Output"] == "slow")
         self.assertEqual(local.index, remote.index)
         self.assertEqual(ask(owner, "agent/services").json, {"web/1": {**service, "Address": ""}})
         own_check = {**check, "Output": "slow", "Notes": "note"}
         self.assertEqual(ask(owner, "agent/checks").json, {"service:web/1": own_check})
-        prefixed = {f"Service{'Name' if name == 'Service' else name}": value for name, value in service.items()}
         for path, expected in {
             "catalog/services": {"Web": sorted(WEB["Tags"])},
             "catalog/service/web": [{**node, "NodeMeta": {"rack": "a:1"}, **prefixed}],
@@ -87,6 +90,57 @@ class Answers(_consul_api.Case):
         members = {member["Name"]: member["Status"] for member in ask(reader, "agent/members").json}
         self.assertEqual(members, {"m0": 1, "m1": 4, "m2": 3})
 
+    def test_members_have_protocol_numbers_and_none_is_in_the_wan_pool(self):
+        agent = self.start("m0")
+        (member,) = ask(agent, "agent/members?wan=0").json
+        numbers = [member[kind + limit] for kind in ("Protocol", "Delegate") for limit in ("Min", "Max", "Cur")]
+        self.assertEqual((numbers, ask(agent, "agent/self").json["Member"]), ([1, 5, 2, 2, 5, 4], member))
+        self.assertEqual(ask(agent, "agent/members?wan=1").json, [])
+
+    def test_the_status_of_a_response_is_the_health_of_own_instances(self):
+        agent = self.start("m0", *_consul_api.EVERYTHING)
+        self.put(agent, "agent/service/register", {**WEB, "Check": {"TTL": "1h"}})
+        self.put(agent, "agent/service/register", {**WEB, "ID": "web/2"})
+        service = ask(agent, "agent/services").json["web/1"]
+        self.assertEqual(ask(agent, "agent/service/web/1").json, service)
+        for change, status, word in (
+            ("check/fail/service:web/1", 503, "critical"),
+            ("check/warn/service:web/1", 429, "warning"),
+            ("check/pass/service:web/1", 200, "passing"),
+            ("maintenance?enable=true", 503, "maintenance"),
+            ("maintenance?enable=false", 200, "passing"),
+            ("service/maintenance/web/1?enable=true", 503, "maintenance"),
+        ):
+            self.put(agent, f"agent/{change}")
+            checks = list(ask(agent, "agent/checks").json.values())
+            one, both = (ask(agent, f"agent/health/service/{rest}") for rest in ("id/web/1", "name/Web"))
+            self.assertEqual(one.json, {"AggregatedStatus": word, "Service": service, "Checks": checks})
+            self.assertEqual((one.status, both.status, len(both.json), both.json[0]), (status, status, 2, one.json))
+            self.assertEqual(ask(agent, "agent/health/service/name/Web?format=text")[::2], (status, word))
+        self.assertEqual(ask(agent, "agent/health/service/id/web/2").status, 200)
+        for path in ("service/Web", "health/service/id/Web", "health/service/name/db"):
+            self.assertEqual(ask(agent, f"agent/{path}").status, 404, path)
+
+    def test_repeated_slashes_count_only_in_keys_and_ids(self):
+        agent, _ = self.cluster([], [])
+        self.put(agent, "/agent//service///register", {**WEB, "ID": "/a//b"})
+        self.assertEqual(len(ask(agent, "health//service//web").json), 1)
+        self.put(agent, "agent//service/deregister//a//b")
+        self.put(agent, "/kv/a//b", "value")
+        self.assertEqual(self.until(agent, "kv/?keys", len).json, ["a//b"])
+        self.assertIn("service mesh", ask(agent, "/agent//connect/ca").text)
+        with socket.create_connection(("127.0.0.1", _consul_api.port_of(agent))) as client:
+            client.sendall(b"GET //v1/agent/self HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            self.assertEqual(client.recv(12, socket.MSG_WAITALL), b"HTTP/1.1 200")
+
+    def test_the_log_names_a_limited_number_of_unknown_routes(self):
+        agent = self.start("m0")
+        for path in ("agent/token/secret?token=secret", "agent/token/b", *(f"new/{n}" for n in range(100)), "txn"):
+            self.assertEqual(ask(agent, path).status, 501)
+        until(lambda: "(txn," in agent.text(), agent)
+        counts = [agent.text().count(text) for text in ("unknown route agent/token,", "unknown route ", "secret")]
+        self.assertEqual(counts, [1, 64, 0])
+
     def test_long_lists_are_complete_and_sorted(self):
         owner, other = self.cluster([], [])
         names = [f"web-{number:03}" for number in range(150)]
@@ -131,6 +185,18 @@ class Blocking(_consul_api.Case):
         self.put(one, "kv/a", "")
         self.assertEqual(receive(waiter)[::2], (200, ""))
         self.assertEqual(ask(other, "kv/a?raw").index, ask(one, "kv/a").index)
+
+    def test_writing_the_same_value_again_ends_no_wait(self):
+        one, other = self.cluster([], [])
+        self.put(one, "kv/a", "1")
+        written = self.until(other, "kv/a", len).json[0]["ModifyIndex"]
+        paths = ("kv/a?stale", "kv/a?raw", "kv/?recurse")
+        waiters = [send(other, f"{path}&index={ask(other, path).index}") for path in paths]
+        until_waiting(other, len(paths))
+        self.put(one, "kv/a", "1")
+        self.until(other, "kv/a", lambda got: got[0]["ModifyIndex"] > written)
+        self.put(one, "kv/a", "2")
+        self.assertEqual([receive(waiter).text for waiter in waiters], [ask(other, path).text for path in paths])
 
     def test_waiters_are_limited_and_closed_connections_free_their_slots(self):
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
