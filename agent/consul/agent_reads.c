@@ -1,8 +1,8 @@
-/* The reads that always answer: agent/, status/ and catalog/datacenters. They do not depend on the catalog. */
+#include "agent/consul/agent_reads.h"
+
 #include "agent/agent_state.h"
 #include "agent/base/address_text.h"
 #include "agent/base/own_member.h"
-#include "agent/consul/discovery.h"
 #include "agent/consul/objects.h"
 #include "agent/registry/by_id.h"
 #include "base/minmax.h"
@@ -14,15 +14,24 @@ enum { SERF_ALIVE = 1, SERF_LEFT = 3, SERF_FAILED = 4 };
 
 /* ---- Members ---- */
 
+/* The catalog lacks the members that have left. */
+static const char *name_node(const struct catalog *catalog, const struct selkie_node_member *member,
+                             char text[CONSUL_NODE_NAME_SIZE]) {
+    const struct catalog_member *listed = catalog_find_member(catalog, &member->address);
+    if (listed != NULL) {
+        return consul_node_name(listed, text);
+    }
+    return member->name[0] != '\0' ? member->name : selkie_inet_format(&member->address, text);
+}
+
 static void write_member(struct consul_answer *answer, const char *before, const struct agent *agent,
                          const struct selkie_node_member *member) {
-    char address[SELKIE_INET_TEXT_SIZE];
+    char address[SELKIE_INET_TEXT_SIZE], name[CONSUL_NODE_NAME_SIZE];
     const unsigned status = member->status == SELKIE_MEMBER_LEFT     ? SERF_LEFT
                             : member->status == SELKIE_MEMBER_FAILED ? SERF_FAILED
                                                                      : SERF_ALIVE;
     answer_raw(answer, before);
-    answer_string(answer,
-                  "{\"Name\":", member->name[0] != '\0' ? member->name : selkie_inet_format(&member->address, address));
+    answer_string(answer, "{\"Name\":", name_node(agent->catalog, member, name));
     answer_string(answer, ",\"Addr\":", address_text_format_ip(&member->address, address));
     answer_number(answer, ",\"Port\":", selkie_inet_port(&member->address));
     answer_number(answer, ",\"Status\":", status);
@@ -35,10 +44,12 @@ static void write_member(struct consul_answer *answer, const char *before, const
 
 static bool step_self(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     const struct selkie_node_member self = own_member(call->agent->member.node);
+    char text[CONSUL_NODE_NAME_SIZE];
+    const char *name = name_node(call->agent->catalog, &self, text);
     (void)cursor;
     answer_string(answer, "{\"Config\":{\"Datacenter\":", call->agent->options.consul.datacenter);
-    answer_string(answer, ",\"NodeName\":", self.name);
-    consul_write_node_id(answer, ",\"NodeID\":", self.name);
+    answer_string(answer, ",\"NodeName\":", name);
+    consul_write_node_id(answer, ",\"NodeID\":", name);
     answer_raw(answer,
                ",\"Server\":false,\"Version\":\"" CLAIMED_VERSION "\",\"Revision\":\"selkie\"},\"DebugConfig\":{}");
     write_member(answer, ",\"Member\":", call->agent, &self);
@@ -211,13 +222,12 @@ static void list_own_check(struct listed_checks *list, const struct instance_rec
     if (list->is_object) {
         answer_string(list->answer, "", check.id);
     }
-    consul_write_check(list->answer, list->is_object ? ":" : "", own_member(list->call->agent->member.node).name,
+    consul_write_check(list->answer, list->is_object ? ":" : "", catalog_view(list->call->agent->catalog)->self,
                        service, &check);
 }
 
 static void list_own_maintenance(struct listed_checks *list) {
-    const struct selkie_node_member self = own_member(list->call->agent->member.node);
-    const char *reason = selkie_node_maintenance(&self);
+    const char *reason = catalog_view(list->call->agent->catalog)->self->maintenance;
     if (reason != NULL) {
         list_own_check(list, NULL, consul_maintenance_check(reason));
     }
@@ -301,13 +311,14 @@ static bool step_health_by_name(const struct consul_call *call, void *cursor, st
     return write_own_health(call, true, answer);
 }
 
-const struct consul_read consul_agent_self = {CONSUL_FROM_AGENT, 0, step_self};
-const struct consul_read consul_agent_members = {CONSUL_FROM_AGENT, sizeof(struct selkie_cursor), step_members};
-const struct consul_read consul_agent_services = {CONSUL_FROM_AGENT, 0, step_services};
-const struct consul_read consul_agent_checks = {CONSUL_FROM_AGENT, 0, step_checks};
-const struct consul_read consul_agent_service = {CONSUL_FROM_AGENT, 0, step_own_service};
-const struct consul_read consul_agent_health_by_id = {CONSUL_FROM_AGENT, 0, step_health_by_id};
-const struct consul_read consul_agent_health_by_name = {CONSUL_FROM_AGENT, 0, step_health_by_name};
-const struct consul_read consul_status_leader = {CONSUL_FROM_AGENT, 0, step_leader};
-const struct consul_read consul_status_peers = {CONSUL_FROM_AGENT, 0, step_peers};
-const struct consul_read consul_catalog_datacenters = {CONSUL_FROM_AGENT, 0, step_datacenters};
+const struct consul_read consul_agent_self = {.source = CONSUL_FROM_AGENT, .step = step_self};
+const struct consul_read consul_agent_members = {
+    .source = CONSUL_FROM_AGENT, .cursor_size = sizeof(struct selkie_cursor), .step = step_members};
+const struct consul_read consul_agent_services = {.source = CONSUL_FROM_AGENT, .step = step_services};
+const struct consul_read consul_agent_checks = {.source = CONSUL_FROM_AGENT, .step = step_checks};
+const struct consul_read consul_agent_service = {.source = CONSUL_FROM_AGENT, .step = step_own_service};
+const struct consul_read consul_agent_health_by_id = {.source = CONSUL_FROM_AGENT, .step = step_health_by_id};
+const struct consul_read consul_agent_health_by_name = {.source = CONSUL_FROM_AGENT, .step = step_health_by_name};
+const struct consul_read consul_status_leader = {.source = CONSUL_FROM_AGENT, .step = step_leader};
+const struct consul_read consul_status_peers = {.source = CONSUL_FROM_AGENT, .step = step_peers};
+const struct consul_read consul_catalog_datacenters = {.source = CONSUL_FROM_AGENT, .step = step_datacenters};

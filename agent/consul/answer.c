@@ -41,6 +41,11 @@ void answer_resume_hash(struct consul_answer *answer) {
     answer->hashed_size = answer->size;
 }
 
+void answer_add_to_hash(struct consul_answer *answer, uint64_t digest) {
+    answer_pause_hash(answer);
+    hash_word(&answer->hash, digest);
+}
+
 uint64_t answer_finish_hash(struct consul_answer *answer) {
     struct sip *hash = &answer->hash;
     answer_pause_hash(answer);

@@ -59,6 +59,9 @@ static inline void answer_number(struct consul_answer *answer, const char *befor
 void answer_pause_hash(struct consul_answer *answer);
 void answer_resume_hash(struct consul_answer *answer);
 
+/* Adds something to the hash that is not in the answer, but whose change must end a wait. */
+void answer_add_to_hash(struct consul_answer *answer, uint64_t digest);
+
 /* Replaces all bytes so far. The hash stays that of the replaced bytes. */
 void answer_replace_bytes(struct consul_answer *answer, const void *bytes, size_t size);
 

@@ -1,54 +1,38 @@
 #include "agent/consul/call.h"
 
 #include "agent/agent_state.h"
-#include "agent/http/target.h"
 #include "cli/memory.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* ---- Parameters ---- */
 
 void consul_call_init(struct consul_call *call, struct agent *agent, const char *route, const char *name,
                       const char *query) {
-    const size_t path_size = strlen(route) + strlen(name) + 1, query_size = strlen(query) + 1;
-    char *text = memory_resize(NULL, path_size + query_size, 1), *rest = text + path_size;
-    snprintf(text, path_size, "%s%s", route, name);
-    memcpy(rest, query, query_size);
-    *call =
-        (struct consul_call){.agent = agent, .route = route, .path = text, .name = text + strlen(route), .text = text};
-    struct consul_parameter next;
-    for (size_t capacity = 0; http_target_next(&rest, &next.name, &next.value);) {
-        call->parameters = memory_for_one_more(call->parameters, call->parameter_count, &capacity, sizeof next);
-        call->parameters[call->parameter_count++] = next;
-    }
+    const size_t length = strlen(route), name_size = strlen(name) + 1;
+    char *path = memory_resize(NULL, length + name_size, 1);
+    memcpy(path, route, length + 1);
+    memcpy(path + length, name, name_size);
+    *call = (struct consul_call){.agent = agent,
+                                 .route = route,
+                                 .path = path,
+                                 .name = path + length,
+                                 .parameters = consul_parameters_parse(query)};
 }
 
 void consul_call_free(struct consul_call *call) {
-    free(call->parameters);
-    free(call->text);
-}
-
-const char *consul_next_parameter(const struct consul_call *call, const char *name, size_t *position) {
-    while (*position < call->parameter_count) {
-        const struct consul_parameter *parameter = &call->parameters[(*position)++];
-        if (strcmp(parameter->name, name) == 0) {
-            return parameter->value;
-        }
-    }
-    return NULL;
+    consul_parameters_free(&call->parameters);
+    free(call->path);
 }
 
 const char *consul_parameter(const struct consul_call *call, const char *name) {
     size_t position = 0;
-    return consul_next_parameter(call, name, &position);
+    return consul_next_parameter(&call->parameters, name, &position);
 }
 
 bool consul_flag(const struct consul_call *call, const char *name) {
-    const char *value = consul_parameter(call, name);
-    return value != NULL && strcmp(value, "0") != 0 && strcasecmp(value, "false") != 0;
+    return consul_parameters_have_flag(&call->parameters, name);
 }
 
 /* Takes a number and its unit from the text. Returns microseconds, or -1. */

@@ -6,26 +6,20 @@
 #ifndef SELKIE_AGENT_CONSUL_CALL_H
 #define SELKIE_AGENT_CONSUL_CALL_H
 
+#include "agent/consul/parameters.h"
 #include "agent/http/server.h"
 #include "cli/error.h"
 
 struct agent;
-
-struct consul_parameter {
-    const char *name, *value;
-};
 
 /* Valid until the handler returns. A handler that responds later keeps `request`. */
 struct consul_call {
     struct agent *agent;
     struct http_request *request; /* NULL in the steps of a read, which serve several requests */
     const char *route;            /* "kv/" */
-    const char *path;             /* decoded, after "/v1/": "kv/app/color" */
+    char *path;                   /* decoded, after "/v1/": "kv/app/color" */
     const char *name; /* the part after the route: "app/color". Access was checked for exactly this key or prefix */
-    /* The remaining fields are private. */
-    char *text;
-    struct consul_parameter *parameters;
-    size_t parameter_count;
+    struct consul_parameters parameters;
 };
 
 /* Copies the texts. `route` is static. The path is the route followed by the name. */
@@ -35,9 +29,6 @@ void consul_call_free(struct consul_call *call);
 
 /* Returns the first value of a parameter, which is "" for "?recurse", or NULL if it is absent. */
 const char *consul_parameter(const struct consul_call *call, const char *name);
-
-/* Returns each value of a repeated parameter in turn, and then NULL. Start with *position 0. */
-const char *consul_next_parameter(const struct consul_call *call, const char *name, size_t *position);
 
 /* Returns true if the parameter is present, unless its value is 0 or false. */
 bool consul_flag(const struct consul_call *call, const char *name);

@@ -19,6 +19,8 @@ struct consul {
     bool is_on;
     unsigned waiting_max;
     struct list queries;
+    struct catalog_observer *observer;
+    uv_timer_t store_check;           /* runs while the store has readers */
     struct list due;                  /* the queries that are being evaluated, in turns */
     uv_idle_t next_slice;             /* runs while there are any */
     struct consul_query *large_query; /* only one large answer is produced at a time */

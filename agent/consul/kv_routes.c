@@ -111,8 +111,9 @@ static bool step_list(const struct consul_call *call, void *context, struct cons
 }
 
 void consul_get_kv(const struct consul_call *call) {
-    static const struct consul_read entry = {CONSUL_FROM_STORE, 0, step_entry};
-    static const struct consul_read list = {CONSUL_FROM_STORE, sizeof(struct list_cursor), step_list};
+    static const struct consul_read entry = {.source = CONSUL_FROM_STORE, .step = step_entry};
+    static const struct consul_read list = {
+        .source = CONSUL_FROM_STORE, .cursor_size = sizeof(struct list_cursor), .step = step_list};
     const bool is_list = consul_flag(call, "keys") || consul_flag(call, "recurse");
     if (require_name(call, is_list ? kv_prefix_check : kv_key_check)) {
         consul_read(call, is_list ? &list : &entry);

@@ -10,6 +10,41 @@ enum { REPEATED_TAGS_SIZE_MAX = 64 << 10 };
 /* Typed clients require these fields. They are constants, so that all agents give the same answer. */
 #define RAFT_INDEXES ",\"CreateIndex\":1,\"ModifyIndex\":1"
 
+const char *consul_node_name(const struct catalog_member *member, char text[CONSUL_NODE_NAME_SIZE]) {
+    if (!member->has_duplicate_name) {
+        return member->name;
+    }
+    snprintf(text, CONSUL_NODE_NAME_SIZE, "%s_%s-%u", member->name, member->ip,
+             (unsigned)selkie_inet_port(&member->address));
+    for (char *at = strrchr(text, '_'); (at = strpbrk(at, ".:")) != NULL;) {
+        *at = '-';
+    }
+    return text;
+}
+
+static const struct catalog_member *find_suffixed_node(const struct catalog *catalog, const char *name) {
+    const char *suffix = strrchr(name, '_');
+    char text[CONSUL_NODE_NAME_SIZE];
+    snprintf(text, sizeof text, "%.*s", suffix != NULL ? (int)(suffix - name) : 0, name);
+    const struct catalog_members named = catalog_find_name(catalog, text);
+    for (size_t i = 0; i < named.count; i++) {
+        if (strcmp(consul_node_name(named.items[i], text), name) == 0) {
+            return named.items[i];
+        }
+    }
+    return NULL;
+}
+
+const struct catalog_member *consul_find_node(const struct catalog *catalog, const char *name) {
+    const struct catalog_members named = catalog_find_name(catalog, name);
+    for (size_t i = 0; i < named.count; i++) {
+        if (!named.items[i]->is_failed || i + 1 == named.count) {
+            return named.items[i];
+        }
+    }
+    return find_suffixed_node(catalog, name);
+}
+
 void consul_write_node_id(struct consul_answer *answer, const char *before, const char *name) {
     char id[] = "xxxxxxxx-xxxx-8xxx-8xxx-xxxxxxxxxxxx"; /* version 8 of RFC 9562: custom */
     struct sip bits = sip_start(fnv64_add(FNV64_INIT, name, strlen(name)), 0);
@@ -47,9 +82,11 @@ void consul_write_tags(struct consul_answer *answer, const char *before, const c
 
 void consul_write_node_fields(struct consul_answer *answer, const char *before, const struct catalog_member *member,
                               const char *datacenter) {
+    char text[CONSUL_NODE_NAME_SIZE];
+    const char *name = consul_node_name(member, text);
     answer_raw(answer, before);
-    consul_write_node_id(answer, "\"ID\":", member->name);
-    answer_string(answer, ",\"Node\":", member->name);
+    consul_write_node_id(answer, "\"ID\":", name);
+    answer_string(answer, ",\"Node\":", name);
     answer_string(answer, ",\"Address\":", member->ip);
     answer_string(answer, ",\"Datacenter\":", datacenter);
     answer_string(answer, ",\"TaggedAddresses\":{\"lan\":", member->ip);
@@ -124,10 +161,11 @@ static const char *or_empty(const char *text) {
 }
 
 /* Only the agent that runs a check knows its notes and its output. */
-void consul_write_check(struct consul_answer *answer, const char *before, const char *node,
+void consul_write_check(struct consul_answer *answer, const char *before, const struct catalog_member *member,
                         const struct instance_record *service, const struct consul_check *check) {
+    char text[CONSUL_NODE_NAME_SIZE];
     answer_raw(answer, before);
-    answer_string(answer, "{\"Node\":", node);
+    answer_string(answer, "{\"Node\":", consul_node_name(member, text));
     answer_string(answer, ",\"CheckID\":", check->id);
     answer_string(answer, ",\"Name\":", check->name);
     answer_string(answer, ",\"Status\":", check->status);

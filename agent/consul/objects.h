@@ -2,12 +2,20 @@
 #ifndef SELKIE_AGENT_CONSUL_OBJECTS_H
 #define SELKIE_AGENT_CONSUL_OBJECTS_H
 
-#include "agent/catalog/old_catalog.h"
+#include "agent/catalog/catalog.h"
 #include "agent/consul/answer.h"
 
-/* Each function first appends `before`, as those of answer.h do. */
+/* Clients identify an instance by its node and its ID, so a duplicate name gets the member's address as a suffix:
+ * "ubuntu_10-0-0-2-7946". Returns the member's name, or `text`. */
+enum { CONSUL_NODE_NAME_SIZE = SELKIE_DATA_MAX + SELKIE_INET_TEXT_SIZE };
+const char *consul_node_name(const struct catalog_member *member, char text[CONSUL_NODE_NAME_SIZE]);
 
-/* A UUID that follows from the name of a member. */
+/* Returns the member with this node name, or NULL. A duplicate name without a suffix prefers a live member. */
+const struct catalog_member *consul_find_node(const struct catalog *catalog, const char *name);
+
+/* Each function below first appends `before`, as those of answer.h do. */
+
+/* A UUID that follows from the name of a node. */
 void consul_write_node_id(struct consul_answer *answer, const char *before, const char *name);
 
 /* The tags of a member as an object. */
@@ -33,7 +41,7 @@ struct consul_check {
 };
 
 /* `service` is NULL for a check of the node. */
-void consul_write_check(struct consul_answer *answer, const char *before, const char *node,
+void consul_write_check(struct consul_answer *answer, const char *before, const struct catalog_member *member,
                         const struct instance_record *service, const struct consul_check *check);
 
 /* The checks that stand for maintenance and for a drain. The second points into `id`. */

@@ -1,11 +1,10 @@
 #include "agent/consul/reads.h"
 
 #include "agent/agent_state.h"
-#include "agent/api/join_waits.h"
 #include "agent/base/kv_entry.h"
 #include "agent/base/rights.h"
-#include "agent/catalog/old_catalog.h"
 #include "agent/http/target.h"
+#include "agent/registry/by_id.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/platform/processes.h"
@@ -21,6 +20,7 @@ enum {
     DEFAULT_WAIT_MS = 5 * 60000,
     WAIT_MAX_MS = 10 * 60000,
     EVALUATION_INTERVAL_MS = 100,
+    STORE_CHECK_MS = 500,
     MEETING_MS = 10000, /* see is_store_alone */
     SLICE_NS = 1000000,
     LARGE_SIZE = 32 << 10,
@@ -53,6 +53,7 @@ struct consul_query {
     bool is_outdated;    /* the data may have changed since the last evaluation began, or a reader needs a body */
     bool is_urgent;      /* a reader without an index is waiting for the next evaluation */
     uint64_t hash;       /* of the last answer */
+    uint64_t version;    /* consul_catalog_version when the last evaluation began */
 
     /* An evaluation produces the answer, and then serves the readers. */
     uint64_t evaluation;          /* the number of the latest */
@@ -78,7 +79,7 @@ struct consul_reader {
 static bool is_store_alone(const struct agent *agent, const struct selkie_kv_status *status) {
     return !status->has_met_member &&
            (!agent->context.has_joined || uv_now(&agent->loop) - agent->context.joined_ms < MEETING_MS) &&
-           join_expects_members(agent);
+           catalog_expects_members(agent->catalog);
 }
 
 const char *consul_store_unavailable(struct agent *agent) {
@@ -98,15 +99,37 @@ const char *consul_store_unavailable(struct agent *agent) {
     return is_store_alone(agent, &status) ? "this agent has not compared its store with another member yet" : NULL;
 }
 
-static bool is_from_catalog(enum consul_source source) {
-    return source == CONSUL_FROM_CATALOG || source == CONSUL_FROM_SERVICE;
+static void describe_own_check(void *services, const char *instance_id, struct consul_check *check) {
+    const struct checks *checks = by_id_checks(services, instance_id);
+    const struct check *running = checks != NULL ? checks_find(checks, check->id) : NULL;
+    if (running != NULL) {
+        const struct check_view view = check_describe(running);
+        check->notes = view.notes;
+        check->output = view.output;
+    }
 }
 
-static const char *explain_unavailable(const struct consul_call *call, enum consul_source source) {
-    if (is_from_catalog(source)) {
-        return service_catalog_unavailable(call->agent, source == CONSUL_FROM_SERVICE ? call->name : NULL);
+static struct consul_catalog_read catalog_read_of(const struct consul_call *call, const struct consul_read *read) {
+    return (struct consul_catalog_read){.route = read->route,
+                                        .name = call->name,
+                                        .parameters = call->parameters,
+                                        .catalog = call->agent->catalog,
+                                        .datacenter = call->agent->options.consul.datacenter,
+                                        .describe_check = describe_own_check,
+                                        .context = &call->agent->services};
+}
+
+static const char *explain_unavailable(const struct consul_call *call, const struct consul_read *read) {
+    if (read->source == CONSUL_FROM_CATALOG) {
+        const struct consul_catalog_read catalog_read = catalog_read_of(call, read);
+        return consul_catalog_unavailable(&catalog_read);
     }
-    return source == CONSUL_FROM_STORE ? consul_store_unavailable(call->agent) : NULL;
+    return read->source == CONSUL_FROM_STORE ? consul_store_unavailable(call->agent) : NULL;
+}
+
+static uint64_t version_of_query(const struct consul_query *query) {
+    const struct consul_catalog_read catalog_read = catalog_read_of(&query->call, query->read);
+    return query->read->source == CONSUL_FROM_CATALOG ? consul_catalog_version(&catalog_read) : 0;
 }
 
 /* ---- Scheduling ---- */
@@ -134,6 +157,7 @@ static void begin_evaluation(struct consul_query *query, uint64_t now_ms) {
     }
     query->is_outdated = query->is_urgent = false;
     query->evaluation++;
+    query->version = version_of_query(query);
     query->cursor = memory_zeroed(1, max_size(query->read->cursor_size, 1));
     query->shared = memory_zeroed(1, sizeof *query->shared);
     *query->shared = (struct shared_answer){.consul = consul, .is_in_query = true};
@@ -169,12 +193,29 @@ static void mark_outdated(struct consul_query *query) {
     schedule_query(query);
 }
 
-void consul_notify_catalog(struct agent *agent) {
-    LIST_EACH_SAFE (query, &agent->consul.queries, struct consul_query, link) {
-        const enum consul_source source = query->read->source;
-        if (!query->is_outdated && (is_from_catalog(source) || explain_unavailable(&query->call, source) != NULL)) {
+static void review_queries(void *context) {
+    const struct consul *consul = context;
+    LIST_EACH_SAFE (query, &consul->queries, struct consul_query, link) {
+        if (!query->is_outdated &&
+            (query->version != version_of_query(query) || explain_unavailable(&query->call, query->read) != NULL)) {
             mark_outdated(query);
         }
+    }
+}
+
+/* The node does not report that its store has stalled. */
+static void on_store_check(uv_timer_t *timer) {
+    struct consul *consul = timer->data;
+    if (list_is_empty(&consul->queries)) {
+        (void)uv_timer_stop(timer);
+    } else if (consul_store_unavailable(CONTAINER_OF(consul, struct agent, consul)) != NULL) {
+        review_queries(consul);
+    }
+}
+
+void consul_notify_catalog(struct agent *agent) {
+    LIST_EACH_SAFE (query, &agent->consul.queries, struct consul_query, link) {
+        mark_outdated(query);
     }
 }
 
@@ -292,7 +333,10 @@ static void finish_answer(struct consul_query *query, const char *failure) {
 static void continue_answer(struct consul_query *query) {
     struct agent *agent = query->call.agent;
     struct consul_answer *answer = &query->shared->answer;
-    const bool has_more = query->read->step(&query->call, query->cursor, answer);
+    const struct consul_catalog_read catalog_read = catalog_read_of(&query->call, query->read);
+    const bool has_more = query->read->source == CONSUL_FROM_CATALOG
+                              ? consul_catalog_step(&catalog_read, query->cursor, answer)
+                              : query->read->step(&query->call, query->cursor, answer);
     answer_update_hash(answer);
     if (answer->is_out_of_memory) {
         finish_answer(query, "out of memory: try again later");
@@ -333,7 +377,8 @@ static bool may_continue(struct consul *consul, struct consul_query *query) {
 /* Does at least one step, and puts the query where it belongs. The data is checked before each slice, because it may
  * become incomplete between two. */
 static void run_query(struct consul *consul, struct consul_query *query, uint64_t ends_ns) {
-    const char *unavailable = query->cursor != NULL ? explain_unavailable(&query->call, query->read->source) : NULL;
+    const char *unavailable = query->cursor != NULL ? explain_unavailable(&query->call, query->read) : NULL;
+    query->is_outdated |= query->version != version_of_query(query);
     if (unavailable != NULL) {
         finish_answer(query, unavailable);
     }
@@ -360,6 +405,7 @@ static void run_query(struct consul *consul, struct consul_query *query, uint64_
 static void on_idle(uv_idle_t *idle) {
     struct consul *consul = idle->data;
     const uint64_t ends_ns = uv_hrtime() + SLICE_NS;
+    (void)catalog_update(CONTAINER_OF(consul, struct agent, consul)->catalog);
     do {
         run_query(consul, LIST_POP(&consul->due, struct consul_query, turn), ends_ns);
     } while (!list_is_empty(&consul->due) && uv_hrtime() < ends_ns);
@@ -377,7 +423,7 @@ static char *format_selection(const struct consul_call *call) {
     char *text = memory_copy("?");
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const char *value;
-        for (size_t position = 0; (value = consul_next_parameter(call, names[i], &position)) != NULL;) {
+        for (size_t position = 0; (value = consul_next_parameter(&call->parameters, names[i], &position)) != NULL;) {
             text = http_target_add(text, names[i], value);
         }
     }
@@ -400,6 +446,9 @@ static struct consul_query *find_or_add_query(const struct consul_call *call, co
     (void)uv_timer_init(&call->agent->loop, &query->timer);
     query->timer.data = query;
     list_prepend(&consul->queries, &query->link);
+    if (read->source == CONSUL_FROM_STORE && !uv_is_active((uv_handle_t *)&consul->store_check)) {
+        (void)uv_timer_start(&consul->store_check, on_store_check, STORE_CHECK_MS, STORE_CHECK_MS);
+    }
     return query;
 }
 
@@ -446,7 +495,8 @@ static bool read_wait(const struct consul_call *call, uint64_t *wait_ms, struct 
 
 void consul_read(const struct consul_call *call, const struct consul_read *read) {
     struct consul *consul = &call->agent->consul;
-    const char *unavailable = explain_unavailable(call, read->source);
+    (void)catalog_update(call->agent->catalog);
+    const char *unavailable = explain_unavailable(call, read);
     const bool is_full =
         consul->waiting_count >= consul->waiting_max || consul->unsent_count >= 2 * consul->waiting_max;
     uint64_t index = 0, wait_ms = 0;
@@ -471,9 +521,10 @@ void consul_read(const struct consul_call *call, const struct consul_read *read)
 /* The usual soft limit is 1,024 files, and waiting readers must not take those of checks and handlers. */
 static unsigned reserve_files(const struct log *log) {
     const rlim_t wanted = (rlim_t)WAITING_MAX * FILES_PER_WAITER;
+    const rlim_t ample = 2 * wanted; /* for the most connections that the server keeps */
     struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < wanted) {
-        limit.rlim_cur = limit.rlim_max < wanted ? limit.rlim_max : wanted;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < ample) {
+        limit.rlim_cur = limit.rlim_max < ample ? limit.rlim_max : ample;
         (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) {
@@ -496,8 +547,11 @@ void consul_start(struct agent *agent) {
     consul->logged_refusals = json_object();
     consul->waiting_max = reserve_files(&agent->options.log);
     (void)uv_idle_init(&agent->loop, &consul->next_slice);
-    consul->next_slice.data = consul;
-    service_catalog_watch(agent, consul_notify_catalog);
+    (void)uv_timer_init(&agent->loop, &consul->store_check);
+    consul->next_slice.data = consul->store_check.data = consul;
+    consul->observer = memory_zeroed(1, sizeof *consul->observer);
+    *consul->observer = (struct catalog_observer){.settled = review_queries, .context = consul};
+    catalog_observe(agent->catalog, consul->observer);
 }
 
 void consul_stop(struct agent *agent) {
@@ -517,6 +571,9 @@ void consul_stop(struct agent *agent) {
         remove_query(query);
     }
     uv_close((uv_handle_t *)&consul->next_slice, NULL);
+    uv_close((uv_handle_t *)&consul->store_check, NULL);
+    catalog_unobserve(agent->catalog, consul->observer);
+    free(consul->observer);
     json_decref(consul->logged_refusals);
     consul->is_on = false;
 }

@@ -6,13 +6,12 @@
 #ifndef SELKIE_AGENT_CONSUL_READS_H
 #define SELKIE_AGENT_CONSUL_READS_H
 
-#include "agent/consul/answer.h"
 #include "agent/consul/call.h"
+#include "agent/consul/catalog_reads.h"
 
 enum consul_source {
     CONSUL_FROM_AGENT,   /* always answers, and never blocks */
     CONSUL_FROM_CATALOG, /* 503 while the catalog may be incomplete */
-    CONSUL_FROM_SERVICE, /* the same, but it needs only the instances of the service `name` */
     CONSUL_FROM_STORE    /* 503 while the store is stalled or not synced. Depends on the prefix `name` */
 };
 
@@ -24,6 +23,8 @@ struct consul_read {
      * complete. Anything may change between two calls, so keep the position in `cursor`, which begins as zeros, and no
      * pointer into the node. The answer must be the same on all agents that have the same data. */
     bool (*step)(const struct consul_call *call, void *cursor, struct consul_answer *answer);
+
+    enum consul_catalog_route route; /* replaces `step` for a read of the catalog */
 };
 
 /* Responds now or later, as `index` and `wait` demand. `read` is static, and follows from the path and the selecting

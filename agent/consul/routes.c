@@ -1,7 +1,7 @@
 /* Routes each request of the Consul-compatible API to its handler, unless it is denied or refused. */
 #include "agent/agent_state.h"
 #include "agent/base/reserve.h"
-#include "agent/consul/discovery.h"
+#include "agent/consul/agent_reads.h"
 #include "agent/consul/kv_routes.h"
 #include "agent/consul/registration.h"
 #include "agent/http/access.h"
@@ -20,15 +20,32 @@ struct consul_route {
     const struct consul_read *read; /* instead of a handler */
 };
 
+#define CATALOG_READ(route)                                                                                            \
+    { CONSUL_FROM_CATALOG, sizeof(struct consul_catalog_cursor), NULL, (route) }
+#define FROM_CATALOG(route) (&(const struct consul_read)CATALOG_READ(route))
+
+/* A misspelled state must not look like the absence of such checks. */
+static void get_health_state(const struct consul_call *call) {
+    static const struct consul_read read = CATALOG_READ(CONSUL_HEALTH_STATE);
+    static const char *const states[] = {"any", "passing", "warning", "critical", "unknown"};
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+        if (strcmp(call->name, states[i]) == 0) {
+            consul_read(call, &read);
+            return;
+        }
+    }
+    consul_fail(call->request, 400, "invalid state: any, passing, warning or critical is expected");
+}
+
 static const struct consul_route consul_routes[] = {
-    {"GET", "health/service/", CONSUL_CATALOG, NULL, &consul_health_service},
-    {"GET", "health/checks/", CONSUL_CATALOG, NULL, &consul_health_checks},
-    {"GET", "health/node/", CONSUL_CATALOG, NULL, &consul_health_node},
-    {"GET", "health/state/", CONSUL_CATALOG, consul_get_health_state, NULL},
-    {"GET", "catalog/services", CONSUL_CATALOG, NULL, &consul_catalog_services},
-    {"GET", "catalog/service/", CONSUL_CATALOG, NULL, &consul_catalog_service},
-    {"GET", "catalog/nodes", CONSUL_CATALOG, NULL, &consul_catalog_nodes},
-    {"GET", "catalog/node/", CONSUL_CATALOG, NULL, &consul_catalog_node},
+    {"GET", "health/service/", CONSUL_CATALOG, NULL, FROM_CATALOG(CONSUL_HEALTH_SERVICE)},
+    {"GET", "health/checks/", CONSUL_CATALOG, NULL, FROM_CATALOG(CONSUL_HEALTH_CHECKS)},
+    {"GET", "health/node/", CONSUL_CATALOG, NULL, FROM_CATALOG(CONSUL_HEALTH_NODE)},
+    {"GET", "health/state/", CONSUL_CATALOG, get_health_state, NULL},
+    {"GET", "catalog/services", CONSUL_CATALOG, NULL, FROM_CATALOG(CONSUL_CATALOG_SERVICES)},
+    {"GET", "catalog/service/", CONSUL_CATALOG, NULL, FROM_CATALOG(CONSUL_CATALOG_SERVICE)},
+    {"GET", "catalog/nodes", CONSUL_CATALOG, NULL, FROM_CATALOG(CONSUL_CATALOG_NODES)},
+    {"GET", "catalog/node/", CONSUL_CATALOG, NULL, FROM_CATALOG(CONSUL_CATALOG_NODE)},
     {"GET", "catalog/datacenters", CONSUL_CATALOG, NULL, &consul_catalog_datacenters},
     {"GET", "agent/self", CONSUL_CATALOG, NULL, &consul_agent_self},
     {"GET", "agent/members", CONSUL_CATALOG, NULL, &consul_agent_members},
@@ -122,7 +139,7 @@ static bool is_for_store(const struct consul_route *route) {
 
 static bool has_other_value(const struct consul_call *call, const char *name, const char *accepted) {
     const char *value;
-    for (size_t position = 0; (value = consul_next_parameter(call, name, &position)) != NULL;) {
+    for (size_t position = 0; (value = consul_next_parameter(&call->parameters, name, &position)) != NULL;) {
         if (accepted == NULL || (*value != '\0' && strcasecmp(value, accepted) != 0)) {
             return true;
         }

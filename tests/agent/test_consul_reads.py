@@ -90,6 +90,22 @@ class Answers(_consul_api.Case):
         members = {member["Name"]: member["Status"] for member in ask(reader, "agent/members").json}
         self.assertEqual(members, {"m0": 1, "m1": 4, "m2": 3})
 
+    def test_members_with_the_same_name_are_distinct_nodes(self):
+        reader = self.start("lb")
+        clones = [self.start("ubuntu", "--service", "web:80", join=reader) for _ in range(2)]
+        names = ["ubuntu_" + clone.address.replace(".", "-").replace(":", "-") for clone in clones]
+        entries = self.until(reader, "health/service/web", lambda got: len(got) == 2).json
+        ids = {entry["Node"]["Node"]: entry["Node"]["ID"] for entry in entries}
+        self.assertEqual((set(ids), len(set(ids.values()))), (set(names), 2))
+        self.assertEqual({member["Name"] for member in ask(reader, "agent/members").json}, {"lb", *names})
+        for clone, name in zip(clones, names):
+            self.assertEqual([check["Node"] for check in ask(reader, f"health/node/{name}").json], [name, name])
+            self.until(clone, "agent/self", lambda got: ids.get(got["Config"]["NodeName"]) == got["Config"]["NodeID"])
+        self.assertIn(ask(reader, "catalog/node/ubuntu").json["Node"]["Node"], names)
+        waiter = send(reader, f"catalog/nodes?index={ask(reader, 'catalog/nodes').index}")
+        clones[0].signal(signal.SIGKILL)
+        self.assertEqual({node["Node"] for node in receive(waiter).json} - {names[0]}, {"lb", "ubuntu"})
+
     def test_members_have_protocol_numbers_and_none_is_in_the_wan_pool(self):
         agent = self.start("m0")
         (member,) = ask(agent, "agent/members?wan=0").json
@@ -175,6 +191,33 @@ class Blocking(_consul_api.Case):
         self.assertEqual(ask(other, path).index, next_index)
         self.assertEqual(ask(other, f"health/service/web?passing&index={(2**20 - 1) << 26}").index >> 26, 1)
 
+    def test_any_new_definition_ends_the_waits_for_all_services_and_all_checks(self):
+        one, other = self.cluster([], [])
+        paths, definition = ("catalog/services", "health/state/any"), {**WEB, "Check": {"TTL": "1h"}}
+
+        def agreed_index(path):
+            index = ask(one, path).index
+            until(lambda: ask(other, path).index == index, other)
+            return index
+
+        def expect_wakeup(*request):
+            indexes = [agreed_index(path) for path in paths]
+            waiters = [send(other, f"{path}?index={index}") for path, index in zip(paths, indexes)]
+            until_waiting(other, len(paths))
+            self.put(one, *request)
+            for waiter, index in zip(waiters, indexes):
+                self.assertGreater(receive(waiter).index, index, request)
+
+        weights = ({"Weights": {"Passing": 2, "Warning": warning}} for warning in (1, 2))
+        for change in ({}, {"Port": 81}, {"Address": "127.0.0.9"}, {"Meta": {"v": "2"}}, *weights):
+            definition |= change
+            expect_wakeup("agent/service/register", definition)
+        expect_wakeup("agent/service/register", {**WEB, "ID": "unchecked"})
+        expect_wakeup("agent/service/deregister/unchecked")
+        index = ask(one, "catalog/services").index
+        self.put(one, "agent/check/pass/service:web/1")
+        self.assertEqual(ask(one, "catalog/services").index, index)
+
     def test_a_missing_key_has_an_index_and_other_keys_end_no_wait(self):
         one, other = self.cluster([], [])
         missing = ask(one, "kv/a?wait=1h")
@@ -240,6 +283,15 @@ class Unavailable(_consul_api.Case):
         for path in ("agent/self", "agent/services", "agent/checks", "agent/members", "status/leader"):
             self.assertEqual(ask(agent, path).status, 200, path)
         self.assertEqual(metric(agent, "unavailable_total"), 4)
+
+    def test_a_store_that_stalls_ends_only_the_waits_for_keys(self):
+        writer, small = self.cluster([], ["--kv-size", "2048"])
+        self.until(small, "kv/?keys", lambda keys: keys == [])
+        waiter = send(small, f"kv/a?index={ask(small, 'kv/a').index}")
+        until_waiting(small, 1)
+        for number in range(10):
+            self.put(writer, f"kv/large/{number}", "v" * 1000)
+        self.assertEqual([receive(waiter).status, ask(small, "catalog/nodes").status], [503, 200])
 
     def test_losing_all_other_members_ends_waits_with_an_error(self):
         agent, *others = self.cluster([], [], [])
