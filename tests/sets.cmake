@@ -88,7 +88,7 @@ foreach(test IN LISTS optimised)
 endforeach()
 selkie_test_set(check 600 asan/.*)
 selkie_test_set(manual 300
-    "release/(agent|base|cli|cluster|codec|engine|examples|faults|lab|node|parts|sim.*|thread|uv)/.*"
+    "release/(agent|base|catalog|cli|cluster|codec|engine|examples|faults|lab|node|parts|sim.*|thread|uv)/.*"
     release/fuzz/replay_.*)
 
 # The tests that only this build has, and the randomised tests, which get further here.
