@@ -83,6 +83,7 @@ struct agent {
     struct list queries;                             /* queries in progress */
     struct reachability_matrix *reachability_matrix; /* NULL: none in progress */
     struct list surveys;                             /* queries to all members, and their cached answers */
+    struct catalog_observer *notifier;               /* notify.h */
     struct accused_list accused;
     struct custom_events custom_events;
     struct handlers handlers;

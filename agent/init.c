@@ -19,6 +19,8 @@ void agent_init(struct agent *agent) {
     context->log = &agent->options.log;
     agent->searches.context = context;
     agent->kv.context = context;
+    agent->handlers =
+        (struct handlers){.context = context, .store = &agent->kv, .replay = notify_replay, .host = agent};
     agent->jobs = (struct jobs){.context = context, .store = &agent->kv};
     agent->elections = (struct elections){.context = context,
                                           .handlers = &agent->handlers,

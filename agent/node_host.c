@@ -32,12 +32,6 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     if (change == SELKIE_NODE_MOVED) {
         service_catalog_follow(agent, &member->former);
     }
-    if (change == SELKIE_NODE_FAILED) {
-        lost_follow_failure(agent, member);
-    }
-    if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) { /* the node logs the first itself */
-        notify_change(agent, change, member);
-    }
     accusers_follow(&agent->accused, change, member);
 }
 
@@ -92,7 +86,7 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     kv_log_change(&agent_of(ctx)->kv, entry);
     catalog_follow_entry(agent_of(ctx)->catalog, entry);
     member_records_follow_entry(agent_of(ctx), entry);
-    lost_follow_entry(agent_of(ctx), entry);
+    lost_follow_entry(&agent_of(ctx)->lost, entry);
     kv_feeds_record(&agent_of(ctx)->kv, entry);
     consul_notify_entry(agent_of(ctx), entry);
 }
@@ -100,7 +94,7 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
 static void on_kv_synced(void *ctx) {
     log_write(&agent_of(ctx)->options.log, SELKIE_LOG_INFO, "the key-value store is synced");
     agent_of(ctx)->kv.log_limit.is_synced = true;
-    lost_notify_synced(agent_of(ctx));
+    lost_notify_synced(&agent_of(ctx)->lost);
     kv_feeds_notify_synced(&agent_of(ctx)->kv);
     kv_waits_notify_synced(&agent_of(ctx)->kv);
 }
@@ -123,9 +117,9 @@ static void on_left(void *ctx, bool heard) {
     log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
               heard ? "left the cluster" : "left, but no other member confirmed it: they may report a failure");
     agent->context.has_left = true;
-    custom_events_flush(agent);
+    notify_stop(agent);
     api_notify_left(agent, heard);
-    handlers_stop(agent);
+    handlers_stop(&agent->handlers);
     kv_waits_stop(&agent->kv);
     join_waits_stop(agent);
     elections_stop(&agent->elections);
@@ -138,7 +132,7 @@ static void on_left(void *ctx, bool heard) {
     job_runs_stop(&agent->jobs);
     job_store_stop(&agent->jobs);
     serve_stop(agent);
-    lost_free(agent);
+    lost_free(&agent->lost);
     discovery_close(&agent->discovery);
     service_catalog_stop(agent);
     own_table_free(&agent->services.table);

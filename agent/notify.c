@@ -3,9 +3,9 @@
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
 #include "agent/base/own_member.h"
-#include "agent/catalog/catalog.h"
 #include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
+#include "agent/events/roster.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 
 unsigned notify_event(struct agent *agent, const struct agent_event *event) {
     api_publish_event(agent, event);
-    return handlers_run(agent, event);
+    return handlers_run(&agent->handlers, event);
 }
 
 static void log_change(const struct agent *agent, enum selkie_node_change change,
@@ -28,45 +28,65 @@ static void log_change(const struct agent *agent, enum selkie_node_change change
 
 static void log_service(const struct agent *agent, const struct agent_event *event) {
     const struct selkie_node_member *member = &event->member;
-    const struct instance_id id = instance_id_of(&event->instance);
+    const struct instance_id id = agent_event_instance_id(event);
     char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
     log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s service %s %s", member->name,
                     member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
                     instance_id_format(&id, instance), agent_event_service_state(event));
 }
 
-static void log_and_deliver(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                            const struct service_change *service_change) {
+static void log_and_deliver(void *context, const struct agent_event *change) {
     struct agent *agent = context;
-    struct agent_event event;
-    if (service_change != NULL) {
-        event = agent_event_from_service(member, service_change);
+    struct agent_event event = *change;
+    if (agent_event_is_about_service(&event)) {
         log_service(agent, &event);
-        (void)notify_event(agent, &event);
-        lost_follow_service(agent, member, service_change);
-        return;
+    } else if (event.change != SELKIE_NODE_MOVED) { /* the join has already been logged */
+        log_change(agent, event.change, &event.member);
+        event.accusers =
+            event.change == SELKIE_NODE_FAILED ? accusers_of(&agent->accused, &event.member.address) : NULL;
     }
-    if (change != SELKIE_NODE_MOVED) { /* the join has already been logged */
-        log_change(agent, change, member);
-    }
-    if (agent_event_from_change(&event, change, member)) {
-        if (change == SELKIE_NODE_FAILED) {
-            event.accusers = accusers_of(&agent->accused, &member->address);
-        }
-        (void)notify_event(agent, &event);
-    }
+    (void)notify_event(agent, &event);
+    lost_follow_event(&agent->lost, &event);
 }
 
-void notify_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member) {
-    roster_follow(&agent->handlers.roster, change, member, log_and_deliver, agent);
+static struct roster make_roster(const struct agent *agent, agent_event_cb *deliver, void *context) {
+    return (struct roster){agent->member.node, agent->catalog, agent->options.serf_handlers, deliver, context};
+}
+
+static void on_catalog_changed(void *agent, const struct catalog_change *change) {
+    const struct roster roster = make_roster(agent, log_and_deliver, agent);
+    roster_follow(&roster, change);
+}
+
+static void on_catalog_settled(void *agent) {
+    lost_delete_obsolete(&((struct agent *)agent)->lost);
+}
+
+void notify_start(struct agent *agent) {
+    (void)catalog_update(agent->catalog);
+    agent->notifier = memory_zeroed(1, sizeof *agent->notifier);
+    *agent->notifier =
+        (struct catalog_observer){.changed = on_catalog_changed, .settled = on_catalog_settled, .context = agent};
+    catalog_observe(agent->catalog, agent->notifier);
+}
+
+/* The absence of a leader is delivered too: what a leader handler started may have survived a crash of the agent. */
+void notify_replay(void *host, agent_event_cb *deliver, void *context) {
+    const struct agent *agent = host;
+    const struct roster roster = make_roster(agent, deliver, context);
+    roster_replay(&roster);
+    LIST_EACH (election, &agent->elections.list, const struct election, link) {
+        const struct agent_event event =
+            agent_event_from_leader(agent->member.node, election->name, &election->notified);
+        deliver(context, &event);
+    }
 }
 
 void notify_own_data(struct agent *agent) {
     struct selkie_node_member self = own_member(agent->member.node);
     (void)catalog_update(agent->catalog);
     service_catalog_follow(agent, &self.address);
-    notify_change(agent, SELKIE_NODE_UPDATED, &self);
-    lost_delete_obsolete(agent);
+    lost_delete_obsolete(&agent->lost);
 }
 
 /* ---- Custom events ---- */
@@ -156,7 +176,7 @@ void custom_events_receive(struct agent *agent, const struct selkie_node_event *
         events->replay_ends_ms = now_ms + REPLAY_MS;
     }
     if (now_ms >= events->replay_ends_ms || !agent->options.replay) {
-        custom_events_flush(agent);
+        release_events(agent, UINT64_MAX);
         deliver(agent, event);
     } else if (list_is_empty(&events->held) && has_sender_name(agent, event)) {
         deliver(agent, event);
@@ -165,6 +185,11 @@ void custom_events_receive(struct agent *agent, const struct selkie_node_event *
     }
 }
 
-void custom_events_flush(struct agent *agent) {
+void notify_stop(struct agent *agent) {
+    if (agent->notifier != NULL) {
+        catalog_unobserve(agent->catalog, agent->notifier);
+        free(agent->notifier);
+        agent->notifier = NULL;
+    }
     release_events(agent, UINT64_MAX);
 }

@@ -14,10 +14,16 @@ unsigned notify_event(struct agent *agent, const struct agent_event *event);
 /* Logs a custom event or a query, with its sender. */
 void notify_log_custom(const struct agent *agent, const struct agent_event *event);
 
-/* Logs and delivers the events that follow from this membership change (events/roster.h). */
-void notify_change(struct agent *agent, enum selkie_node_change change, const struct selkie_node_member *member);
+/* From now on, logs and delivers the events that follow from the changes of the catalog (events/roster.h). */
+void notify_start(struct agent *agent);
 
-/* The tags or services of this member may have changed. The first call, at startup, delivers nothing. */
+/* Ends that, and delivers the custom events that are held. */
+void notify_stop(struct agent *agent);
+
+/* Delivers the present members, their instances and the leaders to a new handler. `host` is the agent. */
+void notify_replay(void *host, agent_event_cb *deliver, void *context);
+
+/* The tags or services of this member may have changed. */
 void notify_own_data(struct agent *agent);
 
 /* ---- Custom events ----
@@ -33,8 +39,5 @@ struct custom_events {
 };
 
 void custom_events_receive(struct agent *agent, const struct selkie_node_event *event);
-
-/* Delivers all held events, because the agent is about to stop. */
-void custom_events_flush(struct agent *agent);
 
 #endif

@@ -154,7 +154,7 @@ static void on_published(void *agent) {
 /* Each lost instance is an entry of the store, which a client must not be able to fill. */
 static void announce_loss(void *context, const struct own_instance *instance, const char *cause) {
     struct agent *agent = context;
-    json_t *counts = lost_count(agent), *count;
+    json_t *counts = lost_count(&agent->lost), *count;
     const char *service;
     json_int_t total = 0;
     json_object_foreach(counts, service, count) {
@@ -162,16 +162,18 @@ static void announce_loss(void *context, const struct own_instance *instance, co
     }
     json_decref(counts);
     if (instance->origin != ORIGIN_CLIENT || total < CLIENT_LOSSES_MAX) {
-        lost_announce(agent, own_id(instance), cause);
+        lost_announce(&agent->lost, own_id(instance), cause);
     }
 }
 
-static bool is_of_client(const struct agent *agent, const struct instance_id *id) {
+static bool is_of_client(void *context, const struct instance_id *id) {
+    const struct agent *agent = context;
     return services_has_client(&agent->services, id);
 }
 
 bool start_services(struct agent *agent, struct error *error) {
-    agent->lost.is_of_client = is_of_client;
+    agent->lost = (struct lost_instances){
+        .node = agent->member.node, .catalog = agent->catalog, .is_of_client = is_of_client, .context = agent};
     services_init(&agent->services, &agent->context);
     agent->registry = registry_new(&agent->services, (struct registry_host){agent, on_published, announce_loss});
     return services_change(&agent->services, &agent->options, error);
@@ -229,6 +231,7 @@ bool start_agent(struct agent *agent, const struct selkie_host *host, struct err
     if (!start_member(agent, host, agent->options.bind, error)) {
         return false;
     }
+    notify_start(agent);
     revocations_log_self(agent);
     registry_restore(agent->registry);
     if (maintenance_is_on(agent)) {

@@ -78,7 +78,7 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
     origins_free(origins);
     watch_signals(agent);
     banner_print(agent);
-    handlers_use_settings(agent);
+    handlers_use_settings(&agent->handlers);
     services_use_settings(&agent->services);
     agent->watchdog = watchdog_start(&agent->loop);
     systemd_notify("READY=1");

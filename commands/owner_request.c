@@ -39,7 +39,9 @@ json_t *owner_request_send(const struct owner_request *request, const char *key,
 
 const char *owner_request_explain_none(const struct owner_request *request) {
     if (request->service[0] != '\0') {
-        return "the service is passing on no live member, or only on members with weight=0: see `selkie services`";
+        return "the service is passing on no live member, or only on members with weight=0: see `selkie services`. "
+               "Owners see only member data, which lacks instances without a port, at a host name, with _ or . in "
+               "their name, or that did not fit";
     }
     if (request->tag[0] != '\0') {
         return "all live members lack the tag, are in maintenance or have weight=0: see `selkie members`";

@@ -32,7 +32,7 @@ static const struct setting filters[] = {
      SETTING_READ(SETTING_FUNCTION, read_state, 0)},
     {"member", "NAME", "only services of members with this name, which can contain * and ?",
      SETTING_FIELD(struct services_options, member, SETTING_TEXT, 0, 0)},
-    {"stale", NULL, "answer at once, even if the agent has not joined its cluster yet",
+    {"stale", NULL, "answer at once, and succeed even if the list may be incomplete",
      SETTING_FIELD(struct services_options, stale, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
@@ -95,8 +95,9 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
     json_array_foreach(services, i, service) {
         const char *answer = json_text_of(answers, json_text_of(service, "member_address"));
         const json_t *endpoint = json_object_get(service, "endpoint");
-        if (json_is_false(json_object_get(service, "in_dns"))) { /* the answer is only about member data */
-            continue;
+        struct instance_id id;
+        if (instance_id_read(&id, json_text_of(service, "endpoint"), &ignored) && !instance_id_suits_node(&id)) {
+            continue; /* the answer is only about member data */
         }
         json_t *reason = find_reason(answer, json_text_of(service, endpoint != NULL ? "endpoint" : "id"));
         reason = reason != NULL ? reason : find_reason(answer, json_text_of(service, "name"));
@@ -128,7 +129,15 @@ static json_t *request_services(const struct services_options *options, int *cod
     }
     struct client_options patient = options->common;
     patient.takes_long = true;
-    return client_request(&patient, "GET", "/v1/services", NULL, code, error);
+    json_t *answer = client_request(&patient, "GET", "/v1/services", NULL, code, error);
+    if (answer == NULL && *code == EXIT_FAILURE) { /* the agent has not joined */
+        const struct error refusal = *error;
+        answer = client_request(&options->common, "GET", "/v1/services?stale=true", NULL, code, error);
+        if (answer != NULL) {
+            json_put(answer, "incomplete", json_text(refusal.text));
+        }
+    }
+    return answer;
 }
 
 static json_t *select_matching(const struct service_filter *filter, const json_t *services) {
@@ -142,7 +151,7 @@ static json_t *select_matching(const struct service_filter *filter, const json_t
     return matching;
 }
 
-/* Returns an object with the lists `services` and `lost`, or NULL after an error. */
+/* Returns an object with the lists `services` and `lost` and perhaps `incomplete`, or NULL after an error. */
 static json_t *get_services(const struct services_options *options, int *code, struct error *error) {
     json_t *answer = request_services(options, code, error);
     if (answer == NULL) {
@@ -151,6 +160,9 @@ static json_t *get_services(const struct services_options *options, int *code, s
     json_t *matching = json_object();
     json_put(matching, "services", select_matching(&options->filter, json_object_get(answer, "services")));
     json_put(matching, "lost", select_matching(&options->filter, json_object_get(answer, "lost")));
+    if (json_object_get(answer, "incomplete") != NULL) {
+        json_put(matching, "incomplete", json_incref(json_object_get(answer, "incomplete")));
+    }
     json_decref(answer);
     ask_for_reasons(&options->common, json_object_get(matching, "services"));
     return matching;
@@ -298,15 +310,19 @@ static int list_services(void *values, const struct arguments *arguments, struct
     if (lists == NULL) {
         return code;
     }
+    const char *obstacle = json_text_of(lists, "incomplete");
+    const bool is_complete = *obstacle == '\0' || error_set(error, "the list may be incomplete: %s", obstacle);
     if (options->common.json) {
         json_print(stdout, lists);
     } else {
         json_t *services = json_object_get(lists, "services");
         (void)json_array_extend(services, json_object_get(lists, "lost"));
-        print_table(services);
+        if (is_complete || json_array_size(services) > 0) {
+            print_table(services);
+        }
         json_decref(lists);
     }
-    return EXIT_SUCCESS;
+    return is_complete ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 const struct command services_command = {
@@ -318,7 +334,8 @@ const struct command services_command = {
         "any failing health check or maintenance. It also lists lost instances: their member or their command has\n"
         "failed, or their TTL has expired.\n"
         "\n"
-        "If the agent has not joined its cluster yet, the command waits up to 20 seconds, and then fails.\n",
+        "If the agent has not joined its cluster yet, the command waits up to 20 seconds. If the list may be\n"
+        "incomplete, it prints what the agent has, says why, and exits with status 1.\n",
     .flags = {.title = "Filters", .settings = filters},
     .options = &(struct services_options){.name = ""},
     .run = list_services};

@@ -328,7 +328,7 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     options->log = (struct log){.level = SELKIE_LOG_WARNING, .format = LOG_TEXT};
     check_directories(options, origins);
     if (kv_settings_have_handler(options)) {
-        kv_handlers_warn_if_unprotected(agent);
+        kv_handlers_warn_if_unprotected(&agent->options.log);
     }
     agent->context.snapshot_conflict = own_files_snapshot_conflict(options);
     const char *snapshot = agent->context.snapshot_conflict == NULL ? options->snapshot : "";

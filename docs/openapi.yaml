@@ -108,6 +108,7 @@ paths:
                 properties:
                   services: {type: array, items: {$ref: '#/components/schemas/Instance'}}
                   lost: {type: array, items: {$ref: '#/components/schemas/LostInstance'}}
+                  incomplete: {type: string, description: Why the lists may be partial. Absent otherwise}
         default: {$ref: '#/components/responses/Error'}
   /v1/targets:
     get:
@@ -143,7 +144,8 @@ paths:
                 service: {type: string}
                 tags: {type: array, items: {type: string}}
                 weight: {type: integer}
-                strict: {type: boolean}
+                strict: {oneOf: [{type: boolean}, {type: string, enum: [implied]}]}
+                more: {type: boolean}
                 check: {type: string}
                 check_path: {type: string}
                 check_host: {type: string}

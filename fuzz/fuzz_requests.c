@@ -152,7 +152,7 @@ static void store_entry(struct agent *agent, const char *part, size_t size) {
                                           .value_size = (size_t)(part + size - newline) - 1,
                                           .may_be_reserved = true};
     if (selkie_node_kv_set(agent->member.node, &entry) == 0) {
-        lost_follow_entry(agent, &entry);
+        lost_follow_entry(&agent->lost, &entry);
     }
 }
 

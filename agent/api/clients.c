@@ -174,7 +174,8 @@ static bool has_instance(const json_t *instances, const struct instance_id *id) 
 /* A lost record does not name its socket, so only the operator may clear it. */
 static bool refuse_unregistered(const struct agent *agent, struct http_request *request, const struct instance_id *id) {
     const struct selkie_node_member self = own_member(agent->member.node);
-    json_t *own = describe_services(&self), *lost = lost_list(agent, &(struct service_filter){.name = id->service});
+    json_t *own = describe_services(&self),
+           *lost = lost_list(&agent->lost, &(struct service_filter){.name = id->service});
     const bool exists = has_instance(own, id), is_lost = has_instance(lost, id);
     char text[INSTANCE_ID_SIZE];
     struct error error;

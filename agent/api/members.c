@@ -1,8 +1,8 @@
 /* Routes about members: the member list, and the history of one member. */
 #include "agent/api/requests.h"
 #include "agent/base/member_filter.h"
-#include "agent/catalog/member_records.h"
 #include "agent/events/describe.h"
+#include "agent/events/views.h"
 #include "agent/http/target.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
@@ -25,9 +25,9 @@ static const struct accusers *find_accusers(const struct agent *agent, const str
 
 static json_t *describe_now(const struct agent *agent, const struct selkie_node_member *member) {
     json_t *object = describe_member(member);
-    const struct member_records *records = member_records_find(agent, &member->address);
-    if (records != NULL) {
-        json_put(object, "services", describe_all_services(member, records));
+    const struct catalog_member *known = catalog_find_member(agent->catalog, &member->address);
+    if (known != NULL) {
+        json_put(object, "services", view_member_services(known));
     }
     accusers_describe(find_accusers(agent, member), object);
     json_put(object, "since", describe_time(agent->member.node, member->since_us));
@@ -161,8 +161,7 @@ static json_t *list_events(const struct agent *agent, const char *called, json_t
     json_t *events = json_array();
     while (json_array_size(events) < EVENTS_MAX && (past = history_previous(&agent->history, &position)) != NULL) {
         if (is_about(past, called)) {
-            json_t *object = agent_event_describe(&past->event);
-            json_put(object, "time", json_string(past->time));
+            json_t *object = agent_event_describe(&past->event, past->time);
             (void)json_array_insert_new(events, 0, object);
             add_names(agent, names, past->event.accusers);
             if (past->event.member.has_accuser) {

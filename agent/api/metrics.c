@@ -4,11 +4,9 @@
 #include "agent/api/requests.h"
 #include "agent/base/own_member.h"
 #include "agent/base/rights.h"
-#include "agent/catalog/instance.h"
-#include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
 #include "agent/dns/dns.h"
-#include "agent/events/describe.h"
+#include "agent/events/views.h"
 #include "agent/http/slices.h"
 #include "agent/jobs/job_store.h"
 #include "base/fnv.h"
@@ -55,23 +53,10 @@ static void print_label(FILE *out, const char *before, const char *text) {
  * Metrics of the whole cluster as this agent sees it: the instances per service, and a hash of the live members. They
  * are collected member by member, so that a scrape can pause in between. */
 
-/* All zeros at the start. */
 struct cluster_metrics {
     json_t *passing; /* the number of passing instances per service, whose name is in lower case */
     uint32_t members_hash;
 };
-
-static void add_passing(struct cluster_metrics *metrics, const char *service, json_int_t count) {
-    if (metrics->passing == NULL) {
-        metrics->passing = json_object();
-    }
-    json_t *sum = json_object_get(metrics->passing, service);
-    if (sum == NULL) {
-        json_put(metrics->passing, service, json_integer(count));
-    } else {
-        (void)json_integer_set(sum, json_integer_value(sum) + count);
-    }
-}
 
 /* A sum does not depend on the order of the members. The square keeps similar addresses from cancelling out. */
 static uint32_t hash_address(const struct selkie_inet *address) {
@@ -83,24 +68,12 @@ static uint32_t hash_address(const struct selkie_inet *address) {
 
 static void cluster_metrics_add(struct cluster_metrics *metrics, const struct agent *agent,
                                 const struct selkie_node_member *member) {
-    char service[SERVICE_NAME_SIZE];
-    struct selkie_node_instance instance;
-    if (member->status != SELKIE_MEMBER_ALIVE && member->status != SELKIE_MEMBER_SUSPECT) {
-        return;
+    const struct catalog_member *known = catalog_find_member(agent->catalog, &member->address);
+    if (member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT) {
+        metrics->members_hash += hash_address(&member->address);
     }
-    metrics->members_hash += hash_address(&member->address);
-    const struct member_records *records = member_records_find(agent, &member->address);
-    for (struct selkie_cursor cursor = {0}; records == NULL && selkie_node_next_instance(member, &cursor, &instance);) {
-        add_passing(metrics, service_name_lower(instance.service, service), instance.state == SELKIE_SERVICE_PASSING);
-    }
-    if (records != NULL) {
-        struct member_instances merged = member_instances_merge(member, records);
-        for (size_t i = 0; i < merged.count; i++) {
-            instance = catalog_instance_for_node(&merged.items[i], member);
-            add_passing(metrics, service_name_lower(instance.service, service),
-                        instance.state == SELKIE_SERVICE_PASSING);
-        }
-        member_instances_free(&merged);
+    if (known != NULL) {
+        view_count_passing(metrics->passing, known);
     }
 }
 
@@ -116,10 +89,12 @@ static void print_counts(FILE *out, const char *name, const char *help, json_t *
 }
 
 static void cluster_metrics_print(FILE *out, const struct agent *agent, struct cluster_metrics *metrics) {
-    json_t *lost = lost_count(agent), *unused;
+    json_t *lost = lost_count(&agent->lost), *unused;
     const char *service;
     json_object_foreach(lost, service, unused) {
-        add_passing(metrics, service, 0);
+        if (json_object_get(metrics->passing, service) == NULL) {
+            json_put(metrics->passing, service, json_integer(0));
+        }
     }
     print_counts(out, "service_passing_instances", "the passing instances of each service in the cluster",
                  metrics->passing, metrics->passing);
@@ -129,6 +104,8 @@ static void cluster_metrics_print(FILE *out, const struct agent *agent, struct c
     print_header(out, "members_hash", "gauge",
                  "a hash of the addresses of the live members, equal on agents that agree");
     fprintf(out, "selkie_members_hash %" PRIu32 "\n", metrics->members_hash);
+    print_number(out, "members_with_duplicate_name", "gauge", catalog_view(agent->catalog)->duplicate_count,
+                 "live members that share their name with another live member");
 }
 
 static void cluster_metrics_free(struct cluster_metrics *metrics) {
@@ -312,13 +289,13 @@ static void print_seeds(FILE *out, const struct agent *agent) {
 }
 
 /* Prints the most useful state among the instances of the service at `first`. Returns the index of the next service. */
-static size_t print_service_state(FILE *out, const struct member_instances *own, size_t first, bool is_in_maintenance) {
+static size_t print_service_state(FILE *out, const struct catalog_instances *own, size_t first) {
     static const char *const states[] = {"passing", "failing", "starting", "draining"};
-    const char *service = own->items[first].record.service;
+    const char *service = own->items[first]->record.service;
     size_t end = first, best = sizeof states / sizeof *states - 1;
-    for (; end < own->count && strcasecmp(own->items[end].record.service, service) == 0; end++) {
+    for (; end < own->count && strcasecmp(own->items[end]->record.service, service) == 0; end++) {
         for (size_t i = 0; i < best; i++) {
-            best = strcmp(catalog_instance_state(&own->items[end], is_in_maintenance), states[i]) == 0 ? i : best;
+            best = strcmp(instance_health_name(own->items[end]->health), states[i]) == 0 ? i : best;
         }
     }
     print_label(out, "selkie_service_state{service", service);
@@ -329,21 +306,18 @@ static size_t print_service_state(FILE *out, const struct member_instances *own,
 
 /* Each agent reports only its own services. */
 static void print_services(FILE *out, const struct agent *agent) {
-    const struct selkie_node_member self = own_member(agent->member.node);
-    const bool is_in_maintenance = selkie_node_maintenance(&self) != NULL;
-    struct member_instances own = member_instances_merge(&self, member_records_find(agent, &self.address));
+    const struct catalog_instances own = catalog_view(agent->catalog)->self->instances;
     print_header(out, "service_state", "gauge", "1 for each service of this member, labelled with its best state");
     for (size_t i = 0; i < own.count;) {
-        i = print_service_state(out, &own, i, is_in_maintenance);
+        i = print_service_state(out, &own, i);
     }
     print_header(out, "instance_state", "gauge", "1 for each service instance of this member, labelled with its state");
     for (size_t i = 0; i < own.count; i++) {
-        print_label(out, "selkie_instance_state{service", own.items[i].record.service);
-        print_label(out, ",id", own.items[i].record.id);
-        print_label(out, ",state", catalog_instance_state(&own.items[i], is_in_maintenance));
+        print_label(out, "selkie_instance_state{service", own.items[i]->record.service);
+        print_label(out, ",id", own.items[i]->record.id);
+        print_label(out, ",state", instance_health_name(own.items[i]->health));
         fputs("} 1\n", out);
     }
-    member_instances_free(&own);
 }
 
 static void print_dns(FILE *out, const struct dns *dns) {
@@ -357,7 +331,12 @@ static void print_dns(FILE *out, const struct dns *dns) {
                  "DNS clients over TCP that were disconnected at the connection limit");
 }
 
-static void print_consul(FILE *out, const struct consul *consul) {
+static void print_consul(FILE *out, const struct agent *agent) {
+    const struct consul *consul = &agent->consul;
+    uint64_t evictions = 0;
+    for (size_t i = 0; i < agent->consul_listener_count; i++) {
+        evictions += agent->consul_listeners[i].server.evictions;
+    }
     print_number(out, "consul_requests_total", "counter", consul->requests, "requests to the Consul-compatible API");
     print_number(out, "consul_denied_total", "counter", consul->denied_requests,
                  "requests to the Consul-compatible API that lacked the token");
@@ -370,6 +349,8 @@ static void print_consul(FILE *out, const struct consul *consul) {
                  "reads of the Consul-compatible API that asked for consistency, which selkie does not provide");
     print_number(out, "consul_waiting_reads", "gauge", consul->waiting_count,
                  "blocking reads of the Consul-compatible API that are waiting");
+    print_number(out, "consul_evictions_total", "counter", evictions,
+                 "clients of the Consul-compatible API that were disconnected because they sent or read too slowly");
 }
 
 /* Only the leader reports 1, so that the sum over all agents is the number of leaders. */
@@ -402,7 +383,7 @@ static void print_agent(FILE *out, const struct agent *agent) {
     print_number(out, "revocations_file_failing", "gauge", selkie_uv_revocations_status(&agent->member) != 0,
                  "1 while the file of the revocations cannot be written");
     print_dns(out, agent->dns);
-    print_consul(out, &agent->consul);
+    print_consul(out, agent);
     print_number(out, "start_time_seconds", "gauge", agent->started_at,
                  "when the agent started, in seconds since the Unix epoch");
 }
@@ -501,7 +482,9 @@ static void free_scrape(void *context) {
 
 void get_metrics(struct agent *agent, struct http_request *request) {
     struct scrape *scrape = memory_zeroed(1, sizeof *scrape);
+    (void)catalog_update(agent->catalog);
     scrape->agent = agent;
+    scrape->cluster.passing = json_object();
     scrape->omits_alive = agent->options.metrics_omit_alive;
     http_respond_in_slices(request, "text/plain; version=0.0.4; charset=utf-8",
                            (struct http_producer){.step = continue_scrape, .release = free_scrape, .context = scrape});

@@ -167,7 +167,7 @@ static void publish(struct monitor *monitor, uint64_t number, const char *json) 
 void api_publish_event(struct agent *agent, const struct agent_event *event) {
     char time[LOG_TIME_SIZE];
     uint64_t number = history_add_event(&agent->history, log_time(time), event);
-    char *line = !list_is_empty(&agent->monitors) ? json_line(agent_event_describe(event)) : NULL;
+    char *line = !list_is_empty(&agent->monitors) ? json_line(agent_event_describe(event, time)) : NULL;
     LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
         if (wants_event(monitor, event)) {
             publish(monitor, number, line);
@@ -219,9 +219,7 @@ static json_t *describe_past(const struct past *past) {
     if (past->is_line) {
         return describe_line(past->time, log_level_names[past->level], past->message);
     }
-    json_t *object = agent_event_describe(&past->event);
-    json_put(object, "time", json_string(past->time));
-    return object;
+    return agent_event_describe(&past->event, past->time);
 }
 
 static bool read_more_history(void *context, struct http_body *unused) {

@@ -96,7 +96,7 @@ void post_register(struct agent *agent, struct http_request *request) {
 
 static void explain_unregistered(const struct agent *agent, const struct instance_id *id, struct error *error) {
     char text[INSTANCE_ID_SIZE];
-    json_t *lost = lost_list(agent, &(struct service_filter){.name = id->service});
+    json_t *lost = lost_list(&agent->lost, &(struct service_filter){.name = id->service});
     json_t *selected = service_select(lost, id);
     const json_t *instance = json_array_get(selected, 0);
     const char *member = json_string_value(json_object_get(instance, "member"));
@@ -125,7 +125,7 @@ static void deregister(struct agent *agent, struct http_request *request, const 
     const bool can_be_lost = id->service[0] != '\0';
     const bool may_forget = !can_be_lost || own_rights_require(agent->member.node, "service:", id->service, &error);
     const size_t forgotten =
-        can_be_lost && may_forget ? lost_forget(agent, &endpoint, client_socket_of(request) != NULL) : 0;
+        can_be_lost && may_forget ? lost_forget(&agent->lost, &endpoint, client_socket_of(request) != NULL) : 0;
     json_put(object, "removed", removed);
     json_put(object, "forgotten", json_count(forgotten));
     json_put(object, "warning", json_null());

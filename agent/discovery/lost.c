@@ -1,9 +1,8 @@
 #include "agent/discovery/lost.h"
 
-#include "agent/agent_state.h"
+#include "agent/base/log.h"
 #include "agent/base/own_member.h"
-#include "agent/catalog/instance.h"
-#include "agent/catalog/member_records.h"
+#include "agent/catalog/catalog.h"
 #include "agent/events/describe.h"
 
 #include <stdio.h>
@@ -19,7 +18,7 @@ enum {
     RECORD_LOSSES_MAX = 256 /* of a failed member's instances that are not in its data */
 };
 
-/* agent->lost.records has an object per service, which maps the key of each record to an array of these two. */
+/* lost->records has an object per service, which maps the key of each record to an array of these two. */
 enum { RECORD_TIME, RECORD_TEXT };
 
 /* ---- Keys and records ---- */
@@ -74,8 +73,8 @@ static char *format_record(const struct selkie_node_member *member, const struct
     return json_line(object);
 }
 
-static bool is_of_client(const struct agent *agent, const struct instance_id *id) {
-    return agent->lost.is_of_client != NULL && agent->lost.is_of_client(agent, id);
+static bool is_of_client(const struct lost_instances *lost, const struct instance_id *id) {
+    return lost->is_of_client != NULL && lost->is_of_client(lost->context, id);
 }
 
 /* A client socket must not end a loss that the operator's instance has announced. `text` may be NULL. */
@@ -89,92 +88,89 @@ static bool is_protected(const char *text, bool by_client) {
 
 /* ---- Records in memory ---- */
 
-static uint64_t now_us(const struct agent *agent) {
-    return selkie_node_now(agent->member.node);
+static uint64_t now_us(const struct lost_instances *lost) {
+    return selkie_node_now(lost->node);
 }
 
-static uint64_t age_of(const struct agent *agent, const json_t *record) {
-    return now_us(agent) - (uint64_t)json_integer_value(json_array_get(record, RECORD_TIME));
+static uint64_t age_of(const struct lost_instances *lost, const json_t *record) {
+    return now_us(lost) - (uint64_t)json_integer_value(json_array_get(record, RECORD_TIME));
 }
 
 static const char *text_of(const json_t *record) {
     return json_string_value(json_array_get(record, RECORD_TEXT));
 }
 
-static void remember(struct agent *agent, const char *key, const char *text) {
+static void remember(struct lost_instances *lost, const char *key, const char *text) {
     char service[SERVICE_NAME_SIZE];
     (void)parse_key(key, service);
-    if (agent->lost.records == NULL) {
-        agent->lost.records = json_object();
+    if (lost->records == NULL) {
+        lost->records = json_object();
     }
-    if (json_object_get(agent->lost.records, service) == NULL) {
-        json_put(agent->lost.records, service, json_object());
+    if (json_object_get(lost->records, service) == NULL) {
+        json_put(lost->records, service, json_object());
     }
     json_t *record = json_array();
-    json_append(record, json_count(now_us(agent)));
+    json_append(record, json_count(now_us(lost)));
     json_append(record, json_string(text));
-    json_put(json_object_get(agent->lost.records, service), key, record);
+    json_put(json_object_get(lost->records, service), key, record);
 }
 
 /* Drops the records of a service that have at least this age. */
-static void drop_older(struct agent *agent, const char *service, uint64_t age_us, bool by_client) {
-    json_t *records = json_object_get(agent->lost.records, service), *record;
+static void drop_older(struct lost_instances *lost, const char *service, uint64_t age_us, bool by_client) {
+    json_t *records = json_object_get(lost->records, service), *record;
     const char *key;
     void *next;
     json_object_foreach_safe(records, next, key, record) {
-        if (age_of(agent, record) >= age_us && !is_protected(text_of(record), by_client)) {
+        if (age_of(lost, record) >= age_us && !is_protected(text_of(record), by_client)) {
             (void)json_object_del(records, key);
         }
     }
     if (json_object_size(records) == 0) {
-        (void)json_object_del(agent->lost.records, service);
+        (void)json_object_del(lost->records, service);
     }
 }
 
-void lost_free(struct agent *agent) {
-    json_decref(agent->lost.records);
-    json_decref(agent->lost.obsolete);
-    json_decref(agent->lost.own_keys);
-    agent->lost = (struct lost_instances){.records = NULL};
+void lost_free(struct lost_instances *lost) {
+    json_decref(lost->records);
+    json_decref(lost->obsolete);
+    lost->records = lost->obsolete = NULL;
 }
 
 /* ---- Records in the store ---- */
 
-static bool write_entry(struct agent *agent, const char *key, const char *text) {
+static bool write_entry(struct lost_instances *lost, const char *key, const char *text) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = key,
                                           .value = text,
                                           .value_size = strlen(text),
                                           .ttl_us = KEPT_US,
                                           .may_be_reserved = true};
-    return selkie_node_kv_set(agent->member.node, &entry) == 0;
+    return selkie_node_kv_set(lost->node, &entry) == 0;
 }
 
 /* Returns true if there was such an entry. A delete of a missing key would be remembered for a month. */
-static bool delete_entry(struct agent *agent, const char *key) {
+static bool delete_entry(struct lost_instances *lost, const char *key) {
     struct selkie_kv_entry entry;
-    return selkie_node_kv_get(agent->member.node, key, &entry) &&
-           selkie_node_kv_delete_reserved(agent->member.node, key, false) == 0;
+    return selkie_node_kv_get(lost->node, key, &entry) && selkie_node_kv_delete_reserved(lost->node, key, false) == 0;
 }
 
 /* `address`: only the entries of this member; NULL: all with the prefix. */
-static void delete_entries(struct agent *agent, const char *prefix, const char *address, bool by_client) {
+static void delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client) {
     char key[SELKIE_KV_KEY_MAX + 1];
     struct selkie_kv_entry entry;
-    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(agent->member.node, prefix, at, &entry);
-         at = &entry) {
+    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(lost->node, prefix, at, &entry); at = &entry) {
         snprintf(key, sizeof key, "%s", entry.key);
         entry.key = key; /* a delete frees the original */
         if ((address == NULL || is_key_of_member(key, address)) && !is_protected(entry.value, by_client)) {
-            (void)delete_entry(agent, key);
+            (void)delete_entry(lost, key);
         }
     }
 }
 
-static void delete_service(struct agent *agent, const char *name, bool by_client) {
+static void delete_service(struct lost_instances *lost, const char *name, bool by_client) {
     char service[SERVICE_NAME_SIZE], prefix[KEY_SIZE];
     snprintf(prefix, sizeof prefix, KEY_PREFIX "%s/", service_name_lower(name, service));
-    delete_entries(agent, prefix, NULL, by_client);
+    delete_entries(lost, prefix, NULL, by_client);
 }
 
 /* ---- Reading ---- */
@@ -193,23 +189,23 @@ static bool has_member_left(const selkie_node *node, const char *key) {
 typedef void record_visitor(void *context, const char *service, const char *text);
 
 /* Also drops the records in memory that have ended. */
-static void visit_records(const struct agent *agent, record_visitor *visit, void *context) {
-    const selkie_node *node = agent->member.node;
+static void visit_records(const struct lost_instances *lost, record_visitor *visit, void *context) {
+    const selkie_node *node = lost->node;
     char service[SERVICE_NAME_SIZE];
     struct selkie_kv_entry entry;
     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, KEY_PREFIX, at, &entry); at = &entry) {
         const char *rest = parse_key(entry.key, service);
         if (rest != NULL && *rest == '/' &&
-            json_object_get(json_object_get(agent->lost.records, service), entry.key) == NULL) {
+            json_object_get(json_object_get(lost->records, service), entry.key) == NULL) {
             visit(context, service, entry.value);
         }
     }
     const char *name, *key;
     json_t *records, *record;
-    json_object_foreach(agent->lost.records, name, records) {
+    json_object_foreach(lost->records, name, records) {
         void *next;
         json_object_foreach_safe(records, next, key, record) {
-            if (age_of(agent, record) >= KEPT_US || has_member_left(node, key)) {
+            if (age_of(lost, record) >= KEPT_US || has_member_left(node, key)) {
                 (void)json_object_del(records, key);
             } else {
                 visit(context, name, text_of(record));
@@ -223,9 +219,9 @@ static void count_record(void *counts, const char *service, const char *text) {
     json_put(counts, service, json_integer(json_integer_value(json_object_get(counts, service)) + 1));
 }
 
-json_t *lost_count(const struct agent *agent) {
+json_t *lost_count(const struct lost_instances *lost) {
     json_t *counts = json_object();
-    visit_records(agent, count_record, counts);
+    visit_records(lost, count_record, counts);
     return counts;
 }
 
@@ -258,32 +254,21 @@ static void list_record(void *context, const char *service, const char *text) {
     json_decref(record);
 }
 
-json_t *lost_list(const struct agent *agent, const struct service_filter *filter) {
+json_t *lost_list(const struct lost_instances *lost, const struct service_filter *filter) {
     struct listing listing = {.filter = filter, .list = json_array(), .services = json_object()};
-    visit_records(agent, list_record, &listing);
+    visit_records(lost, list_record, &listing);
     json_decref(listing.services);
     return listing.list;
 }
 
 /* ---- Losing instances ---- */
 
-static bool find_instance(const struct selkie_node_member *member, const struct instance_id *id,
-                          struct selkie_node_instance *found) {
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, found);) {
-        const struct instance_id other = instance_id_of(found);
-        if (instance_id_equal(&other, id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_key_protected(const struct agent *agent, const char *key, bool by_client) {
+static bool is_key_protected(const struct lost_instances *lost, const char *key, bool by_client) {
     char service[SERVICE_NAME_SIZE];
     struct selkie_kv_entry entry;
     (void)parse_key(key, service);
-    return is_protected(text_of(json_object_get(json_object_get(agent->lost.records, service), key)), by_client) ||
-           (selkie_node_kv_get(agent->member.node, key, &entry) && is_protected(entry.value, by_client));
+    return is_protected(text_of(json_object_get(json_object_get(lost->records, service), key)), by_client) ||
+           (selkie_node_kv_get(lost->node, key, &entry) && is_protected(entry.value, by_client));
 }
 
 static struct instance_id identity_of(const struct catalog_instance *instance) {
@@ -292,224 +277,179 @@ static struct instance_id identity_of(const struct catalog_instance *instance) {
     return instance->has_record ? id : instance_id_endpoint(&id);
 }
 
-static struct member_instances merge_instances(const struct agent *agent, const struct selkie_node_member *member) {
-    return member_instances_merge(member, member_records_find(agent, &member->address));
-}
-
-/* An endpoint that other instances share is not lost. */
-static bool can_be_lost(const struct agent *agent, const struct selkie_node_member *self,
-                        const struct instance_id *id) {
-    struct member_instances own = merge_instances(agent, self);
+/* Counts the instances of a member at an endpoint, and returns the last of them in *found. */
+static size_t count_at_endpoint(const struct catalog_member *member, const struct instance_id *id,
+                                const struct catalog_instance **found) {
     size_t count = 0;
-    bool is_draining = selkie_node_maintenance(self) != NULL;
-    for (size_t i = 0; i < own.count; i++) {
-        const struct instance_id other = identity_of(&own.items[i]);
+    for (size_t i = 0; i < member->instances.count; i++) {
+        const struct instance_id other = identity_of(member->instances.items[i]);
         if (instance_id_same_endpoint(&other, id)) {
-            is_draining = is_draining || own.items[i].record.is_draining;
+            *found = member->instances.items[i];
             count++;
         }
     }
-    member_instances_free(&own);
-    return count == 1 && !is_draining;
+    return count;
 }
 
-void lost_announce(struct agent *agent, const struct instance_id *id, const char *cause) {
-    const struct selkie_node_member self = own_member(agent->member.node);
+/* An endpoint that other instances share is not lost. */
+static bool can_be_lost(const struct lost_instances *lost, const struct instance_id *id) {
+    const struct catalog_instance *found = NULL;
+    return count_at_endpoint(catalog_update(lost->catalog)->self, id, &found) == 1 &&
+           found->health != INSTANCE_DRAINING;
+}
+
+void lost_announce(struct lost_instances *lost, const struct instance_id *id, const char *cause) {
+    const struct selkie_node_member self = own_member(lost->node);
     char key[KEY_SIZE];
-    const bool is_client = is_of_client(agent, id);
+    const bool is_client = is_of_client(lost, id);
     format_key(key, &self.address, id);
-    if (!can_be_lost(agent, &self, id) || is_key_protected(agent, key, is_client)) {
+    if (!can_be_lost(lost, id) || is_key_protected(lost, key, is_client)) {
         return;
     }
     char *text = format_record(&self, id, cause, is_client);
-    if (!write_entry(agent, key, text)) {
-        remember(agent, key, text);
+    if (!write_entry(lost, key, text)) {
+        remember(lost, key, text);
     }
     free(text);
 }
 
 /* A member that restarts at another address can be back before its former address is reported as failed. */
-static bool has_moved(const struct agent *agent, const struct selkie_node_member *failed,
+static bool has_moved(const struct lost_instances *lost, const struct selkie_node_member *failed,
                       const struct instance_id *id) {
-    const struct roster *roster = &agent->handlers.roster;
-    struct selkie_node_instance instance;
-    for (size_t i = 0; i < roster->count && failed->name[0] != '\0'; i++) {
-        if (strcmp(roster->members[i].name, failed->name) == 0) {
-            const struct selkie_node_member live = roster_describe(&roster->members[i]);
-            return find_instance(&live, id, &instance);
+    const struct catalog_members named = catalog_find_name(lost->catalog, failed->name);
+    const struct catalog_instance *found;
+    for (size_t i = 0; i < named.count; i++) {
+        if (!named.items[i]->is_failed) {
+            return count_at_endpoint(named.items[i], id, &found) > 0;
         }
     }
     return false;
 }
 
-static void remember_failure(struct agent *agent, const struct selkie_node_member *member,
+static void remember_failure(struct lost_instances *lost, const struct agent_event *event,
                              const struct instance_id *id) {
-    char key[KEY_SIZE], *text = format_record(member, id, "member-failed", false);
-    remember(agent, format_key(key, &member->address, id), text);
-    free(text);
-}
-
-void lost_follow_failure(struct agent *agent, const struct selkie_node_member *member) {
-    if (member_records_find(agent, &member->address) == NULL || selkie_node_maintenance(member) != NULL) {
+    if (event->instance.data.state == SELKIE_SERVICE_DRAINING ||
+        (event->is_only_record && ++lost->record_losses > RECORD_LOSSES_MAX) || has_moved(lost, &event->member, id)) {
         return;
     }
-    struct member_instances merged = merge_instances(agent, member);
-    for (size_t i = 0, count = 0; i < merged.count && count < RECORD_LOSSES_MAX; i++) {
-        if (!merged.items[i].is_in_member_data && !merged.items[i].record.is_draining) {
-            const struct instance_id id = identity_of(&merged.items[i]);
-            remember_failure(agent, member, &id);
-            count++;
-        }
-    }
-    member_instances_free(&merged);
+    char key[KEY_SIZE], *text = format_record(&event->member, id, "member-failed", false);
+    remember(lost, format_key(key, &event->member.address, id), text);
+    free(text);
 }
 
 /* ---- Forgetting them ---- */
 
-static bool forget_key(struct agent *agent, const char *key, bool by_client) {
+static bool forget_key(struct lost_instances *lost, const char *key, bool by_client) {
     char service[SERVICE_NAME_SIZE];
-    if (is_key_protected(agent, key, by_client)) {
+    if (is_key_protected(lost, key, by_client)) {
         return false;
     }
     (void)parse_key(key, service);
-    const bool was_in_memory = json_object_del(json_object_get(agent->lost.records, service), key) == 0;
-    return delete_entry(agent, key) || was_in_memory;
+    const bool was_in_memory = json_object_del(json_object_get(lost->records, service), key) == 0;
+    return delete_entry(lost, key) || was_in_memory;
 }
 
-size_t lost_forget(struct agent *agent, const struct instance_id *id, bool by_client) {
+size_t lost_forget(struct lost_instances *lost, const struct instance_id *id, bool by_client) {
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
     if (!instance_id_is_name(id)) {
-        const struct selkie_node_member self = own_member(agent->member.node);
-        return forget_key(agent, format_key(key, &self.address, id), by_client);
+        const struct selkie_node_member self = own_member(lost->node);
+        return forget_key(lost, format_key(key, &self.address, id), by_client);
     }
-    json_t *counts = lost_count(agent);
+    json_t *counts = lost_count(lost);
     const size_t count = (size_t)json_integer_value(json_object_get(counts, service_name_lower(id->service, service)));
     json_decref(counts);
     if (count > 0) {
-        drop_older(agent, service, 0, false);
-        delete_service(agent, service, false);
+        drop_older(lost, service, 0, false);
+        delete_service(lost, service, false);
         snprintf(key, sizeof key, KEY_PREFIX "%s", service);
-        (void)write_entry(agent, key, "{}"); /* without a store, each agent needs the command */
+        (void)write_entry(lost, key, "{}"); /* without a store, each agent needs the command */
     }
     return count;
 }
 
-void lost_forget_member(struct agent *agent, const struct selkie_inet *address) {
+void lost_forget_member(struct lost_instances *lost, const struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE];
-    delete_entries(agent, KEY_PREFIX, selkie_inet_format(address, text), false);
+    delete_entries(lost, KEY_PREFIX, selkie_inet_format(address, text), false);
 }
 
 /* `what` is the name of a service, or a key. */
-static void mark_obsolete(struct agent *agent, const char *what, bool by_client) {
-    if (agent->lost.obsolete == NULL) {
-        agent->lost.obsolete = json_array();
+static void mark_obsolete(struct lost_instances *lost, const char *what, bool by_client) {
+    if (lost->obsolete == NULL) {
+        lost->obsolete = json_array();
     }
     json_t *item = json_object();
     json_put(item, "what", json_text(what));
     json_put(item, "by_client", json_boolean(by_client));
-    json_append(agent->lost.obsolete, item);
+    json_append(lost->obsolete, item);
 }
 
 /* Gossip is slower than the store, so an agent may hear that an instance passes after the announcement of its loss.
  * That is why only the agent of the passing instance deletes entries. */
-static void follow_presence(struct agent *agent, const struct selkie_inet *member, bool is_self,
+static void follow_presence(struct lost_instances *lost, const struct selkie_inet *member, bool is_self,
                             const struct instance_id *id, bool is_passing) {
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
-    const bool by_client = is_self && is_of_client(agent, id);
+    const bool by_client = is_self && is_of_client(lost, id);
     format_key(key, member, id);
     service_name_lower(id->service, service);
     if (is_passing) {
-        drop_older(agent, service, 0, by_client);
+        drop_older(lost, service, 0, by_client);
         if (is_self) {
-            mark_obsolete(agent, service, by_client);
+            mark_obsolete(lost, service, by_client);
         }
     } else if (is_self) { /* the instance is back, and its own state says the rest */
-        mark_obsolete(agent, key, by_client);
+        mark_obsolete(lost, key, by_client);
     } else {
-        (void)json_object_del(json_object_get(agent->lost.records, service), key);
+        (void)json_object_del(json_object_get(lost->records, service), key);
     }
 }
 
-void lost_follow_service(struct agent *agent, const struct selkie_node_member *member,
-                         const struct service_change *change) {
-    const struct selkie_node_instance *instance = &change->instance;
-    const struct instance_id id = instance_id_of(instance);
-    if (!change->is_gone) {
-        follow_presence(agent, &member->address, member->is_self, &id, instance->state == SELKIE_SERVICE_PASSING);
-    } else if (member->status == SELKIE_MEMBER_FAILED && instance->state != SELKIE_SERVICE_DRAINING &&
-               !has_moved(agent, member, &id)) {
-        remember_failure(agent, member, &id);
-    }
-}
-
-static void follow_record(struct agent *agent, const struct selkie_node_member *member, const char *key) {
-    const struct instance_record *record = member_records_find_key(agent, &member->address, key);
-    if (record != NULL) {
-        const struct instance_id id = record_identity(record);
-        const bool is_draining = record->is_draining || selkie_node_maintenance(member) != NULL;
-        follow_presence(agent, &member->address, member->is_self, &id,
-                        record_worst_status(record) <= RECORD_WARNING && !is_draining);
-    }
-}
-
-/* An own record is published before its instance is known to be that of a client socket, so it waits. */
-static void follow_record_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
-    struct selkie_node_member member;
-    if (!selkie_node_find(agent->member.node, &entry->member, &member)) {
+void lost_follow_event(struct lost_instances *lost, const struct agent_event *event) {
+    if (!agent_event_is_about_service(event)) {
+        lost->record_losses = 0;
         return;
     }
-    if (member.is_self) {
-        agent->lost.own_keys = agent->lost.own_keys != NULL ? agent->lost.own_keys : json_object();
-        json_put(agent->lost.own_keys, entry->key, json_true());
-    } else if (json_object_size(agent->lost.records) > 0) {
-        follow_record(agent, &member, entry->key);
+    const struct instance_id id = agent_event_instance_id(event);
+    const char *state = agent_event_service_state(event);
+    if (strcmp(state, "removed") != 0) {
+        follow_presence(lost, &event->member.address, event->member.is_self, &id, strcmp(state, "passing") == 0);
+    } else if (event->member.status == SELKIE_MEMBER_FAILED) {
+        remember_failure(lost, event, &id);
     }
 }
 
-void lost_delete_obsolete(struct agent *agent) {
-    const struct selkie_node_member self = own_member(agent->member.node);
-    const char *key;
-    json_t *item;
-    json_object_foreach(agent->lost.own_keys, key, item) {
-        follow_record(agent, &self, key);
-    }
-    (void)json_object_clear(agent->lost.own_keys);
-    json_t *obsolete = agent->lost.obsolete;
+void lost_delete_obsolete(struct lost_instances *lost) {
+    json_t *obsolete = lost->obsolete, *item;
     size_t i;
-    agent->lost.obsolete = NULL;
+    lost->obsolete = NULL;
     json_array_foreach(obsolete, i, item) {
         const char *what = json_text_of(item, "what");
         const bool by_client = json_flag_of(item, "by_client");
         if (record_is_service_name(what)) {
-            delete_service(agent, what, by_client);
+            delete_service(lost, what, by_client);
         } else {
-            (void)forget_key(agent, what, by_client);
+            (void)forget_key(lost, what, by_client);
         }
     }
     json_decref(obsolete);
 }
 
 /* The entry may arrive late, after a partition, and must not erase what was lost since it was written. */
-void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
+void lost_follow_entry(struct lost_instances *lost, const struct selkie_kv_entry *entry) {
     char service[SERVICE_NAME_SIZE];
     const char *rest = parse_key(entry->key, service);
-    if (record_is_entry(entry) && entry->value != NULL) {
-        follow_record_entry(agent, entry);
-    } else if (rest != NULL && *rest == '\0' && entry->value != NULL) {
-        drop_older(agent, service, entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0, false);
+    if (rest != NULL && *rest == '\0' && entry->value != NULL) {
+        drop_older(lost, service, entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0, false);
     }
 }
 
 /* The instances that passed before now could not delete entries that had not arrived. */
-void lost_notify_synced(struct agent *agent) {
-    const struct selkie_node_member self = own_member(agent->member.node);
-    struct member_instances own = merge_instances(agent, &self);
+void lost_notify_synced(struct lost_instances *lost) {
+    const struct catalog_instances own = catalog_update(lost->catalog)->self->instances;
     for (size_t i = 0; i < own.count; i++) {
-        if (catalog_instance_for_node(&own.items[i], &self).state == SELKIE_SERVICE_PASSING) {
-            const struct instance_id id = identity_of(&own.items[i]);
-            mark_obsolete(agent, id.service, is_of_client(agent, &id));
+        if (own.items[i]->health == INSTANCE_PASSING) {
+            const struct instance_id id = identity_of(own.items[i]);
+            mark_obsolete(lost, id.service, is_of_client(lost, &id));
         }
     }
-    member_instances_free(&own);
-    lost_delete_obsolete(agent);
+    lost_delete_obsolete(lost);
 }

@@ -13,51 +13,50 @@
 #ifndef SELKIE_AGENT_DISCOVERY_LOST_H
 #define SELKIE_AGENT_DISCOVERY_LOST_H
 
-#include "agent/events/roster.h"
+#include "agent/events/event.h"
 #include "agent/instances/filter.h"
 
-struct agent;
-
-/* All zeros at the start. */
 struct lost_instances {
+    selkie_node *node;
+    struct catalog *catalog;
+    bool (*is_of_client)(void *context, const struct instance_id *id); /* whether a client socket has this instance */
+    void *context;
+
+    /* Private, and zero at the start. */
     json_t *records; /* those in memory */
     json_t
         *obsolete; /* the services and keys whose entries are to be deleted, each with whether a client caused that */
-    json_t *own_keys; /* of the own records that have changed since lost_delete_obsolete */
-    /* Whether a client socket has this instance. It is a callback, because services.c depends on this file. */
-    bool (*is_of_client)(const struct agent *agent, const struct instance_id *id);
+    size_t record_losses; /* of the member whose failure is being delivered */
 };
 
 /* ---- Changes ---- */
 
 /* Announces the loss of an instance of this member, unless it is draining. Call it before the instance is removed. */
-void lost_announce(struct agent *agent, const struct instance_id *id, const char *cause);
+void lost_announce(struct lost_instances *lost, const struct instance_id *id, const char *cause);
 
 /* Forgets one lost instance of this member, or without a port all those of the service in the cluster. Returns how many
  * there were. A client socket always names a port. */
-size_t lost_forget(struct agent *agent, const struct instance_id *id, bool by_client);
+size_t lost_forget(struct lost_instances *lost, const struct instance_id *id, bool by_client);
 
 /* Forgets what a member has announced, because it is gone for good. */
-void lost_forget_member(struct agent *agent, const struct selkie_inet *address);
+void lost_forget_member(struct lost_instances *lost, const struct selkie_inet *address);
 
-/* For the changes of the roster, and the callbacks of the store. */
-void lost_follow_service(struct agent *agent, const struct selkie_node_member *member,
-                         const struct service_change *change);
-void lost_follow_failure(struct agent *agent, const struct selkie_node_member *member); /* for its records */
-void lost_follow_entry(struct agent *agent, const struct selkie_kv_entry *entry);
-void lost_notify_synced(struct agent *agent);
+/* For the events of the roster, and the callbacks of the store. */
+void lost_follow_event(struct lost_instances *lost, const struct agent_event *event);
+void lost_follow_entry(struct lost_instances *lost, const struct selkie_kv_entry *entry);
+void lost_notify_synced(struct lost_instances *lost);
 
-/* Completes lost_follow_service for this member. The node must not change while the roster reads its members. */
-void lost_delete_obsolete(struct agent *agent);
+/* Completes lost_follow_event for this member: an observer of the catalog must not change the node. */
+void lost_delete_obsolete(struct lost_instances *lost);
 
-void lost_free(struct agent *agent);
+void lost_free(struct lost_instances *lost);
 
 /* ---- Reading. The caller frees the results ---- */
 
 /* Returns an object with the number of lost instances per service, whose name is in lower case. */
-json_t *lost_count(const struct agent *agent);
+json_t *lost_count(const struct lost_instances *lost);
 
 /* Lists the lost instances that match. After the first 200, it adds only one instance of each further service. */
-json_t *lost_list(const struct agent *agent, const struct service_filter *filter);
+json_t *lost_list(const struct lost_instances *lost, const struct service_filter *filter);
 
 #endif

@@ -1,46 +1,58 @@
 #include "agent/events/accusers.h"
 
 #include "agent/events/describe.h"
+#include "base/fnv.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum { ACCUSED_MAX = 1000 }; /* if more members fail at once, the oldest entries are dropped */
 
+struct accused_member {
+    struct list_link link;
+    struct hash_link address_link;
+    struct selkie_inet address;
+    struct accusers accusers;
+};
+
+static uint64_t hash_accused(const struct selkie_inet *address) {
+    return fnv64_add(FNV64_INIT, address, SELKIE_INET_ADDR_SIZE);
+}
+
 static struct accused_member *find(const struct accused_list *list, const struct selkie_inet *address) {
-    for (size_t i = list->count; i > 0; i--) { /* the latest are asked for most often */
-        if (selkie_inet_same_address(&list->members[i - 1].address, address)) {
-            return &list->members[i - 1];
+    HASH_TABLE_EACH_MATCH (member, &list->by_address, hash_accused(address), struct accused_member, address_link) {
+        if (selkie_inet_same_address(&member->address, address)) {
+            return member;
         }
     }
     return NULL;
 }
 
 void accusers_clear(struct accused_list *list) {
-    free(list->members);
-    *list = (struct accused_list){.members = NULL};
+    for (struct accused_member *member; (member = LIST_POP(&list->members, struct accused_member, link)) != NULL;) {
+        free(member);
+    }
+    hash_table_free(&list->by_address, NULL);
 }
 
 static void drop(struct accused_list *list, struct accused_member *member) {
-    if (member == NULL) {
-        return;
-    }
-    memmove(member, member + 1, (size_t)(list->members + --list->count - member) * sizeof *member);
-    if (list->count == 0) {
-        accusers_clear(list);
+    if (member != NULL) {
+        list_remove(&list->members, &member->link);
+        hash_table_remove(&list->by_address, &member->address_link, NULL);
+        free(member);
     }
 }
 
 static void add(struct accused_list *list, const struct selkie_node_member *member) {
     struct accused_member *accused = find(list, &member->address);
     if (accused == NULL) {
-        if (list->count == ACCUSED_MAX) {
-            drop(list, list->members);
+        if (list->by_address.count == ACCUSED_MAX) {
+            drop(list, LIST_FRONT(&list->members, struct accused_member, link));
         }
-        list->members = memory_for_one_more(list->members, list->count, &list->capacity, sizeof *list->members);
-        accused = &list->members[list->count++];
-        *accused = (struct accused_member){.address = member->address};
+        accused = memory_zeroed(1, sizeof *accused);
+        accused->address = member->address;
+        list_append(&list->members, &accused->link);
+        hash_table_add(&list->by_address, &accused->address_link, hash_accused(&member->address), NULL);
     }
     if (accused->accusers.count < ACCUSERS_MAX) {
         accused->accusers.members[accused->accusers.count++] = member->accuser;

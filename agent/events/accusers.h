@@ -2,6 +2,8 @@
 #ifndef SELKIE_AGENT_EVENTS_ACCUSERS_H
 #define SELKIE_AGENT_EVENTS_ACCUSERS_H
 
+#include "base/hash_table.h"
+#include "base/list.h"
 #include "cli/json.h"
 #include "selkie/node.h"
 
@@ -13,15 +15,10 @@ struct accusers {
     uint8_t count;
 };
 
-struct accused_member {
-    struct selkie_inet address;
-    struct accusers accusers;
-};
-
 /* Starts zero-initialized. */
 struct accused_list {
-    struct accused_member *members;
-    size_t count, capacity;
+    struct list members; /* oldest first */
+    struct hash_table by_address;
 };
 
 /* Tracks a membership change. Call this after the change has been delivered to everyone who needs the accusers. */

@@ -71,65 +71,11 @@ json_t *describe_services(const struct selkie_node_member *member) {
     return services;
 }
 
-/* ---- Instances with records ---- */
-
 json_t *describe_host_and_port(const char *host, uint16_t port) {
-    char text[RECORD_HOST_MAX + sizeof "[]:65535"];
+    char text[INSTANCE_HOST_SIZE + sizeof "[]:65535"];
     snprintf(text, sizeof text, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
     return port != 0 ? json_string(text) : json_null();
 }
-
-json_t *describe_merged(const struct catalog_instance *instance, const struct selkie_node_member *member) {
-    const struct instance_record *record = &instance->record;
-    const struct selkie_node_instance converted = catalog_instance_for_node(instance, member);
-    char text[INSTANCE_ID_SIZE];
-    json_t *object = describe_instance(&converted);
-    for (size_t i = 0; i < record->tag_count; i++) {
-        json_append(json_object_get(object, "tags"), json_text(record->tags[i]));
-    }
-    if (instance->has_record) {
-        const struct instance_id id = record_identity(record);
-        json_put(object, "id", json_text(record->id));
-        json_put(object, "address", describe_host_and_port(instance->address, record->port));
-        json_put(object, "endpoint", json_string(instance_id_format_endpoint(&id, text)));
-        json_put(object, "warning", json_boolean(instance->status == RECORD_WARNING));
-        json_put(object, "in_dns", json_boolean(instance->is_in_dns));
-    }
-    return object;
-}
-
-void describe_record(json_t *object, const struct instance_record *record) {
-    json_t *meta = json_object(), *checks = json_array();
-    for (size_t i = 0; i < record->meta_count; i++) {
-        json_put(meta, record->meta[i].key, json_text(record->meta[i].value));
-    }
-    for (size_t i = 0; i < record->check_count; i++) {
-        json_t *check = json_object();
-        json_put(check, "id", json_text(record->checks[i].id));
-        json_put(check, "name", json_text(record->checks[i].name));
-        json_put(check, "type", json_text(record->checks[i].type));
-        json_put(check, "status", json_string(record_status_name(record->checks[i].status)));
-        json_append(checks, check);
-    }
-    json_put(object, "meta", meta);
-    json_put(object, "checks", checks);
-    json_put(object, "drain_reason", record->is_draining ? json_text(record->drain_reason) : json_null());
-}
-
-json_t *describe_all_services(const struct selkie_node_member *member, const struct member_records *records) {
-    if (records == NULL) {
-        return describe_services(member);
-    }
-    struct member_instances merged = member_instances_merge(member, records);
-    json_t *services = json_array();
-    for (size_t i = 0; i < merged.count; i++) {
-        json_append(services, describe_merged(&merged.items[i], member));
-    }
-    member_instances_free(&merged);
-    return services;
-}
-
-/* ---- Members ---- */
 
 json_t *describe_maintenance(const struct selkie_node_member *member) {
     const char *reason = selkie_node_maintenance(member);

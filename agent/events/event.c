@@ -1,12 +1,11 @@
 #include "agent/events/event.h"
 
-#include "agent/base/log.h"
-#include "agent/base/text_list.h"
 #include "agent/events/describe.h"
 #include "agent/instances/instance.h"
 #include "base/panic.h"
 
 #include <string.h>
+#include <strings.h>
 
 static const struct {
     const char *kind, *serf_kind;
@@ -21,20 +20,22 @@ bool agent_event_from_change(struct agent_event *event, enum selkie_node_change 
     if (change >= SELKIE_NODE_CHANGE_COUNT || member_kinds[change].kind == NULL) {
         return false;
     }
-    *event = (struct agent_event){
-        .kind = member_kinds[change].kind, .serf_kind = member_kinds[change].serf_kind, .member = *member};
+    *event = (struct agent_event){.kind = member_kinds[change].kind,
+                                  .serf_kind = member_kinds[change].serf_kind,
+                                  .member = *member,
+                                  .change = change};
     return true;
 }
 
 struct agent_event agent_event_from_service(const struct selkie_node_member *member,
-                                            const struct service_change *service_change) {
+                                            const struct event_instance *instance, bool is_gone) {
     static const char *const kinds[] = {
 #define X(kind) kind,
         SERVICE_EVENT_TYPES(X)
 #undef X
     };
-    const char *state = service_change->is_gone ? "removed" : instance_shown_state(&service_change->instance);
-    struct agent_event event = {.member = *member, .instance = service_change->instance};
+    const char *state = is_gone ? "removed" : instance_shown_state(&instance->data);
+    struct agent_event event = {.member = *member, .instance = *instance};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         event.kind = strcmp(kinds[i] + strlen("service-"), state) == 0 ? kinds[i] : event.kind;
     }
@@ -46,11 +47,37 @@ const char *agent_event_service_state(const struct agent_event *event) {
     return event->kind + strlen("service-");
 }
 
+bool agent_event_is_about_service(const struct agent_event *event) {
+    return event->instance.data.service != NULL;
+}
+
+static const char *or_empty(const char *text) {
+    return text != NULL ? text : "";
+}
+
+struct instance_id agent_event_instance_id(const struct agent_event *event) {
+    struct instance_id id = instance_id_of(&event->instance.data);
+    snprintf(id.host, sizeof id.host, "%s", or_empty(event->instance.host));
+    snprintf(id.given, sizeof id.given, "%s", or_empty(event->instance.id));
+    id.has_no_port = event->instance.id != NULL;
+    return id;
+}
+
+int event_instance_compare(const struct event_instance *one, const struct event_instance *other) {
+    const struct selkie_node_instance *a = &one->data, *b = &other->data;
+    int order = strcasecmp(a->service, b->service);
+    order = order != 0 ? order : selkie_inet_port(&a->address) - selkie_inet_port(&b->address);
+    order = order != 0 ? order : a->has_own_address - b->has_own_address;
+    order = order != 0 || !a->has_own_address ? order : memcmp(a->address.ip, b->address.ip, sizeof a->address.ip);
+    order = order != 0 ? order : strcasecmp(or_empty(one->host), or_empty(other->host));
+    return order != 0 ? order : strcmp(or_empty(one->id), or_empty(other->id));
+}
+
 bool agent_event_same_service(const struct agent_event *one, const struct agent_event *other) {
-    if (one->instance.service == NULL || other->instance.service == NULL) {
-        return one->instance.service == other->instance.service;
+    if (!agent_event_is_about_service(one) || !agent_event_is_about_service(other)) {
+        return agent_event_is_about_service(one) == agent_event_is_about_service(other);
     }
-    return instance_is_same(&one->instance, &other->instance);
+    return event_instance_compare(&one->instance, &other->instance) == 0;
 }
 
 /* The member may not be known yet, or may have been forgotten. */
@@ -109,13 +136,13 @@ static size_t optional_size(const char *text) {
 }
 
 size_t agent_event_copy_size(const struct agent_event *event) {
-    const struct selkie_node_member *member = &event->member;
+    struct selkie_node_member unused;
     size_t event_size = event->name != NULL ? strlen(event->name) + 1 + event->payload_size + 1 : 0;
-    const struct selkie_node_instance *instance = &event->instance;
+    const struct selkie_node_instance *instance = &event->instance.data;
     size_t service_size = instance->service != NULL ? strlen(instance->service) + 1 + strlen(instance->tags) + 1 : 0;
-    return strlen(member->name) + 1 + tag_text_size(member->tags) + selkie_node_services_size(member) + service_size +
-           event_size + optional_size(member->certified_name) + optional_size(member->reported_by) +
-           optional_size(event->certified_name) + (event->accusers != NULL ? sizeof *event->accusers : 0);
+    return selkie_node_copy_member(&unused, &event->member, NULL, 0) + service_size + event_size +
+           optional_size(event->certified_name) + optional_size(event->instance.host) +
+           optional_size(event->instance.id) + (event->accusers != NULL ? sizeof *event->accusers : 0);
 }
 
 static const void *put(char **buffer, const void *bytes, size_t size) {
@@ -130,18 +157,14 @@ static const char *put_optional(char **buffer, const char *text) {
 
 struct agent_event agent_event_copy(const struct agent_event *event, char *buffer) {
     struct agent_event copy = *event;
-    copy.member.name = put(&buffer, event->member.name, strlen(event->member.name) + 1);
-    copy.member.tags = put(&buffer, event->member.tags, tag_text_size(event->member.tags));
-    copy.member.former_tags = NULL;
-    copy.member.certified_name = put_optional(&buffer, event->member.certified_name);
-    copy.member.reported_by = put_optional(&buffer, event->member.reported_by);
+    buffer += selkie_node_copy_member(&copy.member, &event->member, buffer, SIZE_MAX);
     copy.certified_name = put_optional(&buffer, event->certified_name);
-    if (event->member.services != NULL) {
-        copy.member.services = put(&buffer, event->member.services, selkie_node_services_size(&event->member));
-    }
-    if (event->instance.service != NULL) {
-        copy.instance.service = put(&buffer, event->instance.service, strlen(event->instance.service) + 1);
-        copy.instance.tags = put(&buffer, event->instance.tags, strlen(event->instance.tags) + 1);
+    if (agent_event_is_about_service(event)) {
+        copy.instance.host = put_optional(&buffer, event->instance.host);
+        copy.instance.id = put_optional(&buffer, event->instance.id);
+        copy.instance.data.service =
+            put(&buffer, event->instance.data.service, strlen(event->instance.data.service) + 1);
+        copy.instance.data.tags = put(&buffer, event->instance.data.tags, strlen(event->instance.data.tags) + 1);
     }
     if (event->name != NULL) {
         copy.name = put(&buffer, event->name, strlen(event->name) + 1);
@@ -157,7 +180,13 @@ struct agent_event agent_event_copy(const struct agent_event *event, char *buffe
 /* ---- JSON ---- */
 
 static json_t *describe_event_instance(const struct agent_event *event) {
-    json_t *instance = describe_instance(&event->instance);
+    const struct instance_id id = agent_event_instance_id(event);
+    char text[INSTANCE_ID_SIZE];
+    json_t *instance = describe_instance(&event->instance.data);
+    json_put(instance, "id", json_text(instance_id_format(&id, text)));
+    if (event->instance.host != NULL) {
+        json_put(instance, "address", describe_host_and_port(id.host, selkie_inet_port(&id.address)));
+    }
     if (strcmp(event->kind, "service-removed") == 0) {
         json_put(instance, "state", json_string("removed"));
         json_put(instance, "passing", json_false());
@@ -165,10 +194,9 @@ static json_t *describe_event_instance(const struct agent_event *event) {
     return instance;
 }
 
-json_t *agent_event_describe(const struct agent_event *event) {
-    char time[LOG_TIME_SIZE];
+json_t *agent_event_describe(const struct agent_event *event, const char *time) {
     json_t *object = json_object();
-    json_put(object, "time", json_string(log_time(time)));
+    json_put(object, "time", json_string(time));
     json_put(object, "kind", json_string(event->kind));
     if (event->name != NULL) {
         json_put(object, "name", json_text(event->name));
@@ -177,7 +205,7 @@ json_t *agent_event_describe(const struct agent_event *event) {
     if (event->certified_name != NULL) {
         json_put(object, "certified_name", json_text(event->certified_name));
     }
-    if (event->instance.service != NULL) {
+    if (agent_event_is_about_service(event)) {
         json_put(object, "service", describe_event_instance(event));
     }
     if (event->election[0] != '\0') {

@@ -3,7 +3,7 @@
 #define SELKIE_AGENT_EVENTS_EVENT_H
 
 #include "agent/events/accusers.h"
-#include "agent/events/roster.h"
+#include "agent/instances/instance.h"
 #include "cli/json.h"
 #include "selkie/node.h"
 
@@ -36,15 +36,27 @@ struct agent_leader {
 
 enum { ELECTION_NAME_SIZE = 64 };
 
+/* An instance as member data describes it, with the parts of its identity that member data cannot hold. */
+struct event_instance {
+    struct selkie_node_instance data;
+    const char *host; /* its host name; NULL: it has an IP address */
+    const char *id;   /* NULL unless its port is `none` */
+};
+
+/* Orders the instances of a member by their identity. */
+int event_instance_compare(const struct event_instance *one, const struct event_instance *other);
+
 struct agent_event {
-    const char *kind;                     /* "member-join", "service-failing", "leader", "event" or "query" */
-    const char *serf_kind;                /* "member-join", "user" or "query"; NULL: Serf does not have it */
-    struct selkie_node_member member;     /* that joined, leads, or sent the event; see agent_event_has_member */
-    const struct accusers *accusers;      /* of a failed member; NULL: none */
-    struct selkie_node_instance instance; /* of that member; its service is NULL unless this is a service event */
-    const char *name;                     /* of a custom event or query; otherwise NULL */
-    const char *certified_name;           /* of its sender; NULL: it is not signed */
-    const void *payload;                  /* any bytes, followed by a NUL */
+    const char *kind;                 /* "member-join", "service-failing", "leader", "event" or "query" */
+    const char *serf_kind;            /* "member-join", "user" or "query"; NULL: Serf does not have it */
+    struct selkie_node_member member; /* that joined, leads, or sent the event; see agent_event_has_member */
+    const struct accusers *accusers;  /* of a failed member; NULL: none */
+    enum selkie_node_change change;   /* of a member event */
+    struct event_instance instance;   /* of that member; see agent_event_is_about_service */
+    bool is_only_record;              /* the instance is not in member data */
+    const char *name;                 /* of a custom event or query; otherwise NULL */
+    const char *certified_name;       /* of its sender; NULL: it is not signed */
+    const void *payload;              /* any bytes, followed by a NUL */
     size_t payload_size;
     uint64_t time;  /* the Lamport time of a custom event or query */
     uint64_t query; /* the number of a query */
@@ -54,11 +66,13 @@ struct agent_event {
     char election[ELECTION_NAME_SIZE]; /* in lower case; "": the unnamed election */
 };
 
+typedef void agent_event_cb(void *context, const struct agent_event *event);
+
 /* Returns false if this change has no event type. */
 bool agent_event_from_change(struct agent_event *event, enum selkie_node_change change,
                              const struct selkie_node_member *member);
 struct agent_event agent_event_from_service(const struct selkie_node_member *member,
-                                            const struct service_change *service_change);
+                                            const struct event_instance *instance, bool is_gone);
 
 /* A `leader` with term 0 means that there is no leader. */
 struct agent_event agent_event_from_leader(const selkie_node *node, const char *election,
@@ -66,6 +80,9 @@ struct agent_event agent_event_from_leader(const selkie_node *node, const char *
 
 /* Returns false for the event that there is no leader any more. */
 bool agent_event_has_member(const struct agent_event *event);
+
+bool agent_event_is_about_service(const struct agent_event *event);
+struct instance_id agent_event_instance_id(const struct agent_event *event);
 
 /* Returns "passing", "starting", "failing", "draining" or "removed". */
 const char *agent_event_service_state(const struct agent_event *event);
@@ -83,6 +100,6 @@ size_t agent_event_copy_size(const struct agent_event *event);
 struct agent_event agent_event_copy(const struct agent_event *event, char *buffer);
 
 /* Returns the event as JSON, in the format of docs/api.md. */
-json_t *agent_event_describe(const struct agent_event *event);
+json_t *agent_event_describe(const struct agent_event *event, const char *time);
 
 #endif

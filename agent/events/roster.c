@@ -2,293 +2,286 @@
 
 #include "agent/base/text_list.h"
 #include "agent/events/describe.h"
-#include "agent/instances/instance.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* A roster, and the callback for its changes. */
-struct change_context {
-    struct roster *roster;
-    roster_deliver_cb *deliver;
-    void *context;
+/* ---- Instances ---- */
+
+struct endpoint {
+    struct event_instance instance;
+    const struct catalog_instance *unlisted; /* NULL: member data describes the instance */
 };
 
-/* ---- The members ---- */
+/* Sorted, and without duplicates. */
+struct endpoints {
+    struct endpoint *items;
+    size_t count, capacity;
+};
 
-static struct known_member *find(const struct roster *roster, const struct selkie_inet *address, bool is_self) {
-    for (size_t i = 0; i < roster->count; i++) {
-        struct known_member *known = &roster->members[i];
-        if ((is_self && known->is_self) || selkie_inet_same_address(&known->address, address)) {
-            return known;
+static void add_endpoint(struct endpoints *list, const struct endpoint *endpoint) {
+    list->items = memory_for_one_more(list->items, list->count, &list->capacity, sizeof *endpoint);
+    list->items[list->count++] = *endpoint;
+}
+
+static void add_unlisted(struct endpoints *list, const struct catalog_instance *unlisted) {
+    const struct instance_record *record = &unlisted->record;
+    const bool has_host_name = record->host[0] != '\0' && selkie_inet_is_unspecified(&unlisted->endpoint);
+    add_endpoint(list, &(struct endpoint){.instance = {.data = catalog_describe_instance(unlisted),
+                                                       .host = has_host_name ? record->host : NULL,
+                                                       .id = record->port == 0 ? record->id : NULL},
+                                          .unlisted = unlisted});
+}
+
+/* The best instance of an endpoint comes first. Member data has made that choice already. */
+static int compare_endpoints(const void *a, const void *b) {
+    const struct endpoint *one = a, *other = b;
+    int order = event_instance_compare(&one->instance, &other->instance);
+    if (order != 0 || one->unlisted == NULL || other->unlisted == NULL) {
+        return order != 0 ? order : (one->unlisted != NULL) - (other->unlisted != NULL);
+    }
+    order = (int)one->unlisted->health - (int)other->unlisted->health;
+    return order != 0 ? order : strcmp(one->unlisted->record.id, other->unlisted->record.id);
+}
+
+/* `member` may be NULL. The caller frees the items. */
+static struct endpoints list_endpoints(const struct catalog_member *member) {
+    struct endpoints list = {0};
+    if (member == NULL) {
+        return list;
+    }
+    const struct selkie_node_member described = catalog_describe_member(member);
+    struct endpoint listed = {0};
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&described, &cursor, &listed.instance.data);) {
+        add_endpoint(&list, &listed);
+    }
+    for (size_t i = 0; i < member->instances.count; i++) {
+        if (!member->instances.items[i]->is_in_member_data) {
+            add_unlisted(&list, member->instances.items[i]);
+        }
+    }
+    if (list.count > 1) {
+        qsort(list.items, list.count, sizeof *list.items, compare_endpoints);
+    }
+    size_t kept = 0;
+    for (size_t i = 0; i < list.count; i++) {
+        if (kept == 0 || event_instance_compare(&list.items[kept - 1].instance, &list.items[i].instance) != 0) {
+            list.items[kept++] = list.items[i];
+        }
+    }
+    list.count = kept;
+    return list;
+}
+
+/* Continues a search at *index, for endpoints in ascending order. */
+static const struct endpoint *seek_endpoint(const struct endpoints *list, size_t *index,
+                                            const struct endpoint *wanted) {
+    for (; *index < list->count; ++*index) {
+        const int order = event_instance_compare(&list->items[*index].instance, &wanted->instance);
+        if (order >= 0) {
+            return order == 0 ? &list->items[*index] : NULL;
         }
     }
     return NULL;
 }
 
-static void free_texts(const struct known_member *known) {
-    free(known->name);
-    free(known->tags);
-    free(known->services);
-}
-
-static char *copy_services(const struct selkie_node_member *member) {
-    size_t size = selkie_node_services_size(member);
-    return size > 0 ? memcpy(memory_resize(NULL, size, 1), member->services, size) : NULL;
-}
-
-/* Records a member as delivered. Returns the previous record, whose strings the caller frees. */
-static struct known_member record_member(struct roster *roster, const struct selkie_node_member *member,
-                                         bool has_joined) {
-    struct known_member *known = find(roster, &member->address, member->is_self);
-    if (known == NULL) {
-        roster->members =
-            memory_for_one_more(roster->members, roster->count, &roster->capacity, sizeof *roster->members);
-        known = &roster->members[roster->count++];
-        *known = (struct known_member){.is_self = member->is_self};
+/* Returns the tags that member data has or would have. Other tags can contain the comma that separates them. */
+static const char *format_labels(const struct endpoint *endpoint, char text[INSTANCE_TAGS_SIZE]) {
+    if (endpoint->unlisted == NULL) {
+        return endpoint->instance.data.tags;
     }
-    const struct known_member before = *known;
-    known->address = member->address;
-    known->has_joined = known->has_joined || has_joined;
-    known->name = memory_copy(member->name);
-    known->tags = tag_text_copy(member->tags);
-    known->services = copy_services(member);
-    return before;
-}
-
-/* Removes the record. The caller frees its strings. */
-static struct known_member remove_record(struct roster *roster, struct known_member *known) {
-    const struct known_member taken = *known;
-    memmove(known, known + 1, (size_t)(roster->members + --roster->count - known) * sizeof *known);
-    return taken;
-}
-
-void roster_clear(struct roster *roster) {
-    for (size_t i = 0; i < roster->count; i++) {
-        free_texts(&roster->members[i]);
-    }
-    free(roster->members);
-    *roster = (struct roster){0};
-}
-
-struct selkie_node_member roster_describe(const struct known_member *known) {
-    return (struct selkie_node_member){.struct_size = sizeof(struct selkie_node_member),
-                                       .name = known->name,
-                                       .tags = known->tags,
-                                       .services = known->services,
-                                       .address = known->address,
-                                       .status = SELKIE_MEMBER_ALIVE,
-                                       .is_self = known->is_self};
-}
-
-/* ---- Delivery ---- */
-
-static void deliver(const struct change_context *to, enum selkie_node_change change,
-                    const struct selkie_node_member *member) {
-    to->deliver(to->context, change, member, NULL);
-}
-
-static bool find_instance(const struct selkie_node_member *member, const struct selkie_node_instance *wanted,
-                          struct selkie_node_instance *found) {
-    struct selkie_cursor cursor = {0};
-    while (selkie_node_next_instance(member, &cursor, found)) {
-        if (instance_is_same(found, wanted)) {
-            return true;
+    const struct instance_record *record = &endpoint->unlisted->record;
+    text[0] = '\0';
+    for (size_t i = 0, length = 0; i < record->tag_count; i++) {
+        const char *tag = record->tags[i], *comma = length > 0 ? "," : "";
+        if (service_name_is_valid(tag) && length + strlen(comma) + strlen(tag) < INSTANCE_TAGS_SIZE) {
+            length += (size_t)snprintf(text + length, INSTANCE_TAGS_SIZE - length, "%s%s", comma, tag);
         }
     }
-    return false;
+    return text;
 }
 
-static bool has_changed(const struct selkie_node_instance *before, const struct selkie_node_instance *after) {
-    return strcmp(instance_shown_state(before), instance_shown_state(after)) != 0 || before->weight != after->weight ||
-           before->is_strict != after->is_strict || strcmp(before->tags, after->tags) != 0;
+static bool has_changed(const struct endpoint *before, const struct endpoint *after) {
+    const struct selkie_node_instance *old = &before->instance.data, *new = &after->instance.data;
+    char old_tags[INSTANCE_TAGS_SIZE], new_tags[INSTANCE_TAGS_SIZE];
+    if (before->unlisted != NULL && before->unlisted == after->unlisted) {
+        return false;
+    }
+    return strcmp(instance_shown_state(old), instance_shown_state(new)) != 0 || old->weight != new->weight ||
+           old->is_strict != new->is_strict ||
+           strcmp(format_labels(before, old_tags), format_labels(after, new_tags)) != 0;
 }
 
-static const struct selkie_node_member no_services = {.tags = ""};
+static void deliver_endpoint(const struct roster *roster, const struct selkie_node_member *member,
+                             const struct endpoint *endpoint, bool is_gone) {
+    char tags[INSTANCE_TAGS_SIZE];
+    struct agent_event event = agent_event_from_service(member, &endpoint->instance, is_gone);
+    event.instance.data.tags = format_labels(endpoint, tags);
+    event.is_only_record = endpoint->unlisted != NULL;
+    roster->deliver(roster->context, &event);
+}
 
-/* Takes linear time, unlike the search for differences. */
-static bool have_same_services(const struct selkie_node_member *before, const struct selkie_node_member *after) {
-    struct selkie_cursor before_cursor = {0}, after_cursor = {0};
-    struct selkie_node_instance old, new;
-    while (selkie_node_next_instance(before, &before_cursor, &old)) {
-        if (!selkie_node_next_instance(after, &after_cursor, &new) || !instance_is_same(&old, &new) ||
-            has_changed(&old, &new)) {
-            return false;
+/* Delivers the differences between two versions of `member`, which may be NULL. Removals come first: when a port
+ * changes, a consumer that keys by the name of the service must end up with the new instance. */
+static void deliver_instances(const struct roster *roster, const struct selkie_node_member *member,
+                              const struct catalog_member *before, const struct catalog_member *after) {
+    const struct endpoints old = list_endpoints(before), new = list_endpoints(after);
+    for (size_t i = 0, at = 0; i < old.count; i++) {
+        if (seek_endpoint(&new, &at, &old.items[i]) == NULL) {
+            deliver_endpoint(roster, member, &old.items[i], true);
         }
     }
-    return !selkie_node_next_instance(after, &after_cursor, &new);
-}
-
-/* Delivers the differences between two lists of instances of `member`. Removals come first: when a port changes, a
- * consumer that keys by the name of the service must end up with the new instance. */
-static void compare_services(const struct change_context *to, const struct selkie_node_member *before,
-                             const struct selkie_node_member *after, const struct selkie_node_member *member) {
-    struct service_change change = {.is_gone = true};
-    struct selkie_node_instance other;
-    struct selkie_cursor cursor = {0};
-    if (have_same_services(before, after)) {
-        return;
-    }
-    while (selkie_node_next_instance(before, &cursor, &change.instance)) {
-        if (!find_instance(after, &change.instance, &other)) {
-            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &change);
+    for (size_t i = 0, at = 0; i < new.count; i++) {
+        const struct endpoint *previous = seek_endpoint(&old, &at, &new.items[i]);
+        if (previous == NULL || has_changed(previous, &new.items[i])) {
+            deliver_endpoint(roster, member, &new.items[i], false);
         }
     }
-    change.is_gone = false;
-    cursor = (struct selkie_cursor){0};
-    while (selkie_node_next_instance(after, &cursor, &change.instance)) {
-        if (!find_instance(before, &change.instance, &other) || has_changed(&other, &change.instance)) {
-            to->deliver(to->context, SELKIE_NODE_SERVICES, member, &change);
-        }
+    free(old.items);
+    free(new.items);
+}
+
+/* ---- Members ---- */
+
+static void deliver_member(const struct roster *roster, enum selkie_node_change kind,
+                           const struct selkie_node_member *member) {
+    struct agent_event event;
+    if (agent_event_from_change(&event, kind, member)) {
+        roster->deliver(roster->context, &event);
     }
 }
 
-void roster_deliver_services(const struct selkie_node_member *member, roster_deliver_cb *deliver_cb, void *context) {
-    const struct change_context to = {.deliver = deliver_cb, .context = context};
-    compare_services(&to, &no_services, member, member);
+static bool is_announced(const struct roster *roster, const struct catalog_member *member) {
+    return !member->is_failed && (!member->is_self || roster->announces_self);
 }
 
-/* `known` is the previous record of the member. `is_gone`: the member is gone, and so are its services. */
-static void deliver_services(const struct change_context *to, const struct known_member *known,
-                             const struct selkie_node_member *member, bool is_gone) {
-    const struct selkie_node_member before = known->name != NULL ? roster_describe(known) : no_services;
-    compare_services(to, &before, is_gone ? &no_services : member, member);
+static void deliver_present(const struct roster *roster, enum selkie_node_change kind,
+                            const struct catalog_member *present) {
+    struct selkie_node_member member = catalog_describe_member(present);
+    member.status = SELKIE_MEMBER_ALIVE;
+    if (is_announced(roster, present)) {
+        deliver_member(roster, kind, &member);
+    }
+    deliver_instances(roster, &member, NULL, present);
 }
 
-/* Consumers that key by name have just removed this name. If other members have it, deliver the latest of them
- * again. */
-static void redeliver_duplicate_name(const struct change_context *to, const char *name) {
-    const struct known_member *latest = NULL, *end = to->roster->members + to->roster->count;
-    for (const struct known_member *known = to->roster->members; known != end; known++) {
-        if (known->has_joined && name[0] != '\0' && strcmp(known->name, name) == 0 &&
-            (latest == NULL || selkie_inet_generation(&known->address) > selkie_inet_generation(&latest->address))) {
-            latest = known;
+/* Consumers that key by name remove this name. If other members have it, the latest of them is delivered again. */
+static void deliver_end(const struct roster *roster, enum selkie_node_change kind,
+                        const struct selkie_node_member *member, const struct catalog_member *before) {
+    const struct catalog_members others = catalog_find_name(roster->catalog, member->name);
+    const struct catalog_member *latest = NULL;
+    deliver_member(roster, kind, member);
+    deliver_instances(roster, member, before, NULL);
+    for (size_t i = 0; i < others.count; i++) {
+        const struct catalog_member *other = others.items[i];
+        if (is_announced(roster, other) &&
+            (latest == NULL || selkie_inet_generation(&other->address) > selkie_inet_generation(&latest->address))) {
+            latest = other;
         }
     }
     if (latest != NULL) {
-        struct selkie_node_member member = roster_describe(latest);
-        deliver(to, SELKIE_NODE_MOVED, &member);
-        compare_services(to, &no_services, &member, &member);
+        deliver_present(roster, SELKIE_NODE_MOVED, latest);
     }
 }
 
-/* The member is gone from its address, although the node does not report that. `change` is FAILED or LEFT. */
-static void deliver_gone(const struct change_context *to, enum selkie_node_change change, struct known_member *known) {
-    const struct known_member gone = remove_record(to->roster, known);
-    struct selkie_node_member member = roster_describe(&gone);
-    member.status = change == SELKIE_NODE_FAILED ? SELKIE_MEMBER_FAILED : SELKIE_MEMBER_LEFT;
-    deliver(to, change, &member);
-    deliver_services(to, &gone, &member, true);
-    redeliver_duplicate_name(to, gone.name);
-    free_texts(&gone);
+/* The member is gone from its address, although the node does not report that. `kind` is FAILED or LEFT. */
+static void deliver_gone(const struct roster *roster, enum selkie_node_change kind, const struct catalog_member *gone) {
+    struct selkie_node_member member = catalog_describe_member(gone);
+    member.status = kind == SELKIE_NODE_FAILED ? SELKIE_MEMBER_FAILED : SELKIE_MEMBER_LEFT;
+    deliver_end(roster, kind, &member, gone);
 }
 
-/* A member that joined before its data arrived has no name yet, so no name contradicts it. */
-static bool is_other_member(const struct known_member *known, const struct selkie_node_member *member) {
-    return known->name[0] != '\0' && strcmp(known->name, member->name) != 0;
+static bool has_same_labels(const struct catalog_member *before, const struct catalog_member *after) {
+    const char *old = before->maintenance, *new = after->maintenance;
+    return tag_text_equal(before->tags, after->tags) &&
+           (old == NULL || new == NULL ? old == new : strcmp(old, new) == 0);
 }
 
-/* Another member that was at this address may run elsewhere by now, as when two hosts swap their addresses: that is no
- * failure. */
-static void join(const struct change_context *to, enum selkie_node_change change,
-                 const struct selkie_node_member *member) {
-    struct known_member *before = find(to->roster, &member->address, member->is_self);
-    if (before != NULL && before->has_joined && is_other_member(before, member)) {
-        deliver_gone(to, SELKIE_NODE_LEFT, before);
+static void deliver_live(const struct roster *roster, enum selkie_node_change kind,
+                         const struct selkie_node_member *member, const struct catalog_member *before,
+                         const struct catalog_member *after) {
+    if (kind == SELKIE_NODE_JOINED || kind == SELKIE_NODE_RESTARTED) {
+        deliver_member(roster, kind, member);
+    } else if (before == NULL || before->has_name != after->has_name) {
+        deliver_member(roster, SELKIE_NODE_JOINED, member);
+    } else if (!has_same_labels(before, after)) {
+        deliver_member(roster, SELKIE_NODE_UPDATED, member);
     }
-    const struct known_member previous = record_member(to->roster, member, true);
-    deliver(to, change, member);
-    deliver_services(to, &previous, member, false);
-    free_texts(&previous);
+    if (before == NULL || before->version != after->version) {
+        deliver_instances(roster, member, before, after);
+    }
+    if (kind == SELKIE_NODE_SUSPECTED || kind == SELKIE_NODE_RECOVERED) {
+        deliver_member(roster, kind, member);
+    }
 }
 
-static bool has_same_maintenance(const struct known_member *known, const struct selkie_node_member *member) {
-    const struct selkie_node_member described = roster_describe(known);
-    const char *before = selkie_node_maintenance(&described), *after = selkie_node_maintenance(member);
-    return before == NULL || after == NULL ? before == after : strcmp(before, after) == 0;
+static struct selkie_node_member with_data_of(struct selkie_node_member member, const struct catalog_member *known) {
+    member.name = known->has_name ? known->name : "";
+    member.tags = known->tags;
+    member.services = known->services;
+    return member;
 }
 
-static void update(const struct change_context *to, const struct selkie_node_member *member) {
-    const struct known_member *before = find(to->roster, &member->address, member->is_self);
-    if (before == NULL && member->is_self) {
-        (void)record_member(to->roster, member, false);
+/* Only the node has the certified name and the RTT, but it can be ahead of its reports. */
+static struct selkie_node_member describe_unreported(const struct roster *roster, const struct catalog_member *known) {
+    struct selkie_node_member found;
+    const bool is_current = selkie_node_find(roster->node, &known->address, &found) &&
+                            found.status <= SELKIE_MEMBER_SUSPECT &&
+                            memcmp(&found.address, &known->address, sizeof found.address) == 0;
+    return is_current ? with_data_of(found, known) : catalog_describe_member(known);
+}
+
+static const struct catalog_member *if_live(const struct catalog_member *member) {
+    return member != NULL && !member->is_failed ? member : NULL;
+}
+
+void roster_follow(const struct roster *roster, const struct catalog_change *change) {
+    const struct catalog_member *before = if_live(change->before), *after = if_live(change->after);
+    const struct catalog_member *known = after != NULL ? after : before;
+    if (change->kind == SELKIE_NODE_ACCUSED || change->kind == SELKIE_NODE_NAME_TAKEN) {
         return;
     }
-    if (before == NULL || strcmp(before->name, member->name) != 0) {
-        join(to, SELKIE_NODE_JOINED, member);
+    if (after == NULL && (change->reported == NULL || change->kind == SELKIE_NODE_MOVED)) {
+        if (before != NULL) {
+            deliver_gone(roster, SELKIE_NODE_FAILED, before);
+        }
         return;
     }
-    const struct known_member previous = record_member(to->roster, member, false);
-    if (!tag_text_equal(previous.tags, member->tags) || !has_same_maintenance(&previous, member)) {
-        deliver(to, SELKIE_NODE_UPDATED, member);
+    struct selkie_node_member member =
+        change->reported != NULL ? *change->reported : describe_unreported(roster, after);
+    if (member.name[0] == '\0' && known != NULL) {
+        member = with_data_of(member, known);
     }
-    deliver_services(to, &previous, member, false);
-    free_texts(&previous);
-}
-
-static void end(const struct change_context *to, enum selkie_node_change change,
-                const struct selkie_node_member *member) {
-    struct known_member *found = find(to->roster, &member->address, false);
-    if (found != NULL && is_other_member(found, member)) {
-        deliver_gone(to, SELKIE_NODE_LEFT, found);
-        found = NULL;
+    /* The previous member may run elsewhere by now, as when two hosts swap their addresses: that is no failure. */
+    if (before != NULL && before->has_name && strcmp(before->name, member.name) != 0) {
+        deliver_gone(roster, SELKIE_NODE_LEFT, before);
+        before = NULL;
     }
-    const struct known_member gone =
-        found != NULL ? remove_record(to->roster, found) : (struct known_member){.name = NULL};
-    deliver(to, change, member);
-    deliver_services(to, &gone, member, true);
-    redeliver_duplicate_name(to, member->name);
-    free_texts(&gone);
-}
-
-/* Nothing is delivered if both changes already were. The member can replace its own previous record. */
-static void move(const struct change_context *to, const struct selkie_node_member *member) {
-    const struct known_member *live = find(to->roster, &member->address, false);
-    if (!member->is_self && live == NULL) {
-        join(to, SELKIE_NODE_JOINED, member);
-    }
-    struct known_member *previous = find(to->roster, &member->former, false);
-    if (previous != NULL) {
-        deliver_gone(to, SELKIE_NODE_FAILED, previous);
+    if (after != NULL) {
+        deliver_live(roster, change->kind, &member, before, after);
+    } else {
+        deliver_end(roster, change->kind, &member, before);
     }
 }
 
-/* If the name has not arrived, it is most likely the name of the previous member at this address. */
-static struct selkie_node_member with_name(const struct roster *roster, const struct selkie_node_member *member) {
-    const struct known_member *before = find(roster, &member->address, member->is_self);
-    struct selkie_node_member named = *member;
-    if (member->name[0] == '\0' && before != NULL) {
-        named.name = before->name;
-        named.tags = before->tags;
-        named.services = before->services;
-    }
-    return named;
+static int compare_generations(const void *a, const void *b) {
+    const struct catalog_member *one = *(const struct catalog_member *const *)a,
+                                *other = *(const struct catalog_member *const *)b;
+    const uint64_t first = one->is_self ? 0 : selkie_inet_generation(&one->address),
+                   second = other->is_self ? 0 : selkie_inet_generation(&other->address);
+    return (first > second) - (first < second);
 }
 
-void roster_follow(struct roster *roster, enum selkie_node_change change, const struct selkie_node_member *member,
-                   roster_deliver_cb *deliver_cb, void *context) {
-    const struct change_context to = {.roster = roster, .deliver = deliver_cb, .context = context};
-    const struct selkie_node_member named = with_name(roster, member);
-    switch (change) {
-    case SELKIE_NODE_JOINED:
-    case SELKIE_NODE_RESTARTED:
-        join(&to, change, &named);
-        break;
-    case SELKIE_NODE_UPDATED:
-    case SELKIE_NODE_SERVICES:
-        update(&to, &named);
-        break;
-    case SELKIE_NODE_LEFT:
-    case SELKIE_NODE_FAILED:
-    case SELKIE_NODE_FORGOTTEN:
-        end(&to, change, &named);
-        break;
-    case SELKIE_NODE_MOVED:
-        move(&to, &named);
-        break;
-    default:
-        deliver(&to, change, &named);
-        break;
+/* Of two members with one name, a consumer that keys by name must end up with the later one. */
+void roster_replay(const struct roster *roster) {
+    const struct catalog_members all = catalog_view(roster->catalog)->members;
+    const struct catalog_member **sorted = memory_resize(NULL, all.count, sizeof(void *));
+    qsort(memcpy(sorted, all.items, all.count * sizeof(void *)), all.count, sizeof(void *), compare_generations);
+    for (size_t i = 0; i < all.count; i++) {
+        if (!sorted[i]->is_failed) {
+            deliver_present(roster, SELKIE_NODE_JOINED, sorted[i]);
+        }
     }
+    free(sorted);
 }

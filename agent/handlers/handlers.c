@@ -1,11 +1,10 @@
 #include "agent/handlers/handlers.h"
 
-#include "agent/agent_state.h"
-#include "agent/base/own_member.h"
 #include "agent/base/redact.h"
 #include "agent/events/event.h"
 #include "agent/handlers/kv_handlers.h"
 #include "agent/handlers/run.h"
+#include "agent/settings/options.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 
@@ -62,6 +61,7 @@ static void end_duty(struct list *duties, const char *election) {
 
 struct handler {
     struct list_link link;
+    struct handlers *handlers;
     char *text;            /* the value of --on */
     struct queue queue;    /* delivered one at a time */
     struct queue queries;  /* delivered concurrently */
@@ -81,7 +81,7 @@ enum { RUNNING_MAX = 16 }; /* running programs, above which queries wait */
 /* Returns 1 if the event says that the member is present or its service is usable, and -1 for the opposite. */
 static int presence(const struct agent_event *event) {
     static const char *const ends[] = {"member-left", "member-failed", "member-forgotten"};
-    if (event->instance.service != NULL) {
+    if (agent_event_is_about_service(event)) {
         return strcmp(event->kind, "service-passing") == 0 ? 1 : -1;
     }
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
@@ -149,14 +149,14 @@ static bool is_running_for(const struct handlers *handlers, const struct handler
 }
 
 /* Removes an event that ends a duty of this handler and can be delivered now. Returns NULL if there is none. */
-static struct waiting *take_stop_event(const struct agent *agent, struct handler *handler) {
+static struct waiting *take_stop_event(const struct handlers *handlers, struct handler *handler) {
     if (list_is_empty(&handler->duties)) {
         return NULL; /* the queue can be long */
     }
     LIST_EACH (waiting, &handler->queue.events, struct waiting, link) {
         const struct agent_event *event = &waiting->event;
         if (event->is_about_leader && !event->member.is_self && find_duty(&handler->duties, event->election) != NULL &&
-            !is_running_for(&agent->handlers, handler, event->election)) {
+            !is_running_for(handlers, handler, event->election)) {
             return queue_remove(&handler->queue, waiting);
         }
     }
@@ -164,12 +164,11 @@ static struct waiting *take_stop_event(const struct agent *agent, struct handler
 }
 
 /* Queries can be slow and numerous. They must not delay events. */
-static bool may_start(const struct agent *agent, const struct handler *handler, const struct queue *queue) {
-    const struct handlers *handlers = &agent->handlers;
+static bool may_start(const struct handlers *handlers, const struct handler *handler, const struct queue *queue) {
     if (queue_first(queue) == NULL) {
         return false;
     }
-    if (agent->options.serf_handlers) {
+    if (handlers->context->options->serf_handlers) {
         return handlers->running == 0;
     }
     if (queue == &handler->queries) {
@@ -179,12 +178,12 @@ static bool may_start(const struct agent *agent, const struct handler *handler, 
 }
 
 /* Returns the queue with the oldest event that can be delivered now, and its handler. Returns NULL if there is none. */
-static struct queue *choose_next_queue(struct agent *agent, struct handler **its_handler) {
+static struct queue *choose_next_queue(struct handlers *handlers, struct handler **its_handler) {
     struct queue *next = NULL;
-    LIST_EACH (handler, &agent->handlers.list, struct handler, link) {
+    LIST_EACH (handler, &handlers->list, struct handler, link) {
         struct queue *const queues[] = {&handler->queue, &handler->queries};
         for (size_t i = 0; i < 2; i++) {
-            if (may_start(agent, handler, queues[i]) &&
+            if (may_start(handlers, handler, queues[i]) &&
                 (next == NULL || queue_first(queues[i])->number < queue_first(next)->number)) {
                 next = queues[i];
                 *its_handler = handler;
@@ -212,7 +211,7 @@ static uint64_t next_of_other_kind(const struct handlers *handlers, const char *
 /* A Serf handler gets all member events of the same type in one run, up to the next event of another type. */
 static void take_more_events(struct run *run, struct queue *queue) {
     const char *kind = run->events->event.kind;
-    uint64_t end = next_of_other_kind(&run->agent->handlers, kind);
+    uint64_t end = next_of_other_kind(run->handlers, kind);
     LIST_EACH_SAFE (waiting, &queue->events, struct waiting, link) {
         if (waiting->number >= end || strcmp(waiting->event.kind, kind) != 0) {
             break;
@@ -224,8 +223,8 @@ static void take_more_events(struct run *run, struct queue *queue) {
 /* ---- Timing ---- */
 
 /* Waits until all simultaneous events are queued. */
-static void start_soon(struct agent *agent) {
-    (void)uv_timer_start(&agent->handlers.starter, on_time_to_start, 0, 0);
+static void start_soon(struct handlers *handlers) {
+    (void)uv_timer_start(&handlers->starter, on_time_to_start, 0, 0);
 }
 
 /* ---- Queries ---- */
@@ -257,60 +256,60 @@ static bool is_open(const struct handlers *handlers, uint64_t query) {
 /* The first program with output answers the query. If none has output, the last one decides. Its run is no longer in
  * the list. */
 static void answer(const struct run *run, const struct program_end *end, bool is_good) {
-    const struct agent *agent = run->agent;
+    const struct handlers *handlers = run->handlers;
     const struct output *output = end->output;
     uint64_t query = run->events->event.query;
-    if ((!is_good || output->size == 0) && is_open(&agent->handlers, query)) {
+    if ((!is_good || output->size == 0) && is_open(handlers, query)) {
         return;
     }
-    bool has_answer = is_good && (output->size > 0 || !agent->options.serf_handlers);
+    bool has_answer = is_good && (output->size > 0 || !handlers->context->options->serf_handlers);
     if (has_answer && output->size > SELKIE_NODE_MESSAGE_MAX) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING, "the answer of the handler %s was truncated to %u bytes",
+        log_write(handlers->context->log, SELKIE_LOG_WARNING, "the answer of the handler %s was truncated to %u bytes",
                   run->invocation.name, SELKIE_NODE_MESSAGE_MAX);
     }
-    (void)selkie_node_answer_truncated(agent->member.node, query, has_answer ? output->first : NULL,
+    (void)selkie_node_answer_truncated(handlers->context->member->node, query, has_answer ? output->first : NULL,
                                        (size_t)output->size);
 }
 
 /* ---- Warnings ---- */
 
-static void warn_dropped(struct agent *agent, struct handler *handler) {
+static void warn_dropped(struct handlers *handlers, struct handler *handler) {
     if (handler->dropped > 0) {
         const char *program = handler_program(handler->text);
-        log_write(&agent->options.log, SELKIE_LOG_ERROR,
+        log_write(handlers->context->log, SELKIE_LOG_ERROR,
                   "dropped %" PRIu64 " events for the handler %.*s: its queue exceeded 1 MiB", handler->dropped,
                   redact_length(program), program);
         handler->dropped = 0;
-        handler->warned_ms = uv_now(&agent->loop);
+        handler->warned_ms = uv_now(handlers->context->loop);
     }
 }
 
-static void drop(struct agent *agent, struct handler *handler) {
-    agent->handlers.counts.dropped++;
+static void drop(struct handlers *handlers, struct handler *handler) {
+    handlers->counts.dropped++;
     handler->dropped++;
-    if (handler->warned_ms == 0 || uv_now(&agent->loop) - handler->warned_ms >= WARNING_INTERVAL_MS) {
-        warn_dropped(agent, handler);
+    if (handler->warned_ms == 0 || uv_now(handlers->context->loop) - handler->warned_ms >= WARNING_INTERVAL_MS) {
+        warn_dropped(handlers, handler);
     }
 }
 
 /* Without a timeout, a program that hangs blocks all others. */
-static void warn_slow_handler(const struct agent *agent) {
-    LIST_EACH (run, &agent->handlers.runs, struct run, link) {
-        if (!run->is_known_as_slow && uv_now(&agent->loop) - run->started_ms > TIMEOUT_MS) {
+static void warn_slow_handler(const struct handlers *handlers) {
+    LIST_EACH (run, &handlers->runs, struct run, link) {
+        if (!run->is_known_as_slow && uv_now(handlers->context->loop) - run->started_ms > TIMEOUT_MS) {
             run->is_known_as_slow = true;
-            log_write(&agent->options.log, SELKIE_LOG_WARNING,
+            log_write(handlers->context->log, SELKIE_LOG_WARNING,
                       "the handler %s has run for over a minute, and events are queued for it", run->invocation.name);
         }
     }
 }
 
-static void clear(struct agent *agent, struct queue *queue) {
+static void clear(struct handlers *handlers, struct queue *queue) {
     while (queue_first(queue) != NULL) {
         struct waiting *waiting = queue_take(queue);
         uint64_t query = waiting->event.query;
         free(waiting);
-        if (query != 0 && !agent->handlers.has_stopped && !is_open(&agent->handlers, query)) {
-            (void)selkie_node_answer(agent->member.node, query, NULL, 0);
+        if (query != 0 && !handlers->has_stopped && !is_open(handlers, query)) {
+            (void)selkie_node_answer(handlers->context->member->node, query, NULL, 0);
         }
     }
     hash_table_free(&queue->by_name, NULL);
@@ -335,7 +334,7 @@ static void free_unused(struct handlers *handlers) {
 
 /* The work of a handler that was removed from the settings is being stopped anyway. */
 static void report_failure(const struct run *run, const struct program_end *end) {
-    struct handlers *handlers = &run->agent->handlers;
+    struct handlers *handlers = run->handlers;
     const struct agent_event *event = &run->events->event;
     bool is_start = event->is_about_leader && event->member.is_self && run->handler->is_active;
     run_log_failure(run, end);
@@ -349,8 +348,7 @@ static void report_failure(const struct run *run, const struct program_end *end)
 }
 
 static void on_ended(struct run *run, const struct program_end *end) {
-    struct agent *agent = run->agent;
-    struct handlers *handlers = &agent->handlers;
+    struct handlers *handlers = run->handlers;
     bool is_good = end->error == 0 && end->exit_code == 0 && end->signal == 0;
     list_remove(&handlers->runs, &run->link);
     handlers->running--;
@@ -366,103 +364,104 @@ static void on_ended(struct run *run, const struct program_end *end) {
         if (!is_good || (run->is_stop && end->was_stopped)) {
             report_failure(run, end);
         }
-        if (run->events->event.query != 0 && uv_now(&agent->loop) < run->events->ends_ms) {
+        if (run->events->event.query != 0 && uv_now(handlers->context->loop) < run->events->ends_ms) {
             answer(run, end, is_good);
         }
-        start_soon(agent);
+        start_soon(handlers);
     }
     run_free(run);
     free_unused(handlers);
 }
 
 /* Returns true if the query has timed out. Serf handlers receive such queries, too. */
-static bool is_late(const struct agent *agent, const struct waiting *events) {
-    return events->event.query != 0 && !agent->options.serf_handlers && events->ends_ms <= uv_now(&agent->loop);
+static bool is_late(const struct handlers *handlers, const struct waiting *events) {
+    return events->event.query != 0 && !handlers->context->options->serf_handlers &&
+           events->ends_ms <= uv_now(handlers->context->loop);
 }
 
-uint64_t handlers_timeout_ms(const struct agent *agent) {
-    uint64_t chosen_ms = agent->options.handler_timeout_us / 1000;
-    return chosen_ms > 0 || agent->options.serf_handlers ? chosen_ms : TIMEOUT_MS;
+uint64_t handlers_timeout_ms(const struct handlers *handlers) {
+    uint64_t chosen_ms = handlers->context->options->handler_timeout_us / 1000;
+    return chosen_ms > 0 || handlers->context->options->serf_handlers ? chosen_ms : TIMEOUT_MS;
 }
 
-static uint64_t timeout_ms(const struct agent *agent, const struct waiting *events) {
-    bool ends_with_query = events->event.query != 0 && !agent->options.serf_handlers;
-    return ends_with_query ? events->ends_ms - uv_now(&agent->loop) : handlers_timeout_ms(agent);
+static uint64_t timeout_ms(const struct handlers *handlers, const struct waiting *events) {
+    bool ends_with_query = events->event.query != 0 && !handlers->context->options->serf_handlers;
+    return ends_with_query ? events->ends_ms - uv_now(handlers->context->loop) : handlers_timeout_ms(handlers);
 }
 
-static struct run *start(struct agent *agent, struct handler *handler, struct waiting *events) {
-    struct handlers *handlers = &agent->handlers;
+static struct run *start(struct handlers *handlers, struct handler *handler, struct waiting *events) {
     struct run *run = memory_zeroed(1, sizeof *run);
-    *run = (struct run){.agent = agent, .handler = handler, .events = events};
+    *run = (struct run){.handlers = handlers, .handler = handler, .events = events};
     list_prepend(&handlers->runs, &run->link);
     handlers->running++;
     handler->runs++;
     if (events->event.is_about_leader && events->event.member.is_self) {
         begin_duty(&handler->duties, events->event.election);
     }
-    if (agent->options.serf_handlers && events->event.name == NULL && !events->event.is_about_leader) {
+    if (handlers->context->options->serf_handlers && events->event.name == NULL && !events->event.is_about_leader) {
         take_more_events(run, &handler->queue);
     }
-    run_start(run, handler->text, timeout_ms(agent, events), on_ended);
+    run_start(run, handler->text, timeout_ms(handlers, events), on_ended);
     return run;
 }
 
-static void start_stops(struct agent *agent) {
-    LIST_EACH (handler, &agent->handlers.list, struct handler, link) {
-        for (struct waiting *stop; (stop = take_stop_event(agent, handler)) != NULL;) {
-            start(agent, handler, stop)->is_stop = true;
+static void start_stops(struct handlers *handlers) {
+    LIST_EACH (handler, &handlers->list, struct handler, link) {
+        for (struct waiting *stop; (stop = take_stop_event(handlers, handler)) != NULL;) {
+            start(handlers, handler, stop)->is_stop = true;
             handler->stops++;
         }
     }
 }
 
 static void on_time_to_start(uv_timer_t *timer) {
-    struct agent *agent = timer->data;
+    struct handlers *handlers = timer->data;
     struct handler *handler;
     struct queue *queue;
-    start_stops(agent);
-    while ((queue = choose_next_queue(agent, &handler)) != NULL) {
+    start_stops(handlers);
+    while ((queue = choose_next_queue(handlers, &handler)) != NULL) {
         struct waiting *events = queue_take(queue);
-        if (is_late(agent, events)) {
-            agent->handlers.counts.dropped++;
+        if (is_late(handlers, events)) {
+            handlers->counts.dropped++;
             free(events);
         } else if (queue == &handler->queue) {
-            handler->run = start(agent, handler, events);
+            handler->run = start(handlers, handler, events);
         } else {
-            (void)start(agent, handler, events);
+            (void)start(handlers, handler, events);
         }
         if (queue_first(queue) == NULL) {
-            warn_dropped(agent, handler);
+            warn_dropped(handlers, handler);
         }
     }
 }
 
 /* ---- Events ---- */
 
-static bool add(struct agent *agent, struct handler *handler, const struct agent_event *event) {
-    bool is_at_once = event->query != 0 && !agent->options.serf_handlers;
+static bool add(struct handlers *handlers, struct handler *handler, const struct agent_event *event) {
+    bool is_at_once = event->query != 0 && !handlers->context->options->serf_handlers;
     struct queue *queue = is_at_once ? &handler->queries : &handler->queue;
-    struct waiting *waiting = queue_add(queue, event, agent->handlers.event_count);
+    struct waiting *waiting = queue_add(queue, event, handlers->event_count);
     if (waiting == NULL) {
-        drop(agent, handler);
+        drop(handlers, handler);
         return false;
     }
-    waiting->ends_ms = uv_now(&agent->loop) + event->timeout_us / 1000;
-    warn_slow_handler(agent);
-    start_soon(agent);
+    waiting->ends_ms = uv_now(handlers->context->loop) + event->timeout_us / 1000;
+    warn_slow_handler(handlers);
+    start_soon(handlers);
     return true;
 }
 
-static bool is_for(const struct agent *agent, const struct handler *handler, const struct agent_event *event) {
-    return (event->serf_kind != NULL || !agent->options.serf_handlers) && handler_match(handler->text, event) != NULL;
+static bool is_for(const struct handlers *handlers, const struct handler *handler, const struct agent_event *event) {
+    return (event->serf_kind != NULL || !handlers->context->options->serf_handlers) &&
+           handler_match(handler->text, event) != NULL;
 }
 
-unsigned handlers_run(struct agent *agent, const struct agent_event *event) {
+unsigned handlers_run(struct handlers *handlers, const struct agent_event *event) {
     unsigned count = 0;
-    agent->handlers.event_count++;
-    LIST_EACH (handler, &agent->handlers.list, struct handler, link) {
-        if (!agent->handlers.has_stopped && handler->is_active && is_for(agent, handler, event) &&
-            add(agent, handler, event)) {
+    handlers->event_count++;
+    LIST_EACH (handler, &handlers->list, struct handler, link) {
+        if (!handlers->has_stopped && handler->is_active && is_for(handlers, handler, event) &&
+            add(handlers, handler, event)) {
             count++;
         }
     }
@@ -490,7 +489,7 @@ void handlers_abort_start(const struct handlers *handlers, const char *election)
 /* ---- Settings ---- */
 
 /* Removes the handler with this text from a list, or creates it. */
-static struct handler *claim_handler(struct list *list, const char *text) {
+static struct handler *claim_handler(struct handlers *handlers, struct list *list, const char *text) {
     LIST_EACH (handler, list, struct handler, link) {
         if (strcmp(handler->text, text) == 0) {
             list_remove(list, &handler->link);
@@ -498,152 +497,98 @@ static struct handler *claim_handler(struct list *list, const char *text) {
         }
     }
     struct handler *handler = memory_zeroed(1, sizeof *handler);
+    handler->handlers = handlers;
     handler->text = memory_copy(text);
     return handler;
 }
 
-static void deliver_nothing(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                            const struct service_change *service_change) {
-    (void)context;
-    (void)change;
-    (void)member;
-    (void)service_change;
-}
-
-/* Serf handlers receive the join of every member, including their own. */
-static void know_self(struct agent *agent) {
-    if (agent->options.serf_handlers) {
-        struct selkie_node_member self = own_member(agent->member.node);
-        roster_follow(&agent->handlers.roster, SELKIE_NODE_JOINED, &self, deliver_nothing, NULL);
-    }
-}
-
-/* A new handler that is receiving the current state. */
-struct new_handler {
-    struct agent *agent;
-    struct handler *handler;
-};
-
-static void deliver_to_new_handler(void *context, enum selkie_node_change change,
-                                   const struct selkie_node_member *member,
-                                   const struct service_change *service_change) {
-    const struct new_handler *new_handler = context;
-    const struct agent_event event = agent_event_from_service(member, service_change);
-    (void)change;
-    new_handler->agent->handlers.event_count++;
-    if (is_for(new_handler->agent, new_handler->handler, &event)) {
-        (void)add(new_handler->agent, new_handler->handler, &event);
-    }
-}
-
-static void deliver_leader(struct agent *agent, struct handler *handler, const char *election,
-                           const struct agent_leader *leader) {
-    const struct agent_event event = agent_event_from_leader(agent->member.node, election, leader);
-    agent->handlers.event_count++;
-    if (is_for(agent, handler, &event)) {
-        (void)add(agent, handler, &event);
-    }
-}
-
-/* A new handler receives the present members, all services, and each leader or its absence: what a leader handler
- * started may have survived a crash of the agent. */
-static void deliver_current_state(struct agent *agent, struct handler *handler) {
-    struct new_handler new_handler = {agent, handler};
-    const struct roster *roster = &agent->handlers.roster;
-    for (size_t i = 0; i < roster->count; i++) {
-        struct selkie_node_member member = roster_describe(&roster->members[i]);
-        struct agent_event event;
-        agent->handlers.event_count++;
-        if (roster->members[i].has_joined && (!member.is_self || agent->options.serf_handlers) &&
-            agent_event_from_change(&event, SELKIE_NODE_JOINED, &member) && is_for(agent, handler, &event)) {
-            (void)add(agent, handler, &event);
-        }
-        roster_deliver_services(&member, deliver_to_new_handler, &new_handler);
-    }
-    LIST_EACH (election, &agent->elections.list, const struct election, link) {
-        deliver_leader(agent, handler, election->name, &election->notified);
+/* Queues an event for one handler alone. */
+static void deliver_to(void *context, const struct agent_event *event) {
+    struct handler *handler = context;
+    handler->handlers->event_count++;
+    if (is_for(handler->handlers, handler, event)) {
+        (void)add(handler->handlers, handler, event);
     }
 }
 
 /* The handler was removed from the settings. What it started as the leader must stop. */
-static void retire_handler(struct agent *agent, struct handler *handler) {
+static void retire_handler(struct handlers *handlers, struct handler *handler) {
     static const struct agent_leader none = {.term = 0};
     handler->is_active = false;
-    clear(agent, &handler->queue);
-    clear(agent, &handler->queries);
+    clear(handlers, &handler->queue);
+    clear(handlers, &handler->queries);
     LIST_EACH (duty, &handler->duties, const struct duty, link) {
-        deliver_leader(agent, handler, duty->election, &none);
+        const struct agent_event event =
+            agent_event_from_leader(handlers->context->member->node, duty->election, &none);
+        deliver_to(handler, &event);
     }
 }
 
 /* Returns whether an earlier handler runs the same program, for other events. */
-static bool repeats_program(const struct agent *agent, const struct handler *handler) {
-    const struct handler *other = LIST_FRONT(&agent->handlers.list, struct handler, link);
+static bool repeats_program(const struct handlers *handlers, const struct handler *handler) {
+    const struct handler *other = LIST_FRONT(&handlers->list, struct handler, link);
     while (other != handler && strcmp(handler_program(other->text), handler_program(handler->text)) != 0) {
         other = LIST_AFTER(other, struct handler, link);
     }
     return other != handler;
 }
 
-static void warn_missing_programs(const struct agent *agent, const struct handler *handler) {
-    if (repeats_program(agent, handler)) {
+static void warn_missing_programs(const struct handlers *handlers, const struct handler *handler) {
+    if (repeats_program(handlers, handler)) {
         return;
     }
-    struct invocation invocation = invocation_make(handler_program(handler->text), agent->options.serf_handlers);
+    struct invocation invocation =
+        invocation_make(handler_program(handler->text), handlers->context->options->serf_handlers);
     const char *problem = invocation_check(&invocation);
     if (problem != NULL) {
-        log_write(&agent->options.log, SELKIE_LOG_ERROR, "the handler %s will fail: %s", invocation.name, problem);
+        log_write(handlers->context->log, SELKIE_LOG_ERROR, "the handler %s will fail: %s", invocation.name, problem);
     }
     invocation_free(&invocation);
 }
 
-static void begin(struct agent *agent) {
-    struct handlers *handlers = &agent->handlers;
-    (void)uv_timer_init(&agent->loop, &handlers->starter);
-    handlers->starter.data = agent;
-    program_reaper_start(&agent->loop, &handlers->reaper);
+static void begin(struct handlers *handlers) {
+    (void)uv_timer_init(handlers->context->loop, &handlers->starter);
+    handlers->starter.data = handlers;
+    program_reaper_start(handlers->context->loop, &handlers->reaper);
     handlers->has_begun = true;
 }
 
-void handlers_use_settings(struct agent *agent) {
-    struct handlers *handlers = &agent->handlers;
+void handlers_use_settings(struct handlers *handlers) {
     struct list removed = {0};
     if (!handlers->has_begun) {
-        begin(agent);
+        begin(handlers);
     }
-    know_self(agent);
     list_append_all(&removed, &handlers->list);
-    for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {
-        list_append(&handlers->list, &claim_handler(&removed, text)->link);
+    for (const char *text = handlers->context->options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+        list_append(&handlers->list, &claim_handler(handlers, &removed, text)->link);
     }
     struct handler *first_removed = LIST_FRONT(&removed, struct handler, link);
     list_append_all(&handlers->list, &removed);
     for (struct handler *handler = first_removed; handler != NULL;
          handler = LIST_AFTER(handler, struct handler, link)) {
-        retire_handler(agent, handler);
+        retire_handler(handlers, handler);
     }
     LIST_EACH (handler, &handlers->list, struct handler, link) {
         if (handler == first_removed) {
             break;
         }
-        warn_missing_programs(agent, handler);
+        warn_missing_programs(handlers, handler);
         if (!handler->is_active) {
             handler->is_active = true;
-            deliver_current_state(agent, handler);
+            handlers->replay(handlers->host, deliver_to, handler);
         }
     }
     free_unused(handlers);
-    kv_handlers_use_settings(agent);
+    kv_handlers_use_settings(handlers);
 }
 
-void handlers_stop(struct agent *agent) {
-    struct handlers *handlers = &agent->handlers;
+void handlers_stop(struct handlers *handlers) {
     handlers->has_stopped = true;
-    kv_handlers_stop(agent);
+    kv_handlers_stop(handlers);
     LIST_EACH (handler, &handlers->list, struct handler, link) {
         handler->is_active = false;
-        clear(agent, &handler->queue);
-        clear(agent, &handler->queries);
+        clear(handlers, &handler->queue);
+        clear(handlers, &handler->queries);
     }
     LIST_EACH (run, &handlers->runs, const struct run, link) {
         program_stop(run->program);
@@ -652,6 +597,5 @@ void handlers_stop(struct agent *agent) {
         uv_close((uv_handle_t *)&handlers->starter, NULL);
         uv_close((uv_handle_t *)&handlers->reaper, NULL);
     }
-    roster_clear(&handlers->roster);
     free_unused(handlers);
 }

@@ -5,13 +5,12 @@
 #ifndef SELKIE_AGENT_HANDLERS_HANDLERS_H
 #define SELKIE_AGENT_HANDLERS_HANDLERS_H
 
+#include "agent/base/context.h"
 #include "agent/events/event.h"
-#include "agent/events/roster.h"
+#include "agent/kv/store.h"
 #include "base/list.h"
 
 #include <uv.h>
-
-struct agent;
 
 /* For metrics. */
 struct handler_counts {
@@ -19,10 +18,17 @@ struct handler_counts {
     uint64_t dropped; /* events and queries that were dropped because a queue was full */
 };
 
+/* Set the fields up to `host`, and leave the rest zero. */
 struct handlers {
+    const struct agent_context *context;
+    struct kv_store *store;
+    void (*replay)(void *host, agent_event_cb *deliver,
+                   void *context); /* delivers the present state to a new handler */
+    void *host;
+
     struct handler_counts counts;
-    struct roster roster; /* the membership as delivered */
-    struct list list;     /* in the order of the settings */
+    struct list list;        /* in the order of the settings */
+    struct list kv_handlers; /* kv_handlers.h */
     struct list runs;
     unsigned running;
     uint64_t event_count; /* the number of events so far */
@@ -36,13 +42,13 @@ struct handlers {
 
 /* Applies the configured handlers, at startup and after each reload. New handlers receive the present members. Missing
  * programs are logged. */
-void handlers_use_settings(struct agent *agent);
+void handlers_use_settings(struct handlers *handlers);
 
 /* Returns the timeout of a handler's program, except for queries; 0: none. */
-uint64_t handlers_timeout_ms(const struct agent *agent);
+uint64_t handlers_timeout_ms(const struct handlers *handlers);
 
 /* Queues the event for the matching handlers. Returns their number. */
-unsigned handlers_run(struct agent *agent, const struct agent_event *event);
+unsigned handlers_run(struct handlers *handlers, const struct agent_event *event);
 
 /* Returns true while the leader's work of this election may be running: a handler has started it, and has not finished
  * stopping it. */
@@ -52,6 +58,6 @@ bool handlers_have_duty(const struct handlers *handlers, const char *election);
 void handlers_abort_start(const struct handlers *handlers, const char *election);
 
 /* The agent is stopping: starts no more programs, and stops those that are running. */
-void handlers_stop(struct agent *agent);
+void handlers_stop(struct handlers *handlers);
 
 #endif

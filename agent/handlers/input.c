@@ -1,7 +1,7 @@
 #include "agent/handlers/input.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/own_member.h"
+#include "agent/settings/options.h"
 #include "cli/memory.h"
 
 #include <ctype.h>
@@ -57,17 +57,17 @@ static void put_leader(struct handler_input *input, const struct agent_event *ev
     put_number(input, "SELKIE_LEADER_TERM", event->term);
 }
 
-void handler_input_put_self(struct environment *environment, const struct agent *agent) {
+void handler_input_put_self(struct environment *environment, const struct agent_context *context) {
     char address[SELKIE_INET_TEXT_SIZE];
-    struct selkie_node_member self = own_member(agent->member.node);
+    struct selkie_node_member self = own_member(context->member->node);
     environment_put(environment, "SELKIE_SELF_NAME", self.name);
     environment_put(environment, "SELKIE_SELF_ADDRESS", selkie_inet_format(&self.address, address));
 }
 
-static void put_own(struct handler_input *input, const struct agent *agent, const struct agent_event *event) {
+static void put_own(struct handler_input *input, const struct agent_context *context, const struct agent_event *event) {
     char address[SELKIE_INET_TEXT_SIZE];
     put(input, "SELKIE_EVENT", event->kind);
-    handler_input_put_self(&input->environment, agent);
+    handler_input_put_self(&input->environment, context);
     put(input, "SELKIE_MEMBER_NAME", event->member.name);
     put(input, "SELKIE_MEMBER_ADDRESS",
         agent_event_has_member(event) ? selkie_inet_format(&event->member.address, address) : "");
@@ -79,8 +79,9 @@ static void put_own(struct handler_input *input, const struct agent *agent, cons
     if (event->is_about_leader) {
         put_leader(input, event);
     }
-    if (event->instance.service != NULL) {
-        environment_put_instance(&input->environment, &event->instance);
+    if (agent_event_is_about_service(event)) {
+        const struct instance_id id = agent_event_instance_id(event);
+        environment_put_instance_as(&input->environment, &event->instance.data, &id);
     }
     if (event->name != NULL) {
         put(input, "SELKIE_EVENT_NAME", event->name);
@@ -139,15 +140,16 @@ static void write_for_serf(struct handler_input *input, const struct agent_event
     }
 }
 
-struct handler_input handler_input_make(const struct agent *agent, const struct agent_event *event, bool for_serf) {
-    struct handler_input input = {.environment = environment_make(agent->options.socket)};
+struct handler_input handler_input_make(const struct agent_context *context, const struct agent_event *event,
+                                        bool for_serf) {
+    struct handler_input input = {.environment = environment_make(context->options->socket)};
     if (for_serf) {
-        struct selkie_node_member self = own_member(agent->member.node);
+        struct selkie_node_member self = own_member(context->member->node);
         put_for_serf(&input, &self, event);
         write_for_serf(&input, event);
     } else {
-        char *line = json_line(agent_event_describe(event));
-        put_own(&input, agent, event);
+        char time[LOG_TIME_SIZE], *line = json_line(agent_event_describe(event, log_time(time)));
+        put_own(&input, context, event);
         append(&input, line, strlen(line));
         append(&input, "\n", 1);
         free(line);

@@ -1,9 +1,9 @@
 #include "agent/handlers/kv_handlers.h"
 
-#include "agent/agent_state.h"
 #include "agent/handlers/run.h"
 #include "agent/kv/feed.h"
 #include "agent/kv/lines.h"
+#include "agent/settings/options.h"
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
@@ -36,7 +36,7 @@ struct kv_run {
 
 struct kv_handler {
     struct list_link link;
-    struct agent *agent;
+    struct handlers *handlers;
     char *text; /* the value of --on */
     enum kv_handler_state state;
     struct kv_walk walk;
@@ -53,7 +53,7 @@ struct kv_handler {
 static void add_changes(struct kv_handler *handler) {
     struct kv_run *run = &handler->run;
     while (run->changes_left > 0 && handler->feed.state == KV_FEED_RECORDING && !kv_chunk_is_full(&run->chunk)) {
-        kv_chunk_add_line(&run->chunk, kv_describe_change(&handler->agent->kv, run->next_change));
+        kv_chunk_add_line(&run->chunk, kv_describe_change(handler->handlers->store, run->next_change));
         run->next_change = LIST_AFTER(run->next_change, struct kv_change, link);
         run->changes_left--;
     }
@@ -64,11 +64,11 @@ static const char *next_input(void *context) {
     struct kv_handler *handler = context;
     struct kv_run *run = &handler->run;
     run->chunk.size = 0;
-    if (handler->agent->handlers.has_stopped) {
+    if (handler->handlers->has_stopped) {
         return NULL;
     }
     if (run->is_full) {
-        kv_chunk_add_walk(&run->chunk, &handler->walk, &handler->agent->kv);
+        kv_chunk_add_walk(&run->chunk, &handler->walk, handler->handlers->store);
     } else {
         add_changes(handler);
     }
@@ -76,11 +76,11 @@ static const char *next_input(void *context) {
 }
 
 static struct environment make_kv_environment(const struct kv_handler *handler) {
-    struct environment environment = environment_make(handler->agent->options.socket);
+    struct environment environment = environment_make(handler->handlers->context->options->socket);
     environment_put(&environment, "SELKIE_EVENT", "kv");
     environment_put(&environment, "SELKIE_KV_PREFIX", handler->walk.prefix);
     environment_put(&environment, "SELKIE_KV_FULL", handler->run.is_full ? "yes" : "no");
-    handler_input_put_self(&environment, handler->agent);
+    handler_input_put_self(&environment, handler->handlers->context);
     return environment;
 }
 
@@ -94,7 +94,7 @@ static bool needs_full_run(const struct kv_handler *handler) {
 
 /* A reload may have changed only the arguments of a handler, and its old and new runs must not overlap. */
 static bool waits_for_predecessor(const struct kv_handler *handler) {
-    LIST_EACH (other, &handler->agent->kv.handlers, const struct kv_handler, link) {
+    LIST_EACH (other, &handler->handlers->kv_handlers, const struct kv_handler, link) {
         if (other->state == KV_HANDLER_RETIRED) {
             return handler->feed.state == KV_FEED_WAITING;
         }
@@ -106,40 +106,40 @@ static bool waits_for_predecessor(const struct kv_handler *handler) {
 static void schedule_run(void *context) {
     struct kv_handler *handler = context;
     bool has_work = needs_full_run(handler) || !list_is_empty(&handler->feed.changes.queue);
-    if (handler->state == KV_HANDLER_IDLE && has_work && selkie_node_kv_is_synced(handler->agent->member.node) &&
-        !waits_for_predecessor(handler)) {
+    if (handler->state == KV_HANDLER_IDLE && has_work &&
+        selkie_node_kv_is_synced(handler->handlers->context->member->node) && !waits_for_predecessor(handler)) {
         handler->state = KV_HANDLER_SCHEDULED;
         (void)uv_timer_start(&handler->timer, on_time_to_run, handler->retry_ms, 0);
     }
 }
 
-static void schedule_runs(const struct agent *agent) {
-    LIST_EACH (handler, &agent->kv.handlers, struct kv_handler, link) {
+static void schedule_runs(const struct handlers *handlers) {
+    LIST_EACH (handler, &handlers->kv_handlers, struct kv_handler, link) {
         schedule_run(handler);
     }
 }
 
 /* ---- Life cycle ---- */
 
-void kv_handlers_warn_if_unprotected(const struct agent *agent) {
+void kv_handlers_warn_if_unprotected(const struct log *log) {
     if (!process_control_is_complete()) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+        log_write(log, SELKIE_LOG_WARNING,
                   "on this system, a running kv handler survives if the agent is killed, and can undo the full run of "
                   "the next start");
     }
 }
 
-static struct kv_handler *new_kv_handler(struct agent *agent, const char *text) {
+static struct kv_handler *new_kv_handler(struct handlers *handlers, const char *text) {
     struct kv_handler *handler = memory_zeroed(1, sizeof *handler);
-    handler->agent = agent;
+    handler->handlers = handlers;
     handler->text = memory_copy(text);
     (void)handler_kv_prefix(text, handler->walk.prefix);
     handler->feed = (struct kv_feed){.prefix = handler->walk.prefix, .notify = schedule_run, .context = handler};
-    kv_feed_open(&agent->kv, &handler->feed);
-    (void)uv_timer_init(&agent->loop, &handler->timer);
-    (void)uv_idle_init(&agent->loop, &handler->next_step);
+    kv_feed_open(handlers->store, &handler->feed);
+    (void)uv_timer_init(handlers->context->loop, &handler->timer);
+    (void)uv_idle_init(handlers->context->loop, &handler->next_step);
     handler->timer.data = handler->next_step.data = handler;
-    kv_handlers_warn_if_unprotected(agent);
+    kv_handlers_warn_if_unprotected(handlers->context->log);
     return handler;
 }
 
@@ -155,8 +155,8 @@ static void close_kv_handler_timer(uv_handle_t *next_step) {
 }
 
 static void remove_kv_handler(struct kv_handler *handler) {
-    list_remove(&handler->agent->kv.handlers, &handler->link);
-    kv_feed_close(&handler->agent->kv, &handler->feed);
+    list_remove(&handler->handlers->kv_handlers, &handler->link);
+    kv_feed_close(handler->handlers->store, &handler->feed);
     (void)uv_timer_stop(&handler->timer);
     uv_close((uv_handle_t *)&handler->next_step, close_kv_handler_timer);
 }
@@ -164,7 +164,7 @@ static void remove_kv_handler(struct kv_handler *handler) {
 /* Empties `list`. Handlers that are running go back to the agent's list until their run ends. */
 static void retire_kv_handlers(struct list *list) {
     for (struct kv_handler *handler; (handler = LIST_POP(list, struct kv_handler, link)) != NULL;) {
-        list_append(&handler->agent->kv.handlers, &handler->link);
+        list_append(&handler->handlers->kv_handlers, &handler->link);
         if (handler->state != KV_HANDLER_RUNNING && handler->state != KV_HANDLER_RETIRED) {
             remove_kv_handler(handler);
         } else {
@@ -185,8 +185,8 @@ static void record_result(struct kv_handler *handler, const struct program_end *
     handler->run.unsettled = 0; /* the next run gets them again */
     uint64_t retry_ms = handler->retry_ms > 0 ? 2 * handler->retry_ms : RETRY_MIN_MS;
     handler->retry_ms = min_u64(retry_ms, RETRY_MAX_MS);
-    handler->agent->handlers.counts.failed++;
-    run_log_end(&handler->agent->options.log, &handler->run.invocation, end);
+    handler->handlers->counts.failed++;
+    run_log_end(handler->handlers->context->log, &handler->run.invocation, end);
 }
 
 /* Removes what the run has delivered. An entry that has changed again since the start of the run stays. */
@@ -214,9 +214,9 @@ static void settle_changes(uv_idle_t *next_step) {
 
 static void on_run_ended(void *context, const struct program_end *end) {
     struct kv_handler *handler = context;
-    struct agent *agent = handler->agent;
+    struct handlers *handlers = handler->handlers;
     SELKIE_ASSERT(handler->state == KV_HANDLER_RUNNING || handler->state == KV_HANDLER_RETIRED);
-    if (!agent->handlers.has_stopped) {
+    if (!handlers->has_stopped) {
         record_result(handler, end);
     }
     invocation_free(&handler->run.invocation);
@@ -224,7 +224,7 @@ static void on_run_ended(void *context, const struct program_end *end) {
     free(handler->run.chunk.text);
     if (handler->state == KV_HANDLER_RETIRED) {
         remove_kv_handler(handler);
-        schedule_runs(agent);
+        schedule_runs(handlers);
     } else {
         handler->state = KV_HANDLER_SETTLING;
         settle_changes(&handler->next_step);
@@ -233,23 +233,24 @@ static void on_run_ended(void *context, const struct program_end *end) {
 
 static void begin_full_run(struct kv_handler *handler) {
     if (handler->feed.state == KV_FEED_LOST) {
-        log_write(&handler->agent->options.log, SELKIE_LOG_WARNING,
+        log_write(handler->handlers->context->log, SELKIE_LOG_WARNING,
                   "the handler %s fell too far behind the store, and gets all entries again",
                   handler->run.invocation.name);
     }
     handler->has_all_entries = false;
     handler->walk.position = KV_WALK_AT_START;
-    kv_feed_restart(&handler->agent->kv, &handler->feed);
+    kv_feed_restart(handler->handlers->store, &handler->feed);
 }
 
 static void on_time_to_run(uv_timer_t *timer) {
     struct kv_handler *handler = timer->data;
-    struct agent *agent = handler->agent;
+    struct handlers *handlers = handler->handlers;
     struct kv_run *run = &handler->run;
     SELKIE_ASSERT(handler->state == KV_HANDLER_SCHEDULED);
     handler->state = KV_HANDLER_RUNNING;
-    *run = (struct kv_run){.invocation = invocation_make(handler_program(handler->text), agent->options.serf_handlers),
-                           .is_full = needs_full_run(handler)};
+    *run = (struct kv_run){
+        .invocation = invocation_make(handler_program(handler->text), handlers->context->options->serf_handlers),
+        .is_full = needs_full_run(handler)};
     if (run->is_full) {
         begin_full_run(handler);
     }
@@ -262,44 +263,44 @@ static void on_time_to_run(uv_timer_t *timer) {
                                     .environment = run->environment.variables,
                                     .input = "",
                                     .more_input = next_input,
-                                    .timeout_ms = handlers_timeout_ms(agent),
+                                    .timeout_ms = handlers_timeout_ms(handlers),
                                     .dies_with_agent = true, /* or it could undo the next start's full run */
                                     .ended = on_run_ended,
                                     .context = handler};
-    run->program = program_start(&agent->loop, &program);
+    run->program = program_start(handlers->context->loop, &program);
 }
 
 /* ---- Settings ---- */
 
 /* Removes the handler with this text from a list, or creates it. */
-static struct kv_handler *claim_kv_handler(struct agent *agent, struct list *list, const char *text) {
+static struct kv_handler *claim_kv_handler(struct handlers *handlers, struct list *list, const char *text) {
     LIST_EACH (handler, list, struct kv_handler, link) {
         if (handler->state != KV_HANDLER_RETIRED && strcmp(handler->text, text) == 0) {
             list_remove(list, &handler->link);
             return handler;
         }
     }
-    return new_kv_handler(agent, text);
+    return new_kv_handler(handlers, text);
 }
 
-void kv_handlers_use_settings(struct agent *agent) {
+void kv_handlers_use_settings(struct handlers *handlers) {
     struct list unclaimed = {0};
     char prefix[KV_KEY_SIZE];
-    list_append_all(&unclaimed, &agent->kv.handlers);
-    for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+    list_append_all(&unclaimed, &handlers->kv_handlers);
+    for (const char *text = handlers->context->options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
         if (handler_kv_prefix(text, prefix)) {
-            list_append(&agent->kv.handlers, &claim_kv_handler(agent, &unclaimed, text)->link);
+            list_append(&handlers->kv_handlers, &claim_kv_handler(handlers, &unclaimed, text)->link);
         }
     }
     retire_kv_handlers(&unclaimed);
-    schedule_runs(agent);
+    schedule_runs(handlers);
 }
 
-void kv_handlers_stop(struct agent *agent) {
+void kv_handlers_stop(struct handlers *handlers) {
     struct list all = {0};
-    list_append_all(&all, &agent->kv.handlers);
+    list_append_all(&all, &handlers->kv_handlers);
     retire_kv_handlers(&all);
-    LIST_EACH (handler, &agent->kv.handlers, const struct kv_handler, link) {
+    LIST_EACH (handler, &handlers->kv_handlers, const struct kv_handler, link) {
         program_stop(handler->run.program);
     }
 }

@@ -5,13 +5,13 @@
 #ifndef SELKIE_AGENT_HANDLERS_KV_HANDLERS_H
 #define SELKIE_AGENT_HANDLERS_KV_HANDLERS_H
 
-struct agent;
+#include "agent/handlers/handlers.h"
 
 /* The parts of handlers_use_settings and handlers_stop that concern the store. */
-void kv_handlers_use_settings(struct agent *agent);
-void kv_handlers_stop(struct agent *agent);
+void kv_handlers_use_settings(struct handlers *handlers);
+void kv_handlers_stop(struct handlers *handlers);
 
 /* Logs a warning on a system where a handler can outlive the agent. */
-void kv_handlers_warn_if_unprotected(const struct agent *agent);
+void kv_handlers_warn_if_unprotected(const struct log *log);
 
 #endif

@@ -1,6 +1,6 @@
 #include "agent/handlers/run.h"
 
-#include "agent/agent_state.h"
+#include "agent/settings/options.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -48,7 +48,7 @@ void run_log_end(const struct log *log, const struct invocation *invocation, con
 }
 
 void run_log_failure(const struct run *run, const struct program_end *end) {
-    const struct log *log = &run->agent->options.log;
+    const struct log *log = run->handlers->context->log;
     if (run->is_aborted && end->error == 0) {
         log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: this member no longer leads", run->invocation.name);
     } else {
@@ -65,8 +65,9 @@ static struct agent_event with_latest_data(const struct run *run, const char *te
     struct agent_event latest = waiting->event;
     struct selkie_node_member now = {.struct_size = sizeof now, .name = ""};
     bool is_live = latest.member.status <= SELKIE_MEMBER_SUSPECT;
-    if (latest.name == NULL && is_live && selkie_node_find(run->agent->member.node, &latest.member.address, &now) &&
-        now.name[0] != '\0' && memcmp(&now.address, &latest.member.address, sizeof now.address) == 0) {
+    if (latest.name == NULL && is_live &&
+        selkie_node_find(run->handlers->context->member->node, &latest.member.address, &now) && now.name[0] != '\0' &&
+        memcmp(&now.address, &latest.member.address, sizeof now.address) == 0) {
         latest.member.name = now.name;
         latest.member.tags = now.tags;
         latest.member.services = now.services;
@@ -81,12 +82,12 @@ static void on_ended(void *context, const struct program_end *end) {
 
 void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                void (*ended)(struct run *run, const struct program_end *end)) {
-    bool for_serf = run->agent->options.serf_handlers;
+    bool for_serf = run->handlers->context->options->serf_handlers;
     struct agent_event first = with_latest_data(run, text, run->events);
     run->ended = ended;
-    run->started_ms = uv_now(&run->agent->loop);
+    run->started_ms = uv_now(run->handlers->context->loop);
     run->invocation = invocation_make(handler_program(text), for_serf);
-    run->input = handler_input_make(run->agent, &first, for_serf);
+    run->input = handler_input_make(run->handlers->context, &first, for_serf);
     LIST_EACH (next, &run->more_events, const struct waiting, link) {
         struct agent_event event = with_latest_data(run, text, next);
         handler_input_add_member(&run->input, &event.member);
@@ -100,7 +101,7 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                                     .answers_with_errors = for_serf,
                                     .ended = on_ended,
                                     .context = run};
-    run->program = program_start(&run->agent->loop, &program);
+    run->program = program_start(run->handlers->context->loop, &program);
 }
 
 void run_free(struct run *run) {

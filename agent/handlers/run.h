@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_HANDLERS_RUN_H
 #define SELKIE_AGENT_HANDLERS_RUN_H
 
-#include "agent/base/log.h"
+#include "agent/handlers/handlers.h"
 #include "agent/handlers/input.h"
 #include "agent/handlers/queue.h"
 #include "agent/programs/invocation.h"
@@ -12,7 +12,7 @@ struct handler;
 
 struct run {
     struct list_link link;
-    struct agent *agent;
+    struct handlers *handlers;
     struct handler *handler;
     struct waiting *events; /* the first */
     struct list more_events;

@@ -233,7 +233,7 @@ static bool has_kind(const struct item *item, const struct agent_event *event) {
         return is_text(item->kind, item->kind_length, event->kind);
     }
     const char *all = event->is_about_leader ? "leader" : "*";
-    if (event->instance.service != NULL) {
+    if (agent_event_is_about_service(event)) {
         all = "service";
     }
     return is_text(item->kind, item->kind_length, event->kind) ||
@@ -241,19 +241,19 @@ static bool has_kind(const struct item *item, const struct agent_event *event) {
 }
 
 /* The filter of a service event is NAME, NAME:PORT or NAME:ADDRESS:PORT. */
-static bool selects_instance(const struct item *item, const struct selkie_node_instance *instance) {
+static bool selects_instance(const struct item *item, const struct agent_event *event) {
     char *text = memory_copy_part(item->filter, item->filter_length);
-    struct instance_id selector, id = instance_id_of(instance);
+    struct instance_id selector, id = agent_event_instance_id(event);
     struct error ignored;
-    id.address = instance->address;
+    id.address = event->instance.data.address;
     bool selects = instance_id_read(&selector, text, &ignored) && instance_id_selects(&selector, &id);
     free(text);
     return selects;
 }
 
 static bool is_named(const struct item *item, const struct agent_event *event) {
-    return event->instance.service != NULL ? selects_instance(item, &event->instance)
-                                           : is_text(item->filter, item->filter_length, event->name);
+    return agent_event_is_about_service(event) ? selects_instance(item, event)
+                                               : is_text(item->filter, item->filter_length, event->name);
 }
 
 /* Without a filter, `leader` means only the unnamed election. */

@@ -170,6 +170,16 @@ groups:
             Members repeatedly fail and rejoin, because they crash or because of false positives. To list them, run
             `selkie monitor --last 100 member-failed member-join`. On a slow network, set `profile wan`.
 
+      - alert: SelkieDuplicateNames
+        expr: max by (job) (selkie_members_with_duplicate_name) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} members share their name with another member'
+          description: >-
+            `selkie members` lists them. Give each cloned machine its own `name`. If you do not know one of the
+            addresses, a credential may have been copied: revoke it.
+
       - alert: SelkieEventsSlow
         expr: >-
           sum by (job) (rate(selkie_propagation_seconds_bucket{le="2.5"}[15m]))

@@ -261,6 +261,17 @@ tests:
         eval_time: 40m
         exp_samples: [{labels: '{alertname="SelkieEventsSlow", job="slow"}', value: 1}]
 
+  - name: clones share a name; a member that restarts at another address does so only briefly
+    interval: 1m
+    input_series:
+      - {series: 'selkie_members_with_duplicate_name{job="clones", instance="a"}', values: 3x10}
+      - {series: 'selkie_members_with_duplicate_name{job="clones", instance="b"}', values: 3x10}
+      - {series: 'selkie_members_with_duplicate_name{job="moved", instance="a"}', values: 0x8 2 2}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="SelkieDuplicateNames", job="clones"}', value: 1}]
+
   - name: one alert for each kind of problem, and none for the healthy agent
     interval: 1m
     input_series:

@@ -112,6 +112,7 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         (void)uv_signal_init(&agent->loop, &agent->signals[i]);
     }
+    notify_start(agent);
 }
 
 static void run_loop(struct served *served) {

@@ -1,7 +1,9 @@
 /* What handlers are told of members. Whoever goes by names, and whoever goes by addresses, ends with the members that are
  * there, whatever happened, and however slowly they work. */
+#define _POSIX_C_SOURCE 200809L
 #include "agent/events/roster.h"
 #include "agent/handlers/queue.h"
+#include "served.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,31 +23,68 @@ static struct selkie_node_member member_at(unsigned address, const char *name, c
     return member;
 }
 
+/* ---- A catalog on a lone node, with invented reports ---- */
+
+static struct served served;
+
+static int start_node(void **state) {
+    (void)state;
+    served_init_with_store(&served, 8192);
+    return 0;
+}
+
+static int stop_node(void **state) {
+    (void)state;
+    served_free(&served);
+    return 0;
+}
+
+static void on_changed(void *roster, const struct catalog_change *change) {
+    roster_follow(roster, change);
+}
+
+/* The first report creates the catalog. */
+static void report(struct catalog **catalog, enum selkie_node_change change, struct selkie_node_member member,
+                   struct roster roster) {
+    struct catalog_observer observer = {.changed = on_changed, .context = &roster};
+    roster.node = served.agent.member.node;
+    if (*catalog == NULL) {
+        *catalog = catalog_new(&(struct catalog_options){.node = roster.node});
+    }
+    roster.catalog = *catalog;
+    if (change == SELKIE_NODE_FAILED || change == SELKIE_NODE_LEFT) {
+        member.status = change == SELKIE_NODE_LEFT ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
+    }
+    catalog_observe(*catalog, &observer);
+    catalog_follow(*catalog, change, &member);
+    catalog_unobserve(*catalog, &observer);
+}
+
 /* ---- Single changes ---- */
 
 /* What was told, as text: "joined 1 web;". */
 struct heard {
-    struct roster roster;
+    struct catalog *catalog;
     char text[400];
 };
 
-static void hear(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                 const struct service_change *news) {
+static void hear(void *context, const struct agent_event *event) {
+    const struct selkie_node_member *member = &event->member;
     struct heard *heard = context;
     size_t length = strlen(heard->text);
-    if (news != NULL) {
-        snprintf(heard->text + length, sizeof heard->text - length, "%s %d %s;", news->instance.service,
-                 member->address.ip[15] - 1, news->is_gone ? "gone" : selkie_service_state_name(news->instance.state));
+    if (agent_event_is_about_service(event)) {
+        snprintf(heard->text + length, sizeof heard->text - length, "%s %d %s;", event->instance.data.service,
+                 member->address.ip[15] - 1, agent_event_service_state(event));
         return;
     }
-    snprintf(heard->text + length, sizeof heard->text - length, "%s %d %s;", selkie_node_change_name(change),
+    snprintf(heard->text + length, sizeof heard->text - length, "%s %d %s;", selkie_node_change_name(event->change),
              member->address.ip[15] - 1, member->name);
 }
 
 /* Returns what is told of a change. */
 static const char *told(struct heard *heard, enum selkie_node_change change, struct selkie_node_member member) {
     heard->text[0] = '\0';
-    roster_follow(&heard->roster, change, &member, hear, heard);
+    report(&heard->catalog, change, member, (struct roster){.deliver = hear, .context = heard});
     return heard->text;
 }
 
@@ -62,7 +101,7 @@ static void a_moved_member_fails_and_joins_once_more(void **state) {
     moved.former = member_at(2, "", "", 2).address;
     moved.is_self = true;
     assert_string_equal(told(&heard, SELKIE_NODE_MOVED, moved), "failed 2 web;");
-    roster_clear(&heard.roster);
+    catalog_free(heard.catalog);
 }
 
 static void an_old_member_that_leaves_does_not_hide_the_new_one(void **state) {
@@ -74,7 +113,7 @@ static void an_old_member_that_leaves_does_not_hide_the_new_one(void **state) {
     assert_string_equal(told(&heard, SELKIE_NODE_FORGOTTEN, member_at(1, "web", "", 1)),
                         "forgotten 1 web;moved 2 web;");
     assert_string_equal(told(&heard, SELKIE_NODE_LEFT, member_at(2, "web", "", 2)), "left 2 web;");
-    roster_clear(&heard.roster);
+    catalog_free(heard.catalog);
 }
 
 static void another_name_at_the_same_address_is_another_member(void **state) {
@@ -83,7 +122,7 @@ static void another_name_at_the_same_address_is_another_member(void **state) {
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 1));
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(1, "db", "", 2)), "left 1 web;restarted 1 db;");
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(1, "db", "", 3)), "restarted 1 db;");
-    roster_clear(&heard.roster);
+    catalog_free(heard.catalog);
 }
 
 static void members_that_swap_their_addresses_do_not_fail(void **state) {
@@ -94,7 +133,7 @@ static void members_that_swap_their_addresses_do_not_fail(void **state) {
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(2, "web", "", 2)), "left 2 db;restarted 2 web;");
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(1, "db", "", 2)),
                         "left 1 web;moved 2 web;restarted 1 db;");
-    roster_clear(&heard.roster);
+    catalog_free(heard.catalog);
 }
 
 static void a_name_can_come_late(void **state) {
@@ -110,22 +149,21 @@ static void a_name_can_come_late(void **state) {
     assert_string_equal(told(&heard, SELKIE_NODE_FAILED, member_at(2, "db", "", 1)), "failed 2 db;");
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(3, "", "", 1));
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(3, "db", "", 2)), "restarted 3 db;");
-    roster_clear(&heard.roster);
+    catalog_free(heard.catalog);
 }
 
 static void each_change_of_tags_is_delivered_once(void **state) {
     struct heard heard = {.text = ""};
-    struct selkie_node_member self = member_at(3, "self", "a=b\0", 1);
+    const struct selkie_node_member other = member_at(2, "db", "", 1);
     (void)state;
-    self.is_self = true;
-    assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, self), "");
-    self.tags = "a=c\0";
-    assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, self), "updated 3 self;");
-    assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, self), "");
+    (void)told(&heard, SELKIE_NODE_JOINED, other);
+    assert_int_equal(selkie_node_set_tag(served.agent.member.node, "a", "c"), 0);
+    assert_memory_equal(told(&heard, SELKIE_NODE_UPDATED, other), "updated 0 ", 10);
+    assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, other), "");
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 1));
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member_at(1, "web", "a=b\0", 1)), "updated 1 web;");
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member_at(1, "web", "a=b\0", 1)), "");
-    roster_clear(&heard.roster);
+    catalog_free(heard.catalog);
 }
 
 /* What follows the name "web" in a list of services: the flags and port 80. */
@@ -140,11 +178,11 @@ static void changes_of_services_are_delivered(void **state) {
     assert_string_equal(told(&heard, SELKIE_NODE_JOINED, member), "joined 1 one;db 1 passing;web 1 passing;");
     assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "");
     member.services = "WEB" FAILING;
-    assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "db 1 gone;WEB 1 failing;");
+    assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "db 1 removed;WEB 1 failing;");
     member.tags = "service=api\0";
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member), "updated 1 one;api 1 passing;");
-    assert_string_equal(told(&heard, SELKIE_NODE_FAILED, member), "failed 1 one;api 1 gone;WEB 1 gone;");
-    roster_clear(&heard.roster);
+    assert_string_equal(told(&heard, SELKIE_NODE_FAILED, member), "failed 1 one;api 1 removed;WEB 1 removed;");
+    catalog_free(heard.catalog);
 }
 
 static void services_of_a_duplicate_name_are_delivered_again(void **state) {
@@ -154,8 +192,8 @@ static void services_of_a_duplicate_name_are_delivered_again(void **state) {
     old.services = new.services = "web" PASSING;
     (void)told(&heard, SELKIE_NODE_JOINED, old);
     (void)told(&heard, SELKIE_NODE_JOINED, new);
-    assert_string_equal(told(&heard, SELKIE_NODE_FAILED, old), "failed 1 one;web 1 gone;moved 2 one;web 2 passing;");
-    roster_clear(&heard.roster);
+    assert_string_equal(told(&heard, SELKIE_NODE_FAILED, old), "failed 1 one;web 1 removed;moved 2 one;web 2 passing;");
+    catalog_free(heard.catalog);
 }
 
 /* ---- Random changes ---- */
@@ -164,7 +202,7 @@ static void services_of_a_duplicate_name_are_delivered_again(void **state) {
 struct world {
     uint64_t random, generation, told;
     struct selkie_node_member running[ADDRESSES], known[ADDRESSES]; /* name NULL: none. `known`: to the node */
-    struct roster roster;
+    struct catalog *catalog;
     struct queue queue;
     bool by_name[NAMES + 1], by_address[ADDRESSES];
 };
@@ -174,17 +212,14 @@ static unsigned choose(struct world *world, unsigned count) {
     return (unsigned)(world->random >> 33) % count;
 }
 
-static void enqueue(void *context, enum selkie_node_change change, const struct selkie_node_member *member,
-                    const struct service_change *news) {
+static void enqueue(void *context, const struct agent_event *event) {
     struct world *world = context;
-    struct agent_event event;
-    assert_null(news);
-    assert_true(agent_event_from_change(&event, change, member));
-    assert_non_null(queue_add(&world->queue, &event, ++world->told));
+    assert_false(agent_event_is_about_service(event));
+    assert_non_null(queue_add(&world->queue, event, ++world->told));
 }
 
 static void follow(struct world *world, enum selkie_node_change change, const struct selkie_node_member *member) {
-    roster_follow(&world->roster, change, member, enqueue, world);
+    report(&world->catalog, change, *member, (struct roster){.deliver = enqueue, .context = world});
 }
 
 /* The handler is told the next thing. */
@@ -293,7 +328,7 @@ static void lists_end_with_the_members_that_are_there(void **state) {
             handle(&world);
         }
         check(&world, seed);
-        roster_clear(&world.roster);
+        catalog_free(world.catalog);
         hash_table_free(&world.queue.by_name, NULL);
     }
 }
@@ -352,5 +387,5 @@ int main(void) {
         cmocka_unit_test(what_waits_is_bounded_by_the_members),
         cmocka_unit_test(events_wait_up_to_a_limit),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, start_node, stop_node);
 }

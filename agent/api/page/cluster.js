@@ -80,7 +80,7 @@ function applyMemberEvent({kind, member, time}) {
   scheduleViewPoll(viewPollInterval() / 5);
 }
 
-/* Events have only what is in member data, so the instances of a member with records wait for the next refresh. */
+/* The member of an event has only its member data, so the instances of one with records wait for the next refresh. */
 function keepRecords(update) {
   const {services = []} = members.get(update.address) || {};
   return services.some(({endpoint}) => endpoint) ? {...update, services} : update;
