@@ -88,7 +88,7 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     member_records_follow_entry(agent_of(ctx), entry);
     lost_follow_entry(&agent_of(ctx)->lost, entry);
     kv_feeds_record(&agent_of(ctx)->kv, entry);
-    consul_notify_entry(agent_of(ctx), entry);
+    consul_notify_entry(&agent_of(ctx)->consul, entry);
 }
 
 static void on_kv_synced(void *ctx) {

@@ -285,7 +285,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         change_access(agent, options, &http_tokens);
         agent->options = *options;
         catalog_set_keep_failed(agent->catalog, options->dns_settings.keep_failed_us);
-        consul_notify_catalog(agent);
+        consul_notify_settings(&agent->consul);
         handlers_use_settings(&agent->handlers);
     } else {
         origins_locate(origins, error);

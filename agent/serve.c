@@ -7,6 +7,7 @@
 #include "agent/consul/consul.h"
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
+#include "agent/maintenance.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -160,6 +161,28 @@ static void log_consul_address(struct agent *agent, const struct selkie_inet *ad
               selkie_inet_format(address, text));
 }
 
+static bool set_maintenance_for_consul(void *agent, const char *reason, struct error *error) {
+    return maintenance_set(agent, reason, error);
+}
+
+void serve_start_consul(struct agent *agent) {
+    agent->consul = (struct consul){.context = &agent->context,
+                                    .catalog = agent->catalog,
+                                    .store = &agent->kv,
+                                    .services = &agent->services,
+                                    .registry = agent->registry,
+                                    .listeners = agent->consul_listeners,
+                                    .listener_count = agent->consul_listener_count,
+                                    .token = agent->http_tokens.consul,
+                                    .set_maintenance = set_maintenance_for_consul,
+                                    .host = agent};
+    consul_start(&agent->consul);
+}
+
+void serve_consul_request(void *agent, struct http_request *request) {
+    consul_handle(&((struct agent *)agent)->consul, request);
+}
+
 /* Both are off by default. */
 static bool serve_http(struct agent *agent, struct error *error) {
     const struct listener_setting http = {"http",
@@ -170,7 +193,7 @@ static bool serve_http(struct agent *agent, struct error *error) {
     const struct listener_setting consul = {"consul-api",
                                             agent->options.consul_api,
                                             CONSUL_PORT,
-                                            {.handler = consul_handle,
+                                            {.handler = serve_consul_request,
                                              .on_error = on_consul_accept_error,
                                              .has_plain_errors = true,
                                              .expects_bursts = true},
@@ -207,14 +230,14 @@ bool serve(struct agent *agent, struct error *error) {
         return false;
     }
     audit_start(agent);
-    consul_start(agent);
+    serve_start_consul(agent);
     return true;
 }
 
 void serve_stop(struct agent *agent) {
     http_server_stop(&agent->server);
     serve_close_client_sockets(agent);
-    consul_stop(agent);
+    consul_stop(&agent->consul);
     stop_listeners(agent->http_listeners, agent->http_listener_count);
     stop_listeners(agent->consul_listeners, agent->consul_listener_count);
     dns_stop(agent->dns);

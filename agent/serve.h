@@ -12,4 +12,9 @@ void serve_stop(struct agent *agent);
 /* The part of serve_stop that also removes files: for an agent that exits at once. */
 void serve_close_client_sockets(struct agent *agent);
 
+/* The parts of `serve` that connect the Consul-compatible API, which the fuzzer uses without listeners. */
+struct http_request;
+void serve_start_consul(struct agent *agent);
+void serve_consul_request(void *agent, struct http_request *request);
+
 #endif

@@ -10,6 +10,7 @@
 #include "agent/discovery/lost.h"
 #include "agent/http/parser.h"
 #include "agent/leave.h"
+#include "agent/serve.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"
 #include "tests/agent/served.h"
@@ -90,10 +91,10 @@ static void handle_as_client(void *context, struct http_request *request) {
 static void choose_consul(struct agent *agent) {
     agent->options.consul = (struct consul_settings){"dc1", "catalog\0kv:app/\0"};
     snprintf(agent->http_tokens.consul, sizeof agent->http_tokens.consul, TOKEN);
-    agent->server.handler = consul_handle;
+    agent->server.handler = serve_consul_request;
     if (agent->consul_listener_count == 0) {
         agent->consul_listener_count = 1;
-        consul_start(agent);
+        serve_start_consul(agent);
     }
 }
 

@@ -153,8 +153,10 @@ PARTLY = {
     "commands/services.c": "",
     "agent/discovery/lost.c": "is_valid_record",
     "agent/consul/call.c": "consul_parse_duration",
+    "agent/consul/parameters.c": "consul_parameters_parse",
     "agent/consul/reads.c": "read_wait",
-    "agent/consul/routes.c": "check_parameters has_consul_token check_access find_consul_route",
+    "agent/consul/routes.c": "check_parameters has_consul_token check_access find_consul_route "
+    "skip_path_prefix match_route refuse_unknown_route",
     "agent/settings/consul.c": "granted_prefix check_word add_word consul_read_anonymous",
     "agent/dns/tcp.c": "first_message read_on proceed on_bytes",
     "agent/handlers/run.c": "",

@@ -1,6 +1,5 @@
 #include "agent/consul/agent_reads.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/address_text.h"
 #include "agent/base/own_member.h"
 #include "agent/consul/objects.h"
@@ -24,35 +23,35 @@ static const char *name_node(const struct catalog *catalog, const struct selkie_
     return member->name[0] != '\0' ? member->name : selkie_inet_format(&member->address, text);
 }
 
-static void write_member(struct consul_answer *answer, const char *before, const struct agent *agent,
+static void write_member(struct consul_answer *answer, const char *before, const struct consul *consul,
                          const struct selkie_node_member *member) {
     char address[SELKIE_INET_TEXT_SIZE], name[CONSUL_NODE_NAME_SIZE];
     const unsigned status = member->status == SELKIE_MEMBER_LEFT     ? SERF_LEFT
                             : member->status == SELKIE_MEMBER_FAILED ? SERF_FAILED
                                                                      : SERF_ALIVE;
     answer_raw(answer, before);
-    answer_string(answer, "{\"Name\":", name_node(agent->catalog, member, name));
+    answer_string(answer, "{\"Name\":", name_node(consul->catalog, member, name));
     answer_string(answer, ",\"Addr\":", address_text_format_ip(&member->address, address));
     answer_number(answer, ",\"Port\":", selkie_inet_port(&member->address));
     answer_number(answer, ",\"Status\":", status);
     answer_raw(answer, ",\"ProtocolMin\":1,\"ProtocolMax\":5,\"ProtocolCur\":2"
                        ",\"DelegateMin\":2,\"DelegateMax\":5,\"DelegateCur\":4"); /* Serf's, for typed clients */
     answer_string(answer, ",\"Tags\":{\"role\":\"node\",\"build\":\"selkie\",\"vsn\":\"2\",\"dc\":",
-                  agent->options.consul.datacenter);
+                  consul->settings->datacenter);
     answer_raw(answer, "}}");
 }
 
 static bool step_self(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    const struct selkie_node_member self = own_member(call->agent->member.node);
+    const struct selkie_node_member self = own_member(call->consul->context->member->node);
     char text[CONSUL_NODE_NAME_SIZE];
-    const char *name = name_node(call->agent->catalog, &self, text);
+    const char *name = name_node(call->consul->catalog, &self, text);
     (void)cursor;
-    answer_string(answer, "{\"Config\":{\"Datacenter\":", call->agent->options.consul.datacenter);
+    answer_string(answer, "{\"Config\":{\"Datacenter\":", call->consul->settings->datacenter);
     answer_string(answer, ",\"NodeName\":", name);
     consul_write_node_id(answer, ",\"NodeID\":", name);
     answer_raw(answer,
                ",\"Server\":false,\"Version\":\"" CLAIMED_VERSION "\",\"Revision\":\"selkie\"},\"DebugConfig\":{}");
-    write_member(answer, ",\"Member\":", call->agent, &self);
+    write_member(answer, ",\"Member\":", call->consul, &self);
     consul_write_meta(answer, ",\"Meta\":", self.tags);
     answer_raw(answer, "}");
     return false;
@@ -65,36 +64,36 @@ static bool step_members(const struct consul_call *call, void *cursor, struct co
         answer_raw(answer, "[]");
         return false;
     }
-    if (!selkie_node_next(call->agent->member.node, cursor, &member)) {
+    if (!selkie_node_next(call->consul->context->member->node, cursor, &member)) {
         answer_raw(answer, "]");
         return false;
     }
-    write_member(answer, member.is_self ? "[" : ",", call->agent, &member);
+    write_member(answer, member.is_self ? "[" : ",", call->consul, &member);
     return true;
 }
 
-static void write_own_address(struct consul_answer *answer, const char *before, const struct agent *agent) {
-    const struct selkie_node_member self = own_member(agent->member.node);
+static void write_own_address(struct consul_answer *answer, const char *before, const struct consul *consul) {
+    const struct selkie_node_member self = own_member(consul->context->member->node);
     char address[SELKIE_INET_TEXT_SIZE];
     answer_string(answer, before, selkie_inet_format(&self.address, address));
 }
 
 static bool step_leader(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     (void)cursor;
-    write_own_address(answer, "", call->agent);
+    write_own_address(answer, "", call->consul);
     return false;
 }
 
 static bool step_peers(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     (void)cursor;
-    write_own_address(answer, "[", call->agent);
+    write_own_address(answer, "[", call->consul);
     answer_raw(answer, "]");
     return false;
 }
 
 static bool step_datacenters(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     (void)cursor;
-    answer_string(answer, "[", call->agent->options.consul.datacenter);
+    answer_string(answer, "[", call->consul->settings->datacenter);
     answer_raw(answer, "]");
     return false;
 }
@@ -151,11 +150,11 @@ static void write_own_service(struct consul_answer *answer, const char *before, 
                               json_t *object) {
     struct listed_instance own;
     const struct instance_record *record = read_instance(&own, object);
-    consul_write_service(answer, before, record, record->host, call->agent->options.consul.datacenter);
+    consul_write_service(answer, before, record, record->host, call->consul->settings->datacenter);
 }
 
 static bool step_services(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *list = by_id_list(&call->agent->services);
+    json_t *list = by_id_list(call->consul->services);
     (void)cursor;
     answer_raw(answer, "{");
     for (size_t i = 0; i < json_array_size(list); i++) {
@@ -167,26 +166,32 @@ static bool step_services(const struct consul_call *call, void *cursor, struct c
     return false;
 }
 
-/* Returns the elements of by_id_list whose field has the name in the path. */
-static json_t *select_instances(const struct consul_call *call, const char *field) {
-    json_t *all = by_id_list(&call->agent->services), *selected = json_array();
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        if (strcmp(json_text_of(json_array_get(all, i), field), call->name) == 0) {
-            json_append(selected, json_incref(json_array_get(all, i)));
+/* Returns the elements of by_id_list that have the name or the ID in the path. */
+static json_t *select_instances(const struct consul_call *call, bool is_by_name) {
+    json_t *selected = json_array();
+    json_t *found =
+        is_by_name ? by_id_list(call->consul->services) : by_id_describe(call->consul->services, call->name);
+    if (json_is_object(found)) {
+        json_append(selected, json_incref(found));
+    }
+    for (size_t i = 0; i < json_array_size(found); i++) {
+        if (strcmp(json_text_of(json_array_get(found, i), "name"), call->name) == 0) {
+            json_append(selected, json_incref(json_array_get(found, i)));
         }
     }
-    json_decref(all);
+    json_decref(found);
     return selected;
 }
 
 static void write_unknown_service(struct consul_answer *answer) {
+    static const char text[] = "unknown service: agent/services lists the services of this agent";
     answer->status = 404;
     answer->type = HTTP_PLAIN_TEXT;
-    answer_raw(answer, "unknown service: agent/services lists the services of this agent");
+    answer_replace_bytes(answer, text, strlen(text));
 }
 
 static bool step_own_service(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *list = select_instances(call, "id");
+    json_t *list = select_instances(call, false);
     (void)cursor;
     if (json_array_size(list) == 0) {
         write_unknown_service(answer);
@@ -222,12 +227,12 @@ static void list_own_check(struct listed_checks *list, const struct instance_rec
     if (list->is_object) {
         answer_string(list->answer, "", check.id);
     }
-    consul_write_check(list->answer, list->is_object ? ":" : "", catalog_view(list->call->agent->catalog)->self,
+    consul_write_check(list->answer, list->is_object ? ":" : "", catalog_view(list->call->consul->catalog)->self,
                        service, &check);
 }
 
 static void list_own_maintenance(struct listed_checks *list) {
-    const char *reason = catalog_view(list->call->agent->catalog)->self->maintenance;
+    const char *reason = catalog_view(list->call->consul->catalog)->self->maintenance;
     if (reason != NULL) {
         list_own_check(list, NULL, consul_maintenance_check(reason));
     }
@@ -251,7 +256,7 @@ static void list_own_checks(struct listed_checks *list, json_t *object) {
 }
 
 static bool step_checks(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *instances = by_id_list(&call->agent->services);
+    json_t *instances = by_id_list(call->consul->services);
     struct listed_checks checks = {.call = call, .answer = answer, .is_object = true};
     (void)cursor;
     answer_raw(answer, "{");
@@ -279,21 +284,22 @@ static size_t list_own_health(const struct consul_call *call, json_t *object, st
 
 /* Load balancers use these routes as health checks, so the status of the response is that of the worst instance. */
 static bool write_own_health(const struct consul_call *call, bool is_by_name, struct consul_answer *answer) {
-    json_t *instances = select_instances(call, is_by_name ? "name" : "id");
+    json_t *instances = select_instances(call, is_by_name);
     const char *format = consul_parameter(call, "format");
+    const bool is_text = format != NULL && strcmp(format, "text") == 0;
     size_t worst = 0;
-    if (json_array_size(instances) == 0) {
-        write_unknown_service(answer);
-        json_decref(instances);
-        return false;
-    }
     answer_raw(answer, is_by_name ? "[" : "");
     for (size_t i = 0; i < json_array_size(instances); i++) {
         worst = max_size(worst, list_own_health(call, json_array_get(instances, i), answer));
     }
     answer_raw(answer, is_by_name ? "]" : "");
     answer->status = aggregates[worst].http_status;
-    if (format != NULL && strcmp(format, "text") == 0) {
+    if (json_array_size(instances) == 0 && is_text) {
+        write_unknown_service(answer);
+    } else if (json_array_size(instances) == 0) {
+        answer->status = 404;
+        answer_raw(answer, is_by_name ? "" : "{\"Service\":null,\"Checks\":[],\"AggregatedStatus\":\"critical\"}");
+    } else if (is_text) {
         answer->type = HTTP_PLAIN_TEXT;
         answer_replace_bytes(answer, aggregates[worst].name, strlen(aggregates[worst].name));
     }

@@ -1,6 +1,5 @@
 #include "agent/consul/call.h"
 
-#include "agent/agent_state.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -8,13 +7,13 @@
 
 /* ---- Parameters ---- */
 
-void consul_call_init(struct consul_call *call, struct agent *agent, const char *route, const char *name,
+void consul_call_init(struct consul_call *call, struct consul *consul, const char *route, const char *name,
                       const char *query) {
     const size_t length = strlen(route), name_size = strlen(name) + 1;
     char *path = memory_resize(NULL, length + name_size, 1);
     memcpy(path, route, length + 1);
     memcpy(path + length, name, name_size);
-    *call = (struct consul_call){.agent = agent,
+    *call = (struct consul_call){.consul = consul,
                                  .route = route,
                                  .path = path,
                                  .name = path + length,
@@ -82,11 +81,11 @@ void consul_fail(struct http_request *request, unsigned status, const char *mess
 }
 
 void consul_refuse(const struct consul_call *call, unsigned status, const char *kind, const char *message) {
-    struct consul *consul = &call->agent->consul;
+    struct consul *consul = call->consul;
     consul->refused_requests++;
     if (json_object_get(consul->logged_refusals, kind) == NULL) {
         json_put(consul->logged_refusals, kind, json_true());
-        log_write(&call->agent->options.log, SELKIE_LOG_WARNING,
+        log_write(call->consul->context->log, SELKIE_LOG_WARNING,
                   "the Consul-compatible API refused a request (%s, logged once): %s", kind, message);
     }
     consul_fail(call->request, status, message);

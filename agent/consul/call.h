@@ -6,15 +6,14 @@
 #ifndef SELKIE_AGENT_CONSUL_CALL_H
 #define SELKIE_AGENT_CONSUL_CALL_H
 
+#include "agent/consul/consul.h"
 #include "agent/consul/parameters.h"
-#include "agent/http/server.h"
+#include "agent/settings/consul.h"
 #include "cli/error.h"
-
-struct agent;
 
 /* Valid until the handler returns. A handler that responds later keeps `request`. */
 struct consul_call {
-    struct agent *agent;
+    struct consul *consul;
     struct http_request *request; /* NULL in the steps of a read, which serve several requests */
     const char *route;            /* "kv/" */
     char *path;                   /* decoded, after "/v1/": "kv/app/color" */
@@ -23,7 +22,7 @@ struct consul_call {
 };
 
 /* Copies the texts. `route` is static. The path is the route followed by the name. */
-void consul_call_init(struct consul_call *call, struct agent *agent, const char *route, const char *name,
+void consul_call_init(struct consul_call *call, struct consul *consul, const char *route, const char *name,
                       const char *query);
 void consul_call_free(struct consul_call *call);
 

@@ -2,19 +2,29 @@
 #ifndef SELKIE_AGENT_CONSUL_CONSUL_H
 #define SELKIE_AGENT_CONSUL_CONSUL_H
 
+#include "agent/base/context.h"
 #include "agent/http/server.h"
+#include "cli/error.h"
 #include "cli/json.h"
 #include "selkie/kv.h"
 
-struct agent;
-struct consul_query;
-
-/* All zeros while the API is off. */
 struct consul {
+    /* Set these before consul_start, and the others to zero: */
+    const struct agent_context *context;
+    struct catalog *catalog;
+    struct kv_store *store;
+    struct services *services;
+    struct registry *registry;
+    const struct http_listener *listeners;
+    size_t listener_count;
+    const char *token;                                                            /* a reload changes it in place */
+    bool (*set_maintenance)(void *host, const char *reason, struct error *error); /* a reason of NULL ends it */
+    void *host;
     /* For metrics: */
     uint64_t requests, consistent_reads, unavailable_reads, denied_requests, refused_requests;
     unsigned waiting_count;
     /* The remaining fields are private. */
+    const struct consul_settings *settings;
     json_t *logged_refusals; /* an object with their kinds as keys */
     bool is_on;
     unsigned waiting_max;
@@ -30,14 +40,13 @@ struct consul {
 };
 
 /* Both do nothing without --consul-api. */
-void consul_start(struct agent *agent);
-void consul_stop(struct agent *agent);
+void consul_start(struct consul *consul);
+void consul_stop(struct consul *consul);
 
-/* The request handler. Its context is the agent. */
-void consul_handle(void *context, struct http_request *request);
+void consul_handle(struct consul *consul, struct http_request *request);
 
-/* These wake blocking reads: after a change of the catalog or the settings, and after a change of the store. */
-void consul_notify_catalog(struct agent *agent);
-void consul_notify_entry(struct agent *agent, const struct selkie_kv_entry *entry);
+/* These wake blocking reads: after a change of the settings, and after a change of the store. */
+void consul_notify_settings(struct consul *consul);
+void consul_notify_entry(struct consul *consul, const struct selkie_kv_entry *entry);
 
 #endif

@@ -1,6 +1,5 @@
 #include "agent/consul/kv_routes.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/base64.h"
 #include "agent/base/rights.h"
 #include "agent/consul/reads.h"
@@ -46,7 +45,7 @@ static void append_entry(struct consul_answer *answer, const struct selkie_kv_en
 static bool step_entry(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     struct selkie_kv_entry entry;
     (void)cursor;
-    if (!selkie_node_kv_get(call->agent->member.node, call->name, &entry) || !is_visible(&entry)) {
+    if (!selkie_node_kv_get(call->consul->context->member->node, call->name, &entry) || !is_visible(&entry)) {
         answer->status = 404;
         return false;
     }
@@ -91,7 +90,7 @@ static bool step_list(const struct consul_call *call, void *context, struct cons
     if (cursor->walk.position == KV_WALK_AT_START) {
         snprintf(cursor->walk.prefix, sizeof cursor->walk.prefix, "%s", call->name);
     }
-    if (kv_walk_next(&cursor->walk, call->agent->member.node, &entry)) {
+    if (kv_walk_next(&cursor->walk, call->consul->context->member->node, &entry)) {
         if (is_visible(&entry) && lists_keys) {
             append_key(call, cursor, entry.key, answer);
         } else if (is_visible(&entry)) {
@@ -123,14 +122,14 @@ void consul_get_kv(const struct consul_call *call) {
 /* ---- Writes ---- */
 
 /* `failed` is the node's result. */
-static void respond_to_write(const struct agent *agent, struct http_request *request, int failed) {
+static void respond_to_write(const struct consul *consul, struct http_request *request, int failed) {
     if (failed == 0) {
         consul_respond(request, "true");
     } else if (failed == SELKIE_NODE_E_KV_FULL) {
         consul_fail(request, 507,
                     "the store is full, or this member's part of it: delete entries, or raise --kv-size on all agents");
     } else {
-        consul_fail(request, status_of(failed), own_strerror(agent->member.node, failed));
+        consul_fail(request, status_of(failed), own_strerror(consul->context->member->node, failed));
     }
 }
 
@@ -140,7 +139,7 @@ static bool require_writable_key(const struct consul_call *call) {
     if (!require_name(call, kv_key_check_writable)) {
         return false;
     }
-    const bool is_allowed = own_rights_require(call->agent->member.node, "store:", call->name, &error);
+    const bool is_allowed = own_rights_require(call->consul->context->member->node, "store:", call->name, &error);
     if (!is_allowed) {
         consul_fail(call->request, 403, error.text);
     }
@@ -156,13 +155,13 @@ void consul_put_kv(const struct consul_call *call) {
     if (!kv_value_check_size(entry.value_size, &error)) {
         consul_refuse(call, 413, "large value", error.text);
     } else if (require_writable_key(call)) {
-        respond_to_write(call->agent, call->request, selkie_node_kv_set(call->agent->member.node, &entry));
+        respond_to_write(call->consul, call->request, selkie_node_kv_set(call->consul->context->member->node, &entry));
     }
 }
 
 /* A recursive delete walks the keys twice, so that a missing right changes nothing. */
 struct prefix_deletion {
-    struct agent *agent;
+    struct consul *consul;
     struct http_request *request;
     struct kv_walk walk;
     bool has_checked_rights;
@@ -172,7 +171,7 @@ struct prefix_deletion {
 
 static bool step_deletion(void *context, struct http_body *unused) {
     struct prefix_deletion *deletion = context;
-    selkie_node *node = deletion->agent->member.node;
+    selkie_node *node = deletion->consul->context->member->node;
     struct selkie_kv_entry entry;
     (void)unused;
     if (!kv_walk_next(&deletion->walk, node, &entry)) {
@@ -184,7 +183,7 @@ static bool step_deletion(void *context, struct http_body *unused) {
     if (is_visible(&entry) && deletion->has_checked_rights) {
         deletion->failed = selkie_node_kv_delete(node, deletion->walk.key, false);
     } else if (is_visible(&entry)) {
-        deletion->lacks_right = !own_rights_allow(deletion->agent->member.node, "store:", entry.key);
+        deletion->lacks_right = !own_rights_allow(deletion->consul->context->member->node, "store:", entry.key);
     }
     return deletion->failed == 0 && !deletion->lacks_right;
 }
@@ -196,19 +195,19 @@ static void finish_deletion(void *context) {
         consul_fail(deletion->request, 403,
                     "nothing was deleted: the agent's credential may not write all keys with this prefix");
     } else {
-        respond_to_write(deletion->agent, deletion->request, deletion->failed);
+        respond_to_write(deletion->consul, deletion->request, deletion->failed);
     }
     free(deletion);
 }
 
 static void delete_prefix(const struct consul_call *call) {
-    const char *unavailable = consul_store_unavailable(call->agent);
+    const char *unavailable = consul_store_unavailable(call->consul);
     if (unavailable != NULL) {
         consul_fail(call->request, 503, unavailable);
         return;
     }
     struct prefix_deletion *deletion = memory_zeroed(1, sizeof *deletion);
-    *deletion = (struct prefix_deletion){.agent = call->agent, .request = call->request};
+    *deletion = (struct prefix_deletion){.consul = call->consul, .request = call->request};
     snprintf(deletion->walk.prefix, sizeof deletion->walk.prefix, "%s", call->name);
     const struct http_producer producer = {
         .step = step_deletion, .release = free, .context = deletion, .respond = finish_deletion};
@@ -221,7 +220,7 @@ void consul_delete_kv(const struct consul_call *call) {
             delete_prefix(call);
         }
     } else if (require_writable_key(call)) {
-        respond_to_write(call->agent, call->request,
-                         selkie_node_kv_delete(call->agent->member.node, call->name, false));
+        respond_to_write(call->consul, call->request,
+                         selkie_node_kv_delete(call->consul->context->member->node, call->name, false));
     }
 }

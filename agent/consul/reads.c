@@ -1,10 +1,12 @@
 #include "agent/consul/reads.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/kv_entry.h"
 #include "agent/base/rights.h"
+#include "agent/checks/checks.h"
 #include "agent/http/target.h"
+#include "agent/kv/store.h"
 #include "agent/registry/by_id.h"
+#include "agent/settings/options.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/platform/processes.h"
@@ -76,18 +78,18 @@ struct consul_reader {
 };
 
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
-static bool is_store_alone(const struct agent *agent, const struct selkie_kv_status *status) {
+static bool is_store_alone(const struct consul *consul, const struct selkie_kv_status *status) {
     return !status->has_met_member &&
-           (!agent->context.has_joined || uv_now(&agent->loop) - agent->context.joined_ms < MEETING_MS) &&
-           catalog_expects_members(agent->catalog);
+           (!consul->context->has_joined || uv_now(consul->context->loop) - consul->context->joined_ms < MEETING_MS) &&
+           catalog_expects_members(consul->catalog);
 }
 
-const char *consul_store_unavailable(struct agent *agent) {
-    const struct selkie_kv_status status = kv_status_of(&agent->kv);
-    if (own_is_revoked(agent->member.node)) {
+const char *consul_store_unavailable(struct consul *consul) {
+    const struct selkie_kv_status status = kv_status_of(consul->store);
+    if (own_is_revoked(consul->context->member->node)) {
         return REVOKED_TEXT;
     }
-    if (!kv_is_on(&agent->kv)) {
+    if (!kv_is_on(consul->store)) {
         return "this member's credential lacks the right store-read";
     }
     if (status.is_stalled) {
@@ -96,7 +98,7 @@ const char *consul_store_unavailable(struct agent *agent) {
     if (!status.is_synced) {
         return "the key-value store is not synced yet";
     }
-    return is_store_alone(agent, &status) ? "this agent has not compared its store with another member yet" : NULL;
+    return is_store_alone(consul, &status) ? "this agent has not compared its store with another member yet" : NULL;
 }
 
 static void describe_own_check(void *services, const char *instance_id, struct consul_check *check) {
@@ -113,10 +115,10 @@ static struct consul_catalog_read catalog_read_of(const struct consul_call *call
     return (struct consul_catalog_read){.route = read->route,
                                         .name = call->name,
                                         .parameters = call->parameters,
-                                        .catalog = call->agent->catalog,
-                                        .datacenter = call->agent->options.consul.datacenter,
+                                        .catalog = call->consul->catalog,
+                                        .datacenter = call->consul->settings->datacenter,
                                         .describe_check = describe_own_check,
-                                        .context = &call->agent->services};
+                                        .context = call->consul->services};
 }
 
 static const char *explain_unavailable(const struct consul_call *call, const struct consul_read *read) {
@@ -124,7 +126,7 @@ static const char *explain_unavailable(const struct consul_call *call, const str
         const struct consul_catalog_read catalog_read = catalog_read_of(call, read);
         return consul_catalog_unavailable(&catalog_read);
     }
-    return read->source == CONSUL_FROM_STORE ? consul_store_unavailable(call->agent) : NULL;
+    return read->source == CONSUL_FROM_STORE ? consul_store_unavailable(call->consul) : NULL;
 }
 
 static uint64_t version_of_query(const struct consul_query *query) {
@@ -145,12 +147,12 @@ static void on_query_closed(uv_handle_t *timer) {
 }
 
 static void remove_query(struct consul_query *query) {
-    list_remove(&query->call.agent->consul.queries, &query->link);
+    list_remove(&query->call.consul->queries, &query->link);
     uv_close((uv_handle_t *)&query->timer, on_query_closed);
 }
 
 static void begin_evaluation(struct consul_query *query, uint64_t now_ms) {
-    struct consul *consul = &query->call.agent->consul;
+    struct consul *consul = query->call.consul;
     /* Two evaluations may follow each other at once: a change often arrives both by gossip and through the store. */
     if (!query->is_urgent) {
         query->allowed_ms = max_u64(query->allowed_ms + EVALUATION_INTERVAL_MS, now_ms);
@@ -208,22 +210,22 @@ static void on_store_check(uv_timer_t *timer) {
     struct consul *consul = timer->data;
     if (list_is_empty(&consul->queries)) {
         (void)uv_timer_stop(timer);
-    } else if (consul_store_unavailable(CONTAINER_OF(consul, struct agent, consul)) != NULL) {
+    } else if (consul_store_unavailable(consul) != NULL) {
         review_queries(consul);
     }
 }
 
-void consul_notify_catalog(struct agent *agent) {
-    LIST_EACH_SAFE (query, &agent->consul.queries, struct consul_query, link) {
+void consul_notify_settings(struct consul *consul) {
+    LIST_EACH_SAFE (query, &consul->queries, struct consul_query, link) {
         mark_outdated(query);
     }
 }
 
-void consul_notify_entry(struct agent *agent, const struct selkie_kv_entry *entry) {
+void consul_notify_entry(struct consul *consul, const struct selkie_kv_entry *entry) {
     if (entry->is_ephemeral || kv_key_is_reserved(entry->key)) {
         return;
     }
-    LIST_EACH_SAFE (query, &agent->consul.queries, struct consul_query, link) {
+    LIST_EACH_SAFE (query, &consul->queries, struct consul_query, link) {
         const char *prefix = query->call.name;
         if (query->read->source == CONSUL_FROM_STORE && !query->is_outdated &&
             strncmp(entry->key, prefix, strlen(prefix)) == 0) {
@@ -240,7 +242,7 @@ static void on_reader_closed(uv_handle_t *timeout) {
 
 /* The reader stays readable until the next iteration of the loop. */
 static void remove_reader(struct consul_reader *reader) {
-    reader->query->call.agent->consul.waiting_count -= reader->is_long_poll;
+    reader->query->call.consul->waiting_count -= reader->is_long_poll;
     list_remove(&reader->query->readers, &reader->link);
     uv_close((uv_handle_t *)&reader->timeout, on_reader_closed);
 }
@@ -309,7 +311,7 @@ static void serve_reader(struct consul_reader *reader) {
     const bool is_unchanged = has_answer(reader, query->hash);
     const uint64_t next_count = (reader->index >> HASH_BITS) % COUNT_MAX + 1;
     if (query->failure != NULL) {
-        query->call.agent->consul.unavailable_reads++;
+        query->call.consul->unavailable_reads++;
         remove_reader(reader);
         consul_fail(reader->request, 503, query->failure);
     } else if (is_unchanged && reader->is_waiting) {
@@ -331,7 +333,7 @@ static void finish_answer(struct consul_query *query, const char *failure) {
 }
 
 static void continue_answer(struct consul_query *query) {
-    struct agent *agent = query->call.agent;
+    struct consul *consul = query->call.consul;
     struct consul_answer *answer = &query->shared->answer;
     const struct consul_catalog_read catalog_read = catalog_read_of(&query->call, query->read);
     const bool has_more = query->read->source == CONSUL_FROM_CATALOG
@@ -340,7 +342,7 @@ static void continue_answer(struct consul_query *query) {
     answer_update_hash(answer);
     if (answer->is_out_of_memory) {
         finish_answer(query, "out of memory: try again later");
-    } else if (answer->size > LARGE_SIZE && agent->consul.unsent_size > UNSENT_SIZE_MAX) {
+    } else if (answer->size > LARGE_SIZE && consul->unsent_size > UNSENT_SIZE_MAX) {
         finish_answer(query, "other clients have not read their large answers yet: try again later");
     } else if (!has_more) {
         finish_answer(query, NULL);
@@ -348,7 +350,7 @@ static void continue_answer(struct consul_query *query) {
 }
 
 static void end_evaluation(struct consul_query *query) {
-    struct consul *consul = &query->call.agent->consul;
+    struct consul *consul = query->call.consul;
     query->is_outdated |= query->failure != NULL || query->cursor != NULL;
     query->shared->is_in_query = false;
     free_if_unused(query->shared);
@@ -405,7 +407,7 @@ static void run_query(struct consul *consul, struct consul_query *query, uint64_
 static void on_idle(uv_idle_t *idle) {
     struct consul *consul = idle->data;
     const uint64_t ends_ns = uv_hrtime() + SLICE_NS;
-    (void)catalog_update(CONTAINER_OF(consul, struct agent, consul)->catalog);
+    (void)catalog_update(consul->catalog);
     do {
         run_query(consul, LIST_POP(&consul->due, struct consul_query, turn), ends_ns);
     } while (!list_is_empty(&consul->due) && uv_hrtime() < ends_ns);
@@ -431,7 +433,7 @@ static char *format_selection(const struct consul_call *call) {
 }
 
 static struct consul_query *find_or_add_query(const struct consul_call *call, const struct consul_read *read) {
-    struct consul *consul = &call->agent->consul;
+    struct consul *consul = call->consul;
     char *selection = format_selection(call);
     LIST_EACH (query, &consul->queries, struct consul_query, link) {
         if (query->read == read && strcmp(query->call.path, call->path) == 0 &&
@@ -442,8 +444,8 @@ static struct consul_query *find_or_add_query(const struct consul_call *call, co
     }
     struct consul_query *query = memory_zeroed(1, sizeof *query);
     *query = (struct consul_query){.selection = selection, .read = read, .is_outdated = true};
-    consul_call_init(&query->call, call->agent, call->route, call->name, selection + 1);
-    (void)uv_timer_init(&call->agent->loop, &query->timer);
+    consul_call_init(&query->call, call->consul, call->route, call->name, selection + 1);
+    (void)uv_timer_init(call->consul->context->loop, &query->timer);
     query->timer.data = query;
     list_prepend(&consul->queries, &query->link);
     if (read->source == CONSUL_FROM_STORE && !uv_is_active((uv_handle_t *)&consul->store_check)) {
@@ -460,7 +462,7 @@ static void add_reader(struct consul_query *query, struct http_request *request,
     reader->timeout.data = reader;
     reader->is_waiting = reader->is_long_poll = index != 0 && http_begin_long_poll(request, on_client_gone, reader);
     if (reader->is_waiting) {
-        query->call.agent->consul.waiting_count++;
+        query->call.consul->waiting_count++;
         (void)uv_timer_start(&reader->timeout, on_wait_over, wait_ms + uv_hrtime() % (wait_ms / 16 + 1), 0);
     }
     const bool is_current = reader->is_waiting && !query->is_outdated;
@@ -494,8 +496,8 @@ static bool read_wait(const struct consul_call *call, uint64_t *wait_ms, struct 
 }
 
 void consul_read(const struct consul_call *call, const struct consul_read *read) {
-    struct consul *consul = &call->agent->consul;
-    (void)catalog_update(call->agent->catalog);
+    struct consul *consul = call->consul;
+    (void)catalog_update(call->consul->catalog);
     const char *unavailable = explain_unavailable(call, read);
     const bool is_full =
         consul->waiting_count >= consul->waiting_max || consul->unsent_count >= 2 * consul->waiting_max;
@@ -537,25 +539,24 @@ static unsigned reserve_files(const struct log *log) {
     return count;
 }
 
-void consul_start(struct agent *agent) {
-    struct consul *consul = &agent->consul;
-    if (agent->consul_listener_count == 0) {
+void consul_start(struct consul *consul) {
+    if (consul->listener_count == 0) {
         return;
     }
     consul->is_on = true;
+    consul->settings = &consul->context->options->consul;
     process_return_large_blocks();
     consul->logged_refusals = json_object();
-    consul->waiting_max = reserve_files(&agent->options.log);
-    (void)uv_idle_init(&agent->loop, &consul->next_slice);
-    (void)uv_timer_init(&agent->loop, &consul->store_check);
+    consul->waiting_max = reserve_files(consul->context->log);
+    (void)uv_idle_init(consul->context->loop, &consul->next_slice);
+    (void)uv_timer_init(consul->context->loop, &consul->store_check);
     consul->next_slice.data = consul->store_check.data = consul;
     consul->observer = memory_zeroed(1, sizeof *consul->observer);
     *consul->observer = (struct catalog_observer){.settled = review_queries, .context = consul};
-    catalog_observe(agent->catalog, consul->observer);
+    catalog_observe(consul->catalog, consul->observer);
 }
 
-void consul_stop(struct agent *agent) {
-    struct consul *consul = &agent->consul;
+void consul_stop(struct consul *consul) {
     if (!consul->is_on) {
         return;
     }
@@ -572,7 +573,7 @@ void consul_stop(struct agent *agent) {
     }
     uv_close((uv_handle_t *)&consul->next_slice, NULL);
     uv_close((uv_handle_t *)&consul->store_check, NULL);
-    catalog_unobserve(agent->catalog, consul->observer);
+    catalog_unobserve(consul->catalog, consul->observer);
     free(consul->observer);
     json_decref(consul->logged_refusals);
     consul->is_on = false;

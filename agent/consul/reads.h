@@ -32,6 +32,6 @@ struct consul_read {
 void consul_read(const struct consul_call *call, const struct consul_read *read);
 
 /* Returns why the store may lack entries, or NULL. */
-const char *consul_store_unavailable(struct agent *agent);
+const char *consul_store_unavailable(struct consul *consul);
 
 #endif

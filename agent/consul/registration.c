@@ -1,10 +1,9 @@
 #include "agent/consul/registration.h"
 
-#include "agent/agent_state.h"
 #include "agent/consul/translate.h"
-#include "agent/maintenance.h"
 #include "agent/registry/by_id.h"
 #include "agent/registry/registry.h"
+#include "agent/settings/options.h"
 #include "cli/value.h"
 
 #include <string.h>
@@ -40,10 +39,10 @@ static void respond_after_storing(const struct consul_call *call, enum service_r
     if (result != SERVICE_OK) {
         consul_reword_error(error);
         consul_fail(call->request, result, error->text);
-    } else if (call->agent->options.snapshot[0] == '\0') {
+    } else if (call->consul->context->options->snapshot[0] == '\0') {
         consul_respond(call->request, "");
     } else {
-        registry_file_wait(call->agent->registry->file, respond_with_fate, call->request);
+        registry_file_wait(call->consul->registry->file, respond_with_fate, call->request);
     }
 }
 
@@ -92,15 +91,15 @@ void consul_register_service(const struct consul_call *call) {
         return;
     }
     if (!consul_flag(call, "replace-existing-checks")) {
-        keep_old_checks(call->agent->registry, definition);
+        keep_old_checks(call->consul->registry, definition);
     }
-    respond_after_storing(call, by_id_put(call->agent->registry, definition, &error), &error);
+    respond_after_storing(call, by_id_put(call->consul->registry, definition, &error), &error);
     json_decref(definition);
 }
 
 void consul_deregister_service(const struct consul_call *call) {
     struct error error;
-    respond_after_storing(call, by_id_remove(call->agent->registry, call->name, &error), &error);
+    respond_after_storing(call, by_id_remove(call->consul->registry, call->name, &error), &error);
 }
 
 /* ---- Checks ---- */
@@ -137,7 +136,7 @@ void consul_register_check(const struct consul_call *call) {
     if (translated != NULL) {
         const char *service_id = json_text_of(translated, "service_id");
         const enum service_result result =
-            change_check(call->agent->registry, service_id, json_text_of(check, "id"), check, &error);
+            change_check(call->consul->registry, service_id, json_text_of(check, "id"), check, &error);
         respond_after_storing(call, result, &error);
     }
     json_decref(translated);
@@ -146,9 +145,9 @@ void consul_register_check(const struct consul_call *call) {
 void consul_deregister_check(const struct consul_call *call) {
     struct error error;
     enum service_result result = SERVICE_UNKNOWN;
-    json_t *service_id = by_id_find_check(call->agent->registry, call->name);
+    json_t *service_id = by_id_find_check(call->consul->registry, call->name);
     if (service_id != NULL) {
-        result = change_check(call->agent->registry, json_string_value(service_id), call->name, NULL, &error);
+        result = change_check(call->consul->registry, json_string_value(service_id), call->name, NULL, &error);
     } else {
         error_set(&error, "Unknown check ID \"%s\"", call->name);
     }
@@ -161,7 +160,7 @@ static void report_status(const struct consul_call *call, const char *status, co
     struct error error;
     bool has_changed = false;
     const enum service_result result =
-        by_id_report(call->agent->registry, call->name, status, output, &has_changed, &error);
+        by_id_report(call->consul->registry, call->name, status, output, &has_changed, &error);
     if (result == SERVICE_OK && has_changed) {
         respond_after_storing(call, result, &error);
     } else if (result == SERVICE_OK) {
@@ -210,20 +209,20 @@ void consul_set_service_maintenance(const struct consul_call *call) {
     const char *reason = NULL;
     const bool is_valid = read_maintenance(call, &reason, &error);
     const enum service_result result =
-        is_valid ? by_id_drain(call->agent->registry, call->name, reason, &error) : SERVICE_INVALID;
+        is_valid ? by_id_drain(call->consul->registry, call->name, reason, &error) : SERVICE_INVALID;
     if (result != SERVICE_OK) {
         consul_fail(call->request, result, error.text);
         return;
     }
-    registry_file_wait_for_drains(call->agent->registry->file, respond_with_fate, call->request);
+    registry_file_wait_for_drains(call->consul->registry->file, respond_with_fate, call->request);
 }
 
 void consul_set_node_maintenance(const struct consul_call *call) {
     struct error error;
     const char *reason = NULL;
-    if (read_maintenance(call, &reason, &error) && maintenance_set(call->agent, reason, &error)) {
-        registry_file_wait_for_snapshot(call->agent->registry->file, respond_with_fate, call->request);
+    if (read_maintenance(call, &reason, &error) && call->consul->set_maintenance(call->consul->host, reason, &error)) {
+        registry_file_wait_for_snapshot(call->consul->registry->file, respond_with_fate, call->request);
     } else {
-        consul_fail(call->request, call->agent->context.is_leaving ? 503 : 400, error.text);
+        consul_fail(call->request, call->consul->context->is_leaving ? 503 : 400, error.text);
     }
 }

@@ -1,5 +1,4 @@
 /* Routes each request of the Consul-compatible API to its handler, unless it is denied or refused. */
-#include "agent/agent_state.h"
 #include "agent/base/reserve.h"
 #include "agent/consul/agent_reads.h"
 #include "agent/consul/kv_routes.h"
@@ -149,7 +148,7 @@ static bool has_other_value(const struct consul_call *call, const char *name, co
 
 /* Responds if it returns false. */
 static bool check_parameters(const struct consul_call *call, const struct consul_route *route) {
-    const char *datacenter = call->agent->options.consul.datacenter;
+    const char *datacenter = call->consul->settings->datacenter;
     struct error error;
     for (size_t i = 0; i < sizeof refused_parameters / sizeof *refused_parameters; i++) {
         const char *name = refused_parameters[i].name;
@@ -186,7 +185,7 @@ static void refuse_unknown_route(const struct consul_call *call) {
         length += strspn(call->path + length, "/");
         length += strspn(call->path + length, plain);
     }
-    if (json_object_size(call->agent->consul.logged_refusals) < LOGGED_KINDS_MAX) {
+    if (json_object_size(call->consul->logged_refusals) < LOGGED_KINDS_MAX) {
         snprintf(kind, sizeof kind, "unknown route %.*s", (int)min_size(length, LOGGED_ROUTE_MAX), call->path);
     }
     consul_refuse(call, 501, kind,
@@ -209,7 +208,7 @@ static void refuse_path(const struct consul_call *call) {
 
 /* A browser adds none of these by itself, unlike a password. */
 static bool has_consul_token(const struct consul_call *call) {
-    const char *token = call->agent->http_tokens.consul, *parameter = consul_parameter(call, "token");
+    const char *token = call->consul->token, *parameter = consul_parameter(call, "token");
     const char *authorization = http_request_field(call->request, HTTP_AUTHORIZATION);
     return http_token_equals(token, http_request_field(call->request, HTTP_X_CONSUL_TOKEN)) ||
            (parameter != NULL && http_token_equals(token, parameter)) ||
@@ -218,14 +217,13 @@ static bool has_consul_token(const struct consul_call *call) {
 
 /* A wrong token counts as none: clients may still send the one that they had for Consul. */
 static bool check_access(const struct consul_call *call, enum consul_access access, struct error *error) {
-    const struct agent *agent = call->agent;
+    const struct consul *consul = call->consul;
     const char *word = consul_access_names[access];
     if (has_consul_token(call)) {
         return true;
     }
-    const bool is_loopback =
-        access_is_at_loopback(agent->consul_listeners, agent->consul_listener_count, call->request);
-    if (!consul_settings_allow(&agent->options.consul, is_loopback, access, call->name)) {
+    const bool is_loopback = access_is_at_loopback(consul->listeners, consul->listener_count, call->request);
+    if (!consul_settings_allow(consul->settings, is_loopback, access, call->name)) {
         return error_set(error, "Permission denied: this needs the token of --consul-token, or --consul-anonymous %s%s",
                          word, strchr(word, ':') != NULL ? "PREFIX" : "");
     }
@@ -274,7 +272,7 @@ static void dispatch(const struct consul_call *call, const struct consul_route *
         error_set(&error, "method %s is not allowed: use %s", request->method, request->allow);
         consul_fail(request, 405, error.text);
     } else if (!check_access(call, route->access, &error)) {
-        call->agent->consul.denied_requests++;
+        call->consul->denied_requests++;
         consul_fail(request, 403, error.text);
     } else if (!check_parameters(call, route)) {
         return;
@@ -285,9 +283,8 @@ static void dispatch(const struct consul_call *call, const struct consul_route *
     }
 }
 
-void consul_handle(void *context, struct http_request *request) {
-    struct agent *agent = context;
-    agent->consul.requests++;
+void consul_handle(struct consul *consul, struct http_request *request) {
+    consul->requests++;
     request->fields = "X-Content-Type-Options: nosniff\r\nCross-Origin-Resource-Policy: same-origin\r\n";
     if (!reserve_is_enough(0)) {
         http_refuse(request, 503, "out of memory: try again later");
@@ -297,7 +294,7 @@ void consul_handle(void *context, struct http_request *request) {
     path = path != NULL ? path + strspn(path, "/") : request->path;
     const struct consul_route *route = find_consul_route(path, request->method);
     struct consul_call call;
-    consul_call_init(&call, agent, route != NULL ? route->path : "", route != NULL ? match_route(route, path) : path,
+    consul_call_init(&call, consul, route != NULL ? route->path : "", route != NULL ? match_route(route, path) : path,
                      request->query);
     call.request = request;
     if (route != NULL) {

@@ -174,6 +174,10 @@ class Registration(Case):
         until(lambda: passing(two, "again") == ["again"])
         register(one, "?replace-existing-checks", Name="again", Port=2, Check=TTL)
         self.assertEqual(statuses(one, "again"), {"service:again": "critical"})
+        register(one, Name="again", Port=3)
+        self.assertEqual(statuses(one, "again"), {"service:again": "critical"})
+        register(one, "?replace-existing-checks", Name="again", Port=3)
+        self.assertEqual(statuses(one, "again"), {})
 
     def test_an_http_check_judges_statuses_as_consul_does(self):
         class Handler(http.server.BaseHTTPRequestHandler):
