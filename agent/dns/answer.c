@@ -99,7 +99,7 @@ static size_t write_host(const struct task *task, const struct listing *listing,
         return dns_write_name(bytes, listing->instance->address);
     }
     const struct directory_entry *host = listing->names->host;
-    bool is_unique = host != NULL && (listing->names->member->is_failed ? host->count : host->live_count) == 1;
+    bool is_unique = host != NULL && (listing->names->member->is_failed ? host->listings.count : host->live_count) == 1;
     bool uses_member_name = is_unique && !listing->has_own_address && !listing->shares_address;
     size_t size = uses_member_name ? write_name(task, host->key, bytes) : 0;
     if (size > 0) {
@@ -210,7 +210,7 @@ static void answer_domain(struct task *task) {
 static void answer_host(struct task *task, const struct listing *listing) {
     struct selkie_inet address = find_client_address(task, listing);
     if (task->name.kind == NAME_ADDRESS) {
-        if (asks_for(task, DNS_PTR)) {
+        if (!listing->has_own_address && asks_for(task, DNS_PTR)) {
             answer_name(task, listing);
         }
         return;
@@ -321,6 +321,18 @@ static bool answer_key(struct task *task) {
     return answer_hosts(task);
 }
 
+/* The address of an instance may have a name elsewhere. */
+static enum dns_result answer_reverse(struct task *task) {
+    const struct host_list *list = &task->responder->hosts;
+    const size_t count = answer_key(task) ? list->count : 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!list->hosts[i].listing->has_own_address) {
+            return DNS_WAS_EMPTY;
+        }
+    }
+    return DNS_WAS_REFUSED;
+}
+
 /* NXDOMAIN is final, and says that no name below this one exists either (RFC 8020). */
 static enum dns_result answer_member(struct task *task) {
     char below[DNS_NAME_SIZE];
@@ -388,7 +400,7 @@ static enum dns_result answer_question(struct task *task, struct dns_reply *repl
     case NAME_LEADER:
         return answer_leader(task);
     case NAME_ADDRESS:
-        return answer_key(task) ? DNS_WAS_EMPTY : DNS_WAS_REFUSED;
+        return answer_reverse(task);
     case NAME_MISSING:
         return DNS_WAS_MISSING;
     case NAME_FOREIGN:

@@ -28,6 +28,7 @@ static struct directory_entry *find_or_add_entry(struct directory *directory, co
         const size_t key_size = strlen(key) + 1;
         entry = memory_zeroed(1, sizeof *entry + key_size);
         entry->key = memcpy(entry + 1, key, key_size);
+        entry->listings = (struct sorted){.items = memory_zeroed(1, sizeof(void *)), .capacity = 1}; /* most need one */
         if (tsearch(entry, &directory->entries, compare_entries) == NULL) {
             memory_exhausted();
         }
@@ -43,23 +44,27 @@ static void drop_selections(struct directory_entry *entry) {
     entry->selections = NULL;
 }
 
+static int order_by_rank(const void *a, const void *b) {
+    const struct listing *one = a, *other = b;
+    return (one->rank > other->rank) - (one->rank < other->rank);
+}
+
 static void link_listing(struct listing *listing) {
     struct directory_entry *entry = listing->entry;
     drop_selections(entry);
-    list_append(&entry->listings, &listing->link);
-    entry->count++;
+    sorted_insert(&entry->listings, order_by_rank, listing, listing);
     entry->live_count += !listing->names->member->is_failed;
 }
 
 static void unlink_listing(struct directory *directory, struct listing *listing, bool was_live) {
     struct directory_entry *entry = listing->entry;
     drop_selections(entry);
-    list_remove(&entry->listings, &listing->link);
-    entry->count--;
+    sorted_remove(&entry->listings, order_by_rank, listing, listing);
     entry->live_count -= was_live;
-    SELKIE_ASSERT(entry->live_count <= entry->count);
-    if (entry->count == 0) {
+    SELKIE_ASSERT(entry->live_count <= entry->listings.count);
+    if (entry->listings.count == 0) {
         (void)tdelete(entry, &directory->entries, compare_entries);
+        free(entry->listings.items);
         free(entry);
     }
 }
@@ -93,8 +98,6 @@ static void list_names(struct directory *directory, struct member_names *names) 
     struct listing like = {.names = names, .address = names->member->address};
     selkie_inet_set_port(&like.address, 0);
     names_by_address(&like.address, key);
-    (void)add_listing(directory, key, &like);
-    names_reversed(&like.address, key);
     (void)add_listing(directory, key, &like);
     if (!names->member->has_name || !names_by_name(name, key)) {
         return;
@@ -178,8 +181,11 @@ static void list_member(struct directory *directory, const struct catalog_member
         list_instance(directory, names, member->instances.items[i]);
     }
     mark_shared_addresses(names);
-    names->listings = memory_resize(names->listings, names->count, sizeof *names->listings);
+    /* A copy, because shrinking would leave a gap in the heap for each member. */
+    struct listing *grown = names->listings;
+    names->listings = memcpy(memory_resize(NULL, names->count, sizeof *grown), grown, names->count * sizeof *grown);
     names->capacity = names->count;
+    free(grown);
     for (size_t i = 0; i < names->count; i++) {
         link_listing(&names->listings[i]);
     }

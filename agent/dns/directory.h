@@ -4,6 +4,7 @@
 #define SELKIE_AGENT_DNS_DIRECTORY_H
 
 #include "agent/catalog/catalog.h"
+#include "agent/catalog/sorted.h"
 
 struct directory {
     struct catalog *catalog;
@@ -18,7 +19,6 @@ struct listing {
     struct member_names *names;
     const struct catalog_instance *instance; /* NULL unless the key is that of a service */
     struct directory_entry *entry;
-    struct list_link link;
     uint32_t rank;              /* a stable random number; if not all fit into a response, low ranks are kept */
     struct selkie_inet address; /* port 0: it has none */
     uint16_t weight;            /* the same for all instances at this address and port, which share an SRV record */
@@ -43,8 +43,8 @@ enum { ENTRY_SELECTIONS = 32 };
 /* The listings that share a key. */
 struct directory_entry {
     const char *key;
-    struct list listings;
-    uint32_t count, live_count;    /* all listings, and those of members that have not failed */
+    struct sorted listings;        /* by rank */
+    size_t live_count;             /* of the listings whose members have not failed */
     uint64_t warned_at_ms;         /* when the log last warned that none of them is passing; 0: never */
     struct selection **selections; /* NULL, or ENTRY_SELECTIONS slots: the cache of hosts.h */
 };

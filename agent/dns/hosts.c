@@ -114,7 +114,8 @@ static bool is_kept(const struct directory *directory, const struct listing *lis
 }
 
 bool hosts_has_member(const struct directory *directory, const struct directory_entry *entry) {
-    LIST_EACH (listing, &entry->listings, const struct listing, link) {
+    for (size_t i = 0; i < entry->listings.count; i++) {
+        const struct listing *listing = entry->listings.items[i];
         if (entry->live_count > 0 || is_kept(directory, listing)) {
             return true;
         }
@@ -126,31 +127,13 @@ bool hosts_has_member(const struct directory *directory, const struct directory_
 
 static void clear_list(struct host_list *list) {
     list->count = 0;
-    list->highest = UINT32_MAX;
     list->found = (struct host_findings){0};
-}
-
-/* Drops half of the hosts, always the same half. */
-static void halve_list(struct host_list *list) {
-    size_t kept = 0;
-    list->highest /= 2;
-    for (size_t i = 0; i < list->count; i++) {
-        if (list->hosts[i].rank <= list->highest) {
-            list->hosts[kept++] = list->hosts[i];
-        }
-    }
-    list->count = kept;
 }
 
 static void add_host(struct host_list *list, const struct listing *listing) {
     list->found.has_answer = true;
     list->found.has_ip |= !listing->has_host_name;
-    while (list->count == HOSTS_MAX && listing->rank <= list->highest && list->highest > 0) {
-        halve_list(list);
-    }
-    if (list->count < HOSTS_MAX && listing->rank <= list->highest) {
-        list->hosts[list->count++] = (struct host){.listing = listing, .rank = listing->rank};
-    }
+    list->hosts[list->count++] = (struct host){.listing = listing, .rank = listing->rank};
 }
 
 enum tag_match { TAG_ABSENT, TAG_BELOW, TAG_PRESENT };
@@ -176,7 +159,8 @@ static enum instance_health health_of(const struct listing *listing) {
 static enum instance_health find_eligible_health(const struct host_list *list, const struct directory *directory,
                                                  const struct directory_entry *entry) {
     enum instance_health best = INSTANCE_FAILING;
-    LIST_EACH (listing, &entry->listings, const struct listing, link) {
+    for (size_t i = 0; i < entry->listings.count; i++) {
+        const struct listing *listing = entry->listings.items[i];
         if (has_failed(listing)) {
             continue;
         }
@@ -241,10 +225,8 @@ void hosts_list(struct host_list *list, const struct directory *directory, const
     const enum instance_health eligible = find_eligible_health(list, directory, entry);
     struct host_findings *found = &list->found;
     clear_list(list);
-    LIST_EACH (listing, &entry->listings, const struct listing, link) {
-        if (listing->rank > list->highest) {
-            continue;
-        }
+    for (size_t i = 0; i < entry->listings.count && list->count < HOSTS_MAX; i++) {
+        const struct listing *listing = entry->listings.items[i];
         const enum tag_match match = tag[0] == '\0' ? TAG_PRESENT : match_tag(&listing->instance->record, tag);
         if (match == TAG_ABSENT || !is_reachable(list, directory, listing)) {
             continue;
@@ -287,7 +269,7 @@ struct selection {
 
 /* It also changes when the catalog begins or ceases to keep instances, which changes no listing. */
 static uint64_t find_service_version(const struct directory *directory, const struct directory_entry *entry) {
-    const struct listing *first = LIST_FRONT(&entry->listings, struct listing, link);
+    const struct listing *first = entry->listings.items[0];
     return catalog_find_service(directory->catalog, first->instance->record.service)->version;
 }
 
@@ -321,7 +303,7 @@ bool selection_load(struct host_list *list, const struct directory *directory, c
 /* If all slots are in use, the selection is not stored: a slot becomes free within a second. */
 void selection_store(const struct host_list *list, const struct directory *directory, struct directory_entry *entry,
                      const struct selection_key *key) {
-    if (entry->count < LISTINGS_MIN) {
+    if (entry->listings.count < LISTINGS_MIN) {
         return;
     }
     if (entry->selections == NULL) {

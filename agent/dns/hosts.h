@@ -35,8 +35,7 @@ struct host_list {
     size_t count;
     struct host_findings found;
 
-    uint32_t highest; /* private: hosts with a higher rank do not fit */
-    uint64_t random;  /* state of the random generator; any initial value works */
+    uint64_t random; /* state of the random generator; any initial value works */
 };
 
 /* Lists the hosts of an entry that have the tag ("": all), nearest first, and in random order at the same distance.

@@ -1,6 +1,7 @@
 #include "agent/dns/names.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyz0123456789"
@@ -33,7 +34,7 @@ void names_by_address(const struct selkie_inet *address, char key[DNS_NAME_SIZE]
     (void)write_key(key, digits, ".addr");
 }
 
-void names_reversed(const struct selkie_inet *address, char key[DNS_NAME_SIZE]) {
+static void write_reversed(const struct selkie_inet *address, char key[DNS_NAME_SIZE]) {
     const uint8_t *ip = address->ip;
     if (selkie_inet_is_v4(address)) {
         snprintf(key, DNS_NAME_SIZE, "%u.%u.%u.%u.in-addr.arpa", ip[15], ip[14], ip[13], ip[12]);
@@ -147,6 +148,21 @@ static enum name_kind read_ours(struct name *name, char *text) {
     return strcmp(text, "ns") == 0 ? NAME_SERVER : NAME_MISSING;
 }
 
+/* Reads leniently, and then accepts only the one spelling of the address. */
+static enum name_kind read_reversed(struct name *name, const char *text) {
+    const bool is_v4 = strstr(text, ".in-addr.") != NULL;
+    struct selkie_inet address = {.ip = {0}};
+    char expected[DNS_NAME_SIZE], *rest = (char *)text;
+    memset(address.ip + IPV4_AT - 2, is_v4 ? 0xff : 0, 2);
+    for (unsigned bit = 0; bit < (is_v4 ? 32 : 128); bit += is_v4 ? 8 : 4) {
+        address.ip[15 - bit / 8] |= (uint8_t)(strtoul(rest, &rest, is_v4 ? 10 : 16) << bit % 8);
+        rest += *rest == '.';
+    }
+    write_reversed(&address, expected);
+    names_by_address(&address, name->key);
+    return strcmp(text, expected) == 0 ? NAME_ADDRESS : NAME_FOREIGN;
+}
+
 /* Our domain comes first, because it may be below `arpa`, as home.arpa is. */
 void names_read(struct name *name, const char *text, const char *domain) {
     char rest[DNS_NAME_SIZE];
@@ -157,8 +173,7 @@ void names_read(struct name *name, const char *text, const char *domain) {
     } else if (strip_suffix(rest, domain) && strip_suffix(rest, ".")) {
         name->kind = read_ours(name, rest);
     } else {
-        snprintf(name->key, sizeof name->key, "%s", text);
         snprintf(rest, sizeof rest, "%s", text);
-        name->kind = strip_suffix(rest, ".arpa") ? NAME_ADDRESS : NAME_FOREIGN;
+        name->kind = strip_suffix(rest, ".arpa") ? read_reversed(name, text) : NAME_FOREIGN;
     }
 }

@@ -39,9 +39,6 @@ void names_read(struct name *name, const char *text, const char *domain);
 /* Writes 0a000005.addr. */
 void names_by_address(const struct selkie_inet *address, char key[DNS_NAME_SIZE]);
 
-/* Writes 5.0.0.10.in-addr.arpa, the name for a reverse lookup of this address. */
-void names_reversed(const struct selkie_inet *address, char key[DNS_NAME_SIZE]);
-
 /* Writes db-1.node. Returns false if the name cannot appear in a query. */
 bool names_by_name(const char *name, char key[DNS_NAME_SIZE]);
 

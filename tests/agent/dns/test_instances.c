@@ -54,6 +54,7 @@ static void each_instance_has_a_target_of_its_own_that_resolves(void **state) {
     assert_string_equal(addresses("web.service.selkie"), "12");
     assert_int_equal(count(" A "), 2);
     assert_string_equal(ask("web.service.selkie", AAAA), "NOERROR\nweb.service.selkie AAAA fd00::3\n");
+    assert_string_equal(ask("2.0.17.172.in-addr.arpa", PTR), "REFUSED\n");
     assert_string_equal(ask("ac110002.addr.selkie", TXT), "NOERROR\n" AUTHORITY);
     assert_string_equal(ask("one.node.selkie", A), "NOERROR\none.node.selkie A 10.0.0.1\n");
 }

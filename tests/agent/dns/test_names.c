@@ -44,7 +44,9 @@ static void each_name_has_its_meaning(void **state) {
         {"v2.eu.web.service.selkie", NAME_SERVICE, "web.service v2.eu"},
         {"_web._v2\1eu.selkie", NAME_SERVICE, "web.service v2.eu"},
         {"web.selkie", NAME_MISSING, NULL},
-        {"5.0.0.10.in-addr.arpa", NAME_ADDRESS, "5.0.0.10.in-addr.arpa"},
+        {"5.0.0.10.in-addr.arpa", NAME_ADDRESS, "0a000005.addr"},
+        {"261.0.0.10.in-addr.arpa", NAME_FOREIGN, NULL},
+        {"0.10.in-addr.arpa", NAME_FOREIGN, NULL},
         {"", NAME_FOREIGN, NULL},
         {"arpa", NAME_FOREIGN, NULL},
         {"myselkie", NAME_FOREIGN, NULL},
@@ -78,8 +80,10 @@ static void addresses_have_two_names(void **state) {
         assert_true(selkie_inet_parse(&address, cases[i].address));
         names_by_address(&address, key);
         assert_string_equal(key, cases[i].name);
-        names_reversed(&address, key);
-        assert_string_equal(key, cases[i].reversed);
+        struct name name;
+        names_read(&name, cases[i].reversed, "selkie");
+        assert_int_equal(name.kind, NAME_ADDRESS);
+        assert_string_equal(name.key, key);
     }
 }
 
