@@ -384,6 +384,7 @@ static int register_all(const struct register_options *options, const json_t *de
         int code = register_once(options, make_request(definition, i + 1 < count, is_agent_older), true, error);
         if (code == EXIT_FAILURE && i == 0) {
             is_agent_older = true;
+            error->text[0] = '\0';
             code = register_once(options, make_request(definition, false, true), true, error);
         }
         if (code == EXIT_FAILURE && i > 0) {

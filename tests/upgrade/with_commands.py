@@ -24,6 +24,14 @@ class Mixed(unittest.TestCase):
         for agent in (self.old, self.new):
             self.assertEqual(agent.run("wait", "--members", "2", "--synced")[0], 0)
 
+    def test_the_previous_agent_registers_a_file(self):
+        path = self.agents.folder / "services.json"
+        path.write_text('{"services": [{"name": "a"}, {"name": "b"}]}')
+        code, _, err = _selkie.run("register", "--socket", self.old.socket, path)
+        self.assertEqual(code, 0, err)
+        self.assertNotIn("unknown field", err)
+        self.assertEqual(self.old.run("deregister", "a", "b")[0], 0)
+
     def test_commands_work_with_an_agent_of_the_other_version(self):
         """As between the installation and the restart of the agent."""
         for program, agent, name in ((_selkie.SELKIE, self.old, "old"), (self.previous, self.new, "new")):
