@@ -54,30 +54,6 @@ static bool describe_entry(const struct own_table *table, const struct instance_
     return best != NULL;
 }
 
-/* ---- What it has ---- */
-
-/* A name alone finds the service in the tags. */
-static bool find_entry(const selkie_node *node, const struct instance_id *endpoint,
-                       struct selkie_node_instance *entry) {
-    const struct selkie_node_member self = own_member(node);
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, entry);) {
-        struct instance_id id = instance_id_of(entry);
-        if (instance_id_is_name(endpoint)) {
-            selkie_inet_set_port(&id.address, 0);
-        }
-        if (instance_id_same_endpoint(endpoint, &id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-struct instance_id own_table_public_id(const struct own_table *table, const struct own_instance *instance) {
-    struct selkie_node_instance entry;
-    const struct instance_id *id = own_id(instance);
-    return instance_id_is_name(id) && find_entry(table->node, id, &entry) ? instance_id_of(&entry) : *id;
-}
-
 /* ---- The difference. These functions return an error of the node ---- */
 
 static int ignore_unknown(int failed) {
@@ -111,7 +87,7 @@ static int update_entry(const struct own_table *table, const struct instance_id 
     if (!describe_entry(table, endpoint, &merged, &wanted)) {
         return ignore_unknown(selkie_node_remove_instance(table->node, endpoint->service, &endpoint->address));
     }
-    const bool exists = !is_new && find_entry(table->node, endpoint, &actual);
+    const bool exists = !is_new && own_table_find_entry(table, endpoint, &actual);
     const bool is_current = exists && is_same_entry(&wanted, &actual);
     int failed = 0;
     if (wanted.is_draining && !(exists && actual.is_draining)) {
@@ -121,7 +97,7 @@ static int update_entry(const struct own_table *table, const struct instance_id 
         failed = failed != 0 ? failed : drain_entry(table, endpoint, true);
     }
     failed = failed != 0 || is_current ? failed : selkie_node_set_instance(table->node, &wanted);
-    if (failed == 0 && !wanted.is_draining && (!find_entry(table->node, endpoint, &actual) || actual.is_draining)) {
+    if (failed == 0 && !wanted.is_draining && (!own_table_find_entry(table, endpoint, &actual) || actual.is_draining)) {
         failed = drain_entry(table, endpoint, false);
     }
     return failed;

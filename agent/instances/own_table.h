@@ -124,6 +124,11 @@ struct own_instance *own_table_look_up(struct own_table *table, const char *id);
 struct own_instance *own_table_find_registration(const struct own_table *table, const struct instance_id *id);
 
 struct own_instance *own_table_find_check(const struct own_table *table, const char *check_id);
+const struct record_check *own_instance_find_check(const struct own_instance *instance, const char *id);
+
+/* Reads what member data has at an endpoint. A name alone finds the service in the tags. */
+bool own_table_find_entry(const struct own_table *table, const struct instance_id *endpoint,
+                          struct selkie_node_instance *entry);
 
 /* Returns the first instance that an entry of member data stands for. */
 struct own_instance *own_table_find_by_entry(const struct own_table *table, const struct selkie_node_instance *entry);
