@@ -2,8 +2,6 @@
 
 #include "agent/agent_state.h"
 #include "agent/api/api.h"
-#include "agent/base/own_member.h"
-#include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
 #include "agent/events/roster.h"
 #include "cli/memory.h"
@@ -83,9 +81,7 @@ void notify_replay(void *host, agent_event_cb *deliver, void *context) {
 }
 
 void notify_own_data(struct agent *agent) {
-    struct selkie_node_member self = own_member(agent->member.node);
     (void)catalog_update(agent->catalog);
-    service_catalog_follow(agent, &self.address);
     lost_delete_obsolete(&agent->lost);
 }
 

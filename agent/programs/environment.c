@@ -49,10 +49,6 @@ void environment_put(struct environment *environment, const char *name, const ch
     add(environment, variable);
 }
 
-void environment_put_instance(struct environment *environment, const struct selkie_node_instance *instance) {
-    environment_put_instance_as(environment, instance, NULL);
-}
-
 void environment_put_instance_as(struct environment *environment, const struct selkie_node_instance *instance,
                                  const struct instance_id *identity) {
     const struct instance_id id = identity != NULL ? *identity : instance_id_of(instance);

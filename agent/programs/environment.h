@@ -18,10 +18,8 @@ struct environment environment_make(const char *socket);
 /* The value is passed verbatim. */
 void environment_put(struct environment *environment, const char *name, const char *value);
 
-/* Adds the variables SELKIE_SERVICE_*, which health checks and service handlers get. */
-void environment_put_instance(struct environment *environment, const struct selkie_node_instance *instance);
-
-/* The same with an ID or a host name, which member data does not have. `identity` may be NULL. */
+/* Adds the variables SELKIE_SERVICE_*, which health checks and service handlers get. `identity` has the ID or the host
+ * name, which member data lacks, or is NULL. */
 struct instance_id;
 void environment_put_instance_as(struct environment *environment, const struct selkie_node_instance *instance,
                                  const struct instance_id *identity);

@@ -178,7 +178,7 @@ class Responses(unittest.TestCase):
             self.post("/v1/monitor", json.dumps(shown), events=[event], last=1)
         self.expect("api /v1/agent", '{"propagation": {"latest": {}}}')
         self.post("/v1/register", "{}", service="worker:none", check_ttl_s=60)
-        self.expect("api '/v1/services?name=worker'", '{"services": [{"in_dns": false, "checks": [{"type": "ttl"}]}]}')
+        self.expect("api '/v1/services?name=worker'", '{"services": [{"in_dns": true, "checks": [{"type": "ttl"}]}]}')
         self.post("/v1/deregister", "{}", service="worker")
 
     @contextlib.contextmanager

@@ -173,9 +173,9 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("api on web-1 is removed", selector="#events")
         browser.check_widths("lost")
 
-        agent.run("register", "node_exporter:9100")
-        browser.wait_for_text("node_exporter: 1 of 1", "not in DNS", selector="#services")
-        agent.run("deregister", "node_exporter")
+        agent.run("register", "node.exporter:9100")
+        browser.wait_for_text("node.exporter: 1 of 1", "not in DNS", selector="#services")
+        agent.run("deregister", "node.exporter")
         agent.run("deregister", "api")
         agent.run("drain", "--all")
         browser.wait_for_text("web has no instance in use: 1 draining.")
