@@ -25,10 +25,11 @@ enum {
     READ_BYTES_PER_MS = 15, /* a client that reads 16 KB/s never times out */
     BODY_MAX = 65536,
     READ_SIZE = 16384,
-    REQUEST_MS = 4000,   /* the timeout for a complete request */
-    RESPONSE_MS = 10000, /* the timeout for reading any more of a response or a stream */
-    LINGER_MS = 1000,    /* how long to wait for the client to close its end */
-    POLL_MS = 500,       /* the interval for checking that a half-closed client is still there, and output is read */
+    REQUEST_MS = 4000,        /* the timeout for a complete request */
+    BURST_REQUEST_MS = 60000, /* the same while slots are free: a starved client needs long for hundreds */
+    RESPONSE_MS = 10000,      /* the timeout for reading any more of a response or a stream */
+    LINGER_MS = 1000,         /* how long to wait for the client to close its end */
+    POLL_MS = 500, /* the interval for checking that a half-closed client is still there, and output is read */
 
     /* How long a connection must be idle before it may be evicted. A TCP client sends its request right after the
      * handshake, and silent connections must not delay a load balancer's health check. A local command may first have to
@@ -72,6 +73,9 @@ static uint64_t evictable_idle_ms(struct http_connection *connection) {
         return 0;
     }
     uint64_t idle_ms = measure_idle_ms(connection);
+    if (connection->server->expects_bursts) {
+        return idle_ms >= REQUEST_MS ? idle_ms : 0;
+    }
     bool is_urgent = connection->server->is_tcp && connection->phase != PHASE_WRITTEN;
     return idle_ms >= (is_urgent ? TCP_GRACE_MS : GRACE_MS) ? idle_ms : 0;
 }
@@ -510,7 +514,8 @@ static void open_connection(struct http_server *server, int client) {
     } else if (uv_read_start(&connection->client.stream, provide_buffer, on_bytes) != 0) {
         http_connection_close(connection);
     } else {
-        (void)uv_timer_start(&connection->timer, on_request_timeout, REQUEST_MS, 0);
+        (void)uv_timer_start(&connection->timer, on_request_timeout,
+                             server->expects_bursts ? BURST_REQUEST_MS : REQUEST_MS, 0);
     }
 }
 
@@ -537,9 +542,6 @@ static void abort_if_pending(struct http_connection *connection) {
 static struct http_connection *find_longest_idle(const struct http_server *server) {
     struct http_connection *found = NULL;
     uint64_t longest_ms = 0;
-    if (server->expects_bursts) {
-        return NULL;
-    }
     LIST_EACH (other, &server->connections, struct http_connection, link) {
         uint64_t idle_ms = evictable_idle_ms(other);
         if (idle_ms > 0 && idle_ms >= longest_ms) {

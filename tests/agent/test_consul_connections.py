@@ -10,7 +10,6 @@ import unittest
 
 import _agents
 import _consul_api
-from _agents import until
 from _consul_api import ask, metric, port_of
 
 SMALL = b"GET /v1/agent/checks HTTP/1.0\r\nHost: localhost\r\n\r\n"
@@ -40,14 +39,17 @@ class Bursts(_consul_api.Case):
         self.assertEqual({client.recv(12) for client in clients}, {b"HTTP/1.1 200"})
         self.assertEqual(metric(self.agent, "evictions_total"), 0)
 
-    def test_a_client_waits_only_behind_1024_others_until_they_time_out(self):
+    def test_a_client_waits_only_behind_1024_others_and_replaces_the_longest_idle(self):
         start = time.monotonic()
-        self.connect(1023)
+        silent = self.connect(1023)
         self.assertEqual((ask(self.agent, "agent/checks").status, metric(self.agent, "evictions_total")), (200, 0))
         self.connect(1)
         self.assertEqual(ask(self.agent, "agent/checks").status, 200)
         self.assertGreater(time.monotonic() - start, 3.5)
-        until(lambda: metric(self.agent, "evictions_total") == 1024, self.agent)
+        time.sleep(1)
+        self.assertEqual((silent[0].recv(1), metric(self.agent, "evictions_total")), (b"", 1))
+        silent[1].sendall(SMALL)
+        self.assertEqual(silent[1].recv(12), b"HTTP/1.1 200")
 
 
 class SlowReaders(_consul_api.Case):

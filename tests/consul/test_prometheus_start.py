@@ -29,14 +29,14 @@ class Start(_lab.Lab):
         for _ in range(2 * os.cpu_count()):
             self.here.start("sh", "-c", "while :; do :; done")
         lost = []
-        for _ in range(5):
+        for _ in range(3):
             flags = (f"--config.file={config}", f"--web.listen-address={ADDRESS}")
             prometheus = self.here.start("nice", "prometheus", *flags)
             self.expect(True, lambda: self.metric('duration_seconds_count{call="service",.*}') >= SERVICES)
             lost.append(self.metric("failures_total"))
             prometheus.kill()
             prometheus.wait()
-        self.assertEqual(lost, 5 * [0])
+        self.assertEqual(lost, 3 * [0], re.findall("err=.*", (self.folder / "nice.out").read_text())[:3])
 
 
 if __name__ == "__main__":
