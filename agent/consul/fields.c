@@ -103,6 +103,14 @@ static bool refuse_unknown_field(const char *name, const struct consul_field *fi
     return suggestion_complete(&suggestion, "", "selkie does not support it", error);
 }
 
+static int refusal_code(const struct consul_field *fields, const struct consul_field *refused) {
+    int i = 0;
+    while (fields[i].refusal == NULL || strcmp(fields[i].refusal, refused->refusal) != 0) {
+        i++;
+    }
+    return i + 1;
+}
+
 static bool add_field(json_t *result, const struct consul_field *fields, const char *name, json_t *value,
                       struct error *error) {
     const struct consul_field *field = fields;
@@ -122,7 +130,7 @@ static bool add_field(json_t *result, const struct consul_field *fields, const c
     json_t *converted = convert_value(field, value, error);
     if (converted == NULL) {
         error_prefix(error, "\"%s\": ", name);
-        error->code = is_supported ? 0 : (int)(field - fields) + 1;
+        error->code = is_supported ? 0 : refusal_code(fields, field);
         return false;
     }
     if (!is_empty(converted, 0)) { /* as "0s" is */

@@ -28,7 +28,7 @@ struct consul_field {
 bool consul_field_name_is(const char *written, const char *name);
 
 /* Returns an object with the fields that are not empty, under the names of the table, or NULL after an error. For a
- * refused field, the error's code is its position in the table, from 1. */
+ * refused field, the error's code is the position, from 1, of the first field in the table with that refusal. */
 json_t *consul_fields_read(json_t *object, const struct consul_field *fields, struct error *error);
 
 #endif

@@ -21,7 +21,8 @@ json_t *consul_translate_update(json_t *update, struct error *error);
  * from text_file_read. */
 json_t *consul_translate_file(const char *text, struct error *error);
 
-/* If an error of these functions is about a feature that selkie lacks, returns the refused field. Otherwise NULL. */
+/* If an error of these functions is about a feature that selkie lacks, returns the first field with that refusal.
+ * Otherwise NULL. */
 const struct consul_field *consul_find_refusal(const struct error *error);
 
 /* Returns the index of the object with this "id" in a list of definitions or checks, or else the size of the list. */
