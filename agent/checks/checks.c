@@ -615,17 +615,6 @@ bool check_report(struct check *check, enum health_state state, const char *outp
     return true;
 }
 
-json_t *checks_save(const struct checks *checks) {
-    json_t *saved = NULL;
-    LIST_EACH (check, &checks->list, const struct check, link) {
-        if (check->target.kind == TARGET_TTL && check->health.state != HEALTH_UNKNOWN) {
-            saved = saved != NULL ? saved : json_object();
-            json_put(saved, check->id, json_text(check_status_name(check->health.state)));
-        }
-    }
-    return saved;
-}
-
 void checks_restore(struct checks *checks, const json_t *saved) {
     enum health_state state;
     struct error ignored;

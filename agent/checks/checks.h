@@ -91,11 +91,8 @@ void checks_preview(const struct check_set *set, void (*visit)(void *context, st
  * which may be NULL. Calls `checked`. Fails for other types of checks. */
 bool check_report(struct check *check, enum health_state state, const char *output, struct error *error);
 
-/* Returns the states of the TTL checks by ID, such as {"service:web": "passing"}, or NULL if none has a state. */
-json_t *checks_save(const struct checks *checks);
-
-/* After a restart of the agent: gives TTL checks their saved states for one TTL. Ignores anything else in `saved`.
- * Calls no callback. */
+/* After a restart of the agent: gives TTL checks their saved states for one TTL. `saved` has them by ID, as in
+ * {"service:web": "passing"}; anything else is ignored. Calls no callback. */
 void checks_restore(struct checks *checks, const json_t *saved);
 
 /* ---- Stopping ---- */
