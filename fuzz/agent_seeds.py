@@ -333,6 +333,10 @@ def dns() -> Seeds:
         yield name, local + query(f"{name}.selkie", 255)
     for name in ("web.service", "other.node", "other.leader"):
         yield f"joining-{name}", b"\x08" + query(f"{name}.selkie", 1)
+    for name, kind in (("v1.2.by_name", 1), ("2.by_name", 1), ("by_name", 33)):
+        yield f"host-{name}", local + query(f"{name}.service.selkie", kind)
+    yield "revoked", b"\x38" + query("web.service.selkie", 1)
+    yield "reverse-v6", local + query("0." * 32 + "ip6.arpa", 12)
 
 
 # ---- dns_tcp: a stream of queries, after a byte for the size of its pieces ----

@@ -11,6 +11,7 @@ class Checks(Case):
         machine = self.add_machine()
         machine.version = NEW
         machine.start()
+        self.add_machine().start()
         checks = [{"HTTP": "http://localhost/", "Method": "get", "DisableRedirects": no} for no in (False, True)]
         file = machine.state / "web.json"
         file.write_text(json.dumps({"Name": "web", "ID": "web1", "Port": 80, "Checks": checks}))
