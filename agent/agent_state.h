@@ -90,8 +90,6 @@ struct agent {
     struct elections elections;
     struct services services;
     struct lost_instances lost;
-    struct cluster_records *cluster_records; /* NULL: not used yet */
-    struct service_catalog *old_catalog;     /* NULL: not used yet */
     struct kv_store kv;
     struct jobs jobs;
     struct list monitors;   /* clients that stream events */

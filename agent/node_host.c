@@ -5,7 +5,6 @@
 #include "agent/api/join_waits.h"
 #include "agent/base/systemd.h"
 #include "agent/catalog/catalog.h"
-#include "agent/catalog/member_records.h"
 #include "agent/discovery/lost.h"
 #include "agent/jobs/job_store.h"
 #include "agent/jobs/quorum.h"
@@ -27,11 +26,6 @@ static struct agent *agent_of(void *member) {
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     struct agent *agent = agent_of(ctx);
     catalog_follow(agent->catalog, change, member);
-    member_records_follow(agent, &member->address);
-    service_catalog_follow(agent, &member->address);
-    if (change == SELKIE_NODE_MOVED) {
-        service_catalog_follow(agent, &member->former);
-    }
     accusers_follow(&agent->accused, change, member);
 }
 
@@ -85,7 +79,6 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     kv_log_change(&agent_of(ctx)->kv, entry);
     catalog_follow_entry(agent_of(ctx)->catalog, entry);
-    member_records_follow_entry(agent_of(ctx), entry);
     lost_follow_entry(&agent_of(ctx)->lost, entry);
     kv_feeds_record(&agent_of(ctx)->kv, entry);
     consul_notify_entry(&agent_of(ctx)->consul, entry);
@@ -134,7 +127,6 @@ static void on_left(void *ctx, bool heard) {
     serve_stop(agent);
     lost_free(&agent->lost);
     discovery_close(&agent->discovery);
-    service_catalog_stop(agent);
     own_table_free(&agent->services.table);
     watchdog_stop(agent->watchdog);
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {

@@ -3,7 +3,6 @@
 #include "agent/banner.h"
 #include "agent/base/own_member.h"
 #include "agent/base/systemd.h"
-#include "agent/catalog/member_records.h"
 #include "agent/init.h"
 #include "agent/maintenance.h"
 #include "agent/member.h"
@@ -146,8 +145,6 @@ static bool start_joining(struct agent *agent, struct error *error) {
 enum { CLIENT_LOSSES_MAX = 200 };
 
 static void on_published(void *agent) {
-    const struct selkie_inet self = own_member(((struct agent *)agent)->member.node).address;
-    member_records_follow(agent, &self);
     notify_own_data(agent);
 }
 

@@ -19,15 +19,6 @@ struct join_wait {
     uint64_t deadline_ms;
 };
 
-bool join_expects_members(const struct agent *agent) {
-    return catalog_expects_members(agent->catalog);
-}
-
-bool join_is_complete(const struct agent *agent) {
-    const enum catalog_readiness readiness = catalog_update(agent->catalog)->readiness;
-    return readiness != CATALOG_JOINING && readiness != CATALOG_UNANSWERED;
-}
-
 /* The other reasons for which the catalog is not ready last longer than a request should wait. */
 static bool is_worth_waiting(const struct agent *agent) {
     const enum catalog_readiness readiness = catalog_update(agent->catalog)->readiness;

@@ -8,12 +8,6 @@ struct agent;
 
 typedef void join_wait_ready(struct agent *agent, struct http_request *request);
 
-/* Returns true if the agent has joined, or knows that it is a cluster of one. */
-bool join_is_complete(const struct agent *agent);
-
-/* Returns true if the agent has seeds other than itself, or remembers members that have not left. */
-bool join_expects_members(const struct agent *agent);
-
 /* Calls `ready` once the catalog is neither joining nor arriving, or after 20 s. Responds with an error instead if the
  * agent has not joined by then or is revoked before, if too many requests wait, or if the agent stops. */
 void join_wait(struct agent *agent, struct http_request *request, join_wait_ready *ready);

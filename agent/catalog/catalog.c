@@ -66,10 +66,11 @@ void catalog_leave(struct catalog *catalog) {
 }
 
 void catalog_free(struct catalog *catalog) {
-    members_free(catalog);
-    index_free(catalog);
+    members_free_entries(catalog);
+    index_free_lists(catalog);
     records_free(catalog);
     json_decref(catalog->saved.members);
+    json_decref(catalog->saved.doubted);
     free(catalog);
 }
 

@@ -18,7 +18,11 @@ bool gossip_cut_note_failure(struct catalog *catalog, const struct catalog_membe
     }
     cut->failures[0].member = member->address;
     cut->failures[0].recent_until_ms = catalog->now_ms + TOGETHER_MS;
-    return catalog->counts.suspect > member->is_suspect || catalog->now_ms < cut->failures[1].recent_until_ms;
+    if (catalog->counts.suspect > member->is_suspect || catalog->now_ms < cut->failures[1].recent_until_ms) {
+        return true;
+    }
+    /* The members that are absent since the restart fail all at once, without having been suspect. */
+    return find_entry(catalog, &member->address) == NULL && selkie_node_absent_count(catalog->options.node, 0) >= 2;
 }
 
 static bool has_own_id(const struct catalog_instance *instance) {

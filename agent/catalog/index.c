@@ -250,7 +250,7 @@ void index_replace(struct catalog *catalog, struct member_entry *entry, const st
     SELKIE_ASSERT(catalog->by_name.count == catalog->counts.live + catalog->counts.failed + 1);
 }
 
-void index_free(struct catalog *catalog) {
+void index_free_lists(struct catalog *catalog) {
     while (catalog->services.count > 0) {
         free_service(catalog, catalog->services.items[catalog->services.count - 1]);
     }

@@ -46,7 +46,12 @@ static void set_data(struct catalog_member *next, const struct selkie_node_membe
     }
 }
 
-/* A failure that the node does not report is from before the restart, and what went with it is not known. */
+static bool was_doubted(const struct catalog *catalog, const struct catalog_member *member) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    return json_flag_of(catalog->saved.doubted, selkie_inet_format(&member->address, address));
+}
+
+/* A failure that the node does not report is from before the restart. */
 static void set_status(struct catalog *catalog, struct member_entry *next, const struct selkie_node_member *data,
                        bool is_reported) {
     struct catalog_member *member = &next->member;
@@ -54,7 +59,7 @@ static void set_status(struct catalog *catalog, struct member_entry *next, const
     if (is_failed && !member->is_failed) {
         const uint64_t age_us = data->since_us != 0 ? selkie_node_now(catalog->options.node) - data->since_us : 0;
         next->since_ms = catalog->now_ms - min_u64(age_us / 1000, catalog->now_ms);
-        member->is_doubted = is_reported && gossip_cut_note_failure(catalog, member);
+        member->is_doubted = is_reported ? gossip_cut_note_failure(catalog, member) : was_doubted(catalog, member);
         catalog->readiness.member_failed_ms = max_u64(catalog->readiness.member_failed_ms, next->since_ms);
     }
     member->is_failed = is_failed;
@@ -249,7 +254,7 @@ void members_review(struct catalog *catalog) {
     }
 }
 
-void members_free(struct catalog *catalog) {
+void members_free_entries(struct catalog *catalog) {
     for (size_t i = 0; i < catalog->by_address.count; i++) {
         free_entry(catalog->by_address.items[i]);
     }

@@ -2,9 +2,10 @@
  * a failed member, so a restarted agent would otherwise lack instances that all other agents still list.
  *
  *     {"version": 1, "members": {"10.0.0.2:7946": {"selkie/services/web/af63dc4c8601ec8c": "BASE64"}},
- *      "checksum": "16 HEX DIGITS"}
+ *      "doubted": {"10.0.0.2:7946": true}, "checksum": "16 HEX DIGITS"}
  *
  * The checksum is the 64-bit FNV-1a of the addresses, keys and values in the order of the file, each with a zero byte.
+ * It covers only `members`, because version 0.4 does not know `doubted`.
  *
  * It has each member with instances, also one without records. The node restores the member itself from its snapshot,
  * and only if the node lists it as failed are its records used. Without a usable file, the agent waits for every
@@ -58,6 +59,7 @@ const char *catalog_load(struct catalog *catalog, const char *text, size_t size)
         problem = "it is damaged (wrong checksum)";
     } else {
         catalog->saved.members = json_incref(members);
+        catalog->saved.doubted = json_incref(json_object_get(contents, "doubted"));
     }
     json_decref(contents);
     return problem;
@@ -146,7 +148,9 @@ bool saved_restore(struct catalog *catalog) {
     members_follow_restored(catalog);
     members_follow_records(catalog);
     json_decref(catalog->saved.members);
+    json_decref(catalog->saved.doubted);
     catalog->saved = (struct saved){.is_restored = true};
+    members_review(catalog);
     return true;
 }
 
@@ -164,6 +168,17 @@ static void print_records(FILE *out, struct catalog_instances instances, uint64_
             *checksum = add_to_checksum(add_to_checksum(*checksum, known->key), text);
             free(text);
             separator = ",";
+        }
+    }
+}
+
+static void print_doubted(FILE *out, const struct catalog *catalog) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    const char *separator = "";
+    LIST_EACH (entry, &catalog->watched, const struct member_entry, watched_link) {
+        if (entry->member.is_doubted) {
+            fprintf(out, "%s\"%s\": true", separator, selkie_inet_format(&entry->member.address, address));
+            separator = ", ";
         }
     }
 }
@@ -191,6 +206,8 @@ char *catalog_save(const struct catalog *catalog) {
             separator = ",";
         }
     }
+    fputs("},\n \"doubted\": {", out);
+    print_doubted(out, catalog);
     fprintf(out, "},\n \"checksum\": \"%016" PRIx64 "\"}\n", checksum);
     if (ferror(out) || fclose(out) != 0 || text == NULL) {
         memory_exhausted();

@@ -91,6 +91,7 @@ struct catalog {
 
     struct saved {
         json_t *members;      /* of the previous run, while they are awaited. NULL: not known */
+        json_t *doubted;      /* likewise */
         bool were_any_absent; /* members that return are then awaited until their records have arrived */
         bool is_restored;
     } saved;
@@ -178,7 +179,7 @@ void gossip_cut_listen(struct catalog *catalog);
 
 /* Overwrites *entry with *next, and updates all lists, counts and versions. In either, a NULL name means no member. */
 void index_replace(struct catalog *catalog, struct member_entry *entry, const struct member_entry *next);
-void index_free(struct catalog *catalog);
+void index_free_lists(struct catalog *catalog);
 
 /* ---- members.c ---- */
 
@@ -187,7 +188,7 @@ void members_follow_self(struct catalog *catalog);
 void members_follow_records(struct catalog *catalog);
 void members_follow_restored(struct catalog *catalog);
 void members_review(struct catalog *catalog);
-void members_free(struct catalog *catalog);
+void members_free_entries(struct catalog *catalog);
 
 /* ---- saved.c ---- */
 

@@ -1,6 +1,5 @@
 #include "agent/events/describe.h"
 
-#include "agent/catalog/instance.h"
 #include "agent/instances/instance.h"
 #include "cli/memory.h"
 

@@ -6,8 +6,6 @@
 #include "cli/json.h"
 #include "selkie/node.h"
 
-struct catalog_instance;
-struct member_records;
 
 json_t *describe_address(const struct selkie_inet *address);
 json_t *describe_tags(const char *tags); /* as in struct selkie_node_member */

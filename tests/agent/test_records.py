@@ -69,8 +69,8 @@ class Listings(Case):
         self.assertEqual((listed["web/1"]["tags"], listed["web/1"]["endpoint"]), ([RULE, "canary"], "web:80"))
         self.assertNotIn("endpoint", listed["plain:81"])
         table = reader.run("services")[1]
-        self.assertRegex(table, r"node_exporter +passing +m0 +db.example.com:9100 +not in DNS")
-        self.assertRegex(table, r"worker +warning +m0 +queue: warning; not in DNS")
+        self.assertRegex(table, r"node_exporter +passing +m0 +db.example.com:9100")
+        self.assertRegex(table, r"worker +warning +m0 +queue: warning")
         self.assertRegex(table, r"id=web/1, traefik.*, canary, meta=team-name=a")
         self.assertEqual(reader.run("wait", "--service", "node_exporter", "--timeout", "60s")[0], 0)
         self.assertIn('passing_instances{service="worker"} 1', reader.run("stats", "--prometheus")[1])

@@ -106,16 +106,21 @@ static void missing_records_refuse_their_service_and_only_then_the_lists(void **
     assert_null(catalog_unavailable(catalog, NULL));
 }
 
+static void restart_reader(void) {
+    char *saved = catalog_save(catalog);
+    network_crash(&network, READER);
+    catalog_free(catalog);
+    network_run(&network, SELKIE_S(20));
+    start_reader(saved);
+    free(saved);
+}
+
 static void it_is_not_ready_after_a_restart_until_it_has_the_failed_members(void **state) {
     (void)state;
     PUBLISH(2, "db", .id = "a");
     crash(2);
     run_ms(60000);
-    char *saved = catalog_save(catalog);
-    network_crash(&network, READER);
-    catalog_free(catalog);
-    start_reader(saved);
-    free(saved);
+    restart_reader();
     RUN_UNTIL(view->readiness == CATALOG_RESTORING, 5)
     assert_null(catalog_save(catalog));
     RUN_UNTIL(view->readiness == CATALOG_READY, 35)
@@ -136,6 +141,31 @@ static void a_single_failure_never_becomes_doubted(void **state) {
     crash(4);
     assert_int_equal(count_usable("db") + count_usable("mail"), 0);
     assert_int_equal(count_usable("web"), 1);
+}
+
+static void a_restart_neither_ends_nor_begins_a_doubt(void **state) {
+    (void)state;
+    OFFER(2, "db");
+    OFFER(3, "web");
+    crash(2);
+    crash(3);
+    run_ms(30000);
+    restart_reader();
+    RUN_UNTIL(view->readiness == CATALOG_READY, 40)
+    assert_int_equal(count_usable("db"), 0);
+    assert_int_equal(count_usable("web"), 1);
+    RUN_UNTIL(count_usable("web") == 0, KEEP_S - 75)
+}
+
+static void members_that_are_cut_off_during_a_restart_are_all_doubted(void **state) {
+    (void)state;
+    OFFER(6, "web");
+    OFFER(7, "web");
+    run_ms(60000);
+    network.partition = 6;
+    restart_reader();
+    RUN_UNTIL(view->readiness == CATALOG_READY, 40)
+    assert_int_equal(count_usable("web"), 2);
 }
 
 static void a_service_keeps_instances_for_a_time_unless_one_is_heard(void **state) {
@@ -195,6 +225,8 @@ int main(void) {
         CLUSTER_TEST(missing_records_refuse_their_service_and_only_then_the_lists),
         CLUSTER_TEST(it_is_not_ready_after_a_restart_until_it_has_the_failed_members),
         CLUSTER_TEST(a_single_failure_never_becomes_doubted),
+        CLUSTER_TEST(a_restart_neither_ends_nor_begins_a_doubt),
+        CLUSTER_TEST(members_that_are_cut_off_during_a_restart_are_all_doubted),
         CLUSTER_TEST(a_service_keeps_instances_for_a_time_unless_one_is_heard),
         CLUSTER_TEST(a_deaf_agent_keeps_its_answer_through_the_cut_and_its_end),
         CLUSTER_TEST(strict_forbids_keeping_unless_it_is_implied),
