@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_BANNER_H
 #define SELKIE_AGENT_BANNER_H
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 
 /* Logs the address and, if the log format is text, prints the banner to standard output. */
 void banner_print(const struct agent *agent);

@@ -1,6 +1,6 @@
 #include "agent/init.h"
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 
 static void deliver_event(void *agent, const struct agent_event *event) {
     (void)notify_event(agent, event);

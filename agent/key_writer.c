@@ -2,7 +2,7 @@
  * crash: the operator has got no answer, and repeats the command. */
 #include "agent/key_writer.h"
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 #include "selkie/file.h"
 #include "selkie/key_file.h"
 

@@ -1,5 +1,4 @@
 /* The node's callbacks: how the agent reacts to what happens in the cluster. */
-#include "agent/agent_state.h"
 #include "agent/api/api.h"
 #include "agent/api/audit.h"
 #include "agent/api/join_waits.h"
@@ -13,8 +12,9 @@
 #include "agent/key_writer.h"
 #include "agent/kv/feed.h"
 #include "agent/kv/waits.h"
-#include "agent/notify.h"
 #include "agent/registry/registry.h"
+#include "agent/runtime/agent_state.h"
+#include "agent/runtime/notify.h"
 #include "agent/serve.h"
 
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "agent/consul/consul.h"
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
-#include "agent/maintenance.h"
+#include "agent/runtime/maintenance.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_SERVE_H
 #define SELKIE_AGENT_SERVE_H
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 
 bool serve(struct agent *agent, struct error *error);
 

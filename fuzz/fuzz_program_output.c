@@ -3,9 +3,9 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "agent/agent_state.h"
 #include "agent/checks/attempt.h"
 #include "agent/handlers/run.h"
+#include "agent/runtime/agent_state.h"
 #include "fuzz/input.h"
 
 #define SECRET "hunter2"

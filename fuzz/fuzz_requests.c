@@ -9,7 +9,7 @@
 #include "agent/api/api.h"
 #include "agent/discovery/lost.h"
 #include "agent/http/parser.h"
-#include "agent/leave.h"
+#include "agent/runtime/leave.h"
 #include "agent/serve.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"

@@ -210,13 +210,13 @@ EXEMPT = {
     "agent/handlers/input.c": "tags that src/node/members/tags.c has accepted",
     "commands/validate.c": "a constant address, and settings that were accepted",
     "agent/settings/origins.c:report_override": "settings that were accepted",
-    "agent/reload.c:withdraw_removed": "tags that tag_list.c has accepted",
-    "agent/revocations.c:revocations_apply_file": "the agent's own file, whose lines the library parses",
+    "agent/runtime/reload.c:withdraw_removed": "tags that tag_list.c has accepted",
+    "agent/runtime/revocations.c:revocations_apply_file": "the agent's own file, whose lines the library parses",
     "agent/settings/credential.c:format_group_name": "settings that were accepted",
     "src/uv/revocation_file.c": "the member's own file, whose lines are only compared",
     "agent/banner.c": "settings that were accepted",
     "agent/settings/key_file.c:is_surely_path": "the path of --key",
-    "agent/member.c": "tags that tag_list.c has accepted",
+    "agent/runtime/member.c": "tags that tag_list.c has accepted",
     "agent/base/systemd.c": "variables of systemd",
 }
 

@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_API_AUDIT_H
 #define SELKIE_AGENT_API_AUDIT_H
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 
 /* Who sent a request. It stays valid after the response. */
 struct requester {

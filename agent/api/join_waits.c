@@ -1,9 +1,9 @@
 #include "agent/api/join_waits.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/rights.h"
 #include "agent/catalog/catalog.h"
 #include "agent/http/respond.h"
+#include "agent/runtime/agent_state.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

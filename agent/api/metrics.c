@@ -1,5 +1,4 @@
 /* Routes for Prometheus and load balancers: metrics, and the health of the agent. */
-#include "agent/agent_state.h"
 #include "agent/api/election_cursor.h"
 #include "agent/api/requests.h"
 #include "agent/base/own_member.h"
@@ -9,6 +8,7 @@
 #include "agent/events/views.h"
 #include "agent/http/slices.h"
 #include "agent/jobs/job_store.h"
+#include "agent/runtime/agent_state.h"
 #include "base/fnv.h"
 #include "cli/json.h"
 #include "cli/memory.h"

@@ -2,8 +2,8 @@
 #ifndef SELKIE_AGENT_API_REQUESTS_H
 #define SELKIE_AGENT_API_REQUESTS_H
 
-#include "agent/agent_state.h"
 #include "agent/http/respond.h"
+#include "agent/runtime/agent_state.h"
 
 /* Routes that only read. */
 void get_agent(struct agent *agent, struct http_request *request);

@@ -1,7 +1,7 @@
 #include "agent/settings/seed_list.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/address_text.h"
+#include "agent/runtime/agent_state.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "agent/base/reserve.h"
 #include "agent/http/control_socket.h"
 #include "agent/init.h"
-#include "agent/leave.h"
+#include "agent/runtime/leave.h"
 #include "agent/start.h"
 
 #include <errno.h>

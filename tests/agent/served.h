@@ -3,7 +3,7 @@
 #ifndef SERVED_H
 #define SERVED_H
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 
 enum { SERVED_CLIENTS = 16 };
 

@@ -1,8 +1,8 @@
 /* Finds what a reload would cut off by removing the key, an authority or the credential. */
-#ifndef SELKIE_AGENT_DEPENDENTS_H
-#define SELKIE_AGENT_DEPENDENTS_H
+#ifndef SELKIE_AGENT_RUNTIME_DEPENDENTS_H
+#define SELKIE_AGENT_RUNTIME_DEPENDENTS_H
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 
 /* Returns false, and names them, if live members or stored records would no longer be accepted once the agent has this
  * credential, with or without a key. Also returns false if the agent is isolated, and cannot tell. */

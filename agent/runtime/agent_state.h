@@ -1,8 +1,7 @@
 /* The state of a running agent. */
-#ifndef SELKIE_AGENT_AGENT_STATE_H
-#define SELKIE_AGENT_AGENT_STATE_H
+#ifndef SELKIE_AGENT_RUNTIME_AGENT_STATE_H
+#define SELKIE_AGENT_RUNTIME_AGENT_STATE_H
 
-#include "agent/api/history.h"
 #include "agent/base/context.h"
 #include "agent/consul/consul.h"
 #include "agent/discovery/discovery.h"
@@ -15,9 +14,10 @@
 #include "agent/jobs/jobs.h"
 #include "agent/join/seed_search.h"
 #include "agent/kv/store.h"
-#include "agent/notify.h"
-#include "agent/own_files.h"
-#include "agent/revocations.h"
+#include "agent/runtime/history.h"
+#include "agent/runtime/notify.h"
+#include "agent/runtime/own_files.h"
+#include "agent/runtime/revocations.h"
 #include "agent/services/services.h"
 #include "agent/settings/credential_file.h"
 #include "agent/settings/key_file.h"

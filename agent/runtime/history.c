@@ -1,4 +1,4 @@
-#include "agent/api/history.h"
+#include "agent/runtime/history.h"
 
 #include <stdio.h>
 #include <string.h>

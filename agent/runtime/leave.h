@@ -1,6 +1,6 @@
 /* Graceful leave. */
-#ifndef SELKIE_AGENT_LEAVE_H
-#define SELKIE_AGENT_LEAVE_H
+#ifndef SELKIE_AGENT_RUNTIME_LEAVE_H
+#define SELKIE_AGENT_RUNTIME_LEAVE_H
 
 struct agent;
 

@@ -2,8 +2,8 @@
  *
  * The node keeps the state and the reason, also across restarts, and drains the instances. The agent adds the rest: it
  * publishes the tag weight=0 (settings/member.h), and withdraws its candidacy. */
-#ifndef SELKIE_AGENT_MAINTENANCE_H
-#define SELKIE_AGENT_MAINTENANCE_H
+#ifndef SELKIE_AGENT_RUNTIME_MAINTENANCE_H
+#define SELKIE_AGENT_RUNTIME_MAINTENANCE_H
 
 #include "cli/error.h"
 

@@ -1,10 +1,10 @@
 /* The latest 1,000 events and 1,000 log lines, in a fixed amount of memory, for clients that connect later. */
-#ifndef SELKIE_AGENT_API_HISTORY_H
-#define SELKIE_AGENT_API_HISTORY_H
+#ifndef SELKIE_AGENT_RUNTIME_HISTORY_H
+#define SELKIE_AGENT_RUNTIME_HISTORY_H
 
-#include "agent/api/ring.h"
 #include "agent/base/log.h"
 #include "agent/events/event.h"
+#include "agent/runtime/ring.h"
 
 #include <stdbool.h>
 

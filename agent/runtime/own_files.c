@@ -1,9 +1,9 @@
-#include "agent/own_files.h"
+#include "agent/runtime/own_files.h"
 
 #include "agent/base/path.h"
 #include "agent/discovery/discovery.h"
 #include "agent/registry/file.h"
-#include "agent/revocations.h"
+#include "agent/runtime/revocations.h"
 #include "selkie/schedule.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Checks the paths of the files that the agent creates, before it creates any. The start and `selkie validate` both use
  * these checks. */
-#ifndef SELKIE_AGENT_OWN_FILES_H
-#define SELKIE_AGENT_OWN_FILES_H
+#ifndef SELKIE_AGENT_RUNTIME_OWN_FILES_H
+#define SELKIE_AGENT_RUNTIME_OWN_FILES_H
 
 #include "agent/base/log.h"
 #include "agent/settings/options.h"

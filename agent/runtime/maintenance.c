@@ -1,8 +1,8 @@
-#include "agent/maintenance.h"
+#include "agent/runtime/maintenance.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/own_member.h"
-#include "agent/member.h"
+#include "agent/runtime/agent_state.h"
+#include "agent/runtime/member.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Reloads the settings while the agent runs. */
-#ifndef SELKIE_AGENT_RELOAD_H
-#define SELKIE_AGENT_RELOAD_H
+#ifndef SELKIE_AGENT_RUNTIME_RELOAD_H
+#define SELKIE_AGENT_RUNTIME_RELOAD_H
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 #include "cli/json.h"
 
 enum reload_failure { RELOAD_INVALID, RELOAD_NOT_ALLOWED, RELOAD_NEEDS_FORCE };

@@ -1,8 +1,8 @@
 /* Settings of the member that can change while it runs: tags, seeds and keys. */
-#ifndef SELKIE_AGENT_MEMBER_H
-#define SELKIE_AGENT_MEMBER_H
+#ifndef SELKIE_AGENT_RUNTIME_MEMBER_H
+#define SELKIE_AGENT_RUNTIME_MEMBER_H
 
-#include "agent/agent_state.h"
+#include "agent/runtime/agent_state.h"
 
 /* Copies the tags that the settings and `selkie tags` have given this member. */
 void member_get_tags(const struct agent *agent, struct tag_list *tags);

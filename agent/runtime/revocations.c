@@ -1,8 +1,8 @@
-#include "agent/revocations.h"
+#include "agent/runtime/revocations.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/path.h"
 #include "agent/base/rights.h"
+#include "agent/runtime/agent_state.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"
 

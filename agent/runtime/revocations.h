@@ -1,7 +1,7 @@
 /* Where the agent keeps revocations: in --revocations-file, or SNAPSHOT.revocations, or CREDENTIAL.revocations. The
  * libuv host writes the file, unless the agent had none of these settings when it started. */
-#ifndef SELKIE_AGENT_REVOCATIONS_H
-#define SELKIE_AGENT_REVOCATIONS_H
+#ifndef SELKIE_AGENT_RUNTIME_REVOCATIONS_H
+#define SELKIE_AGENT_RUNTIME_REVOCATIONS_H
 
 #include "agent/base/writer.h"
 #include "agent/settings/options.h"

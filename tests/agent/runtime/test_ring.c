@@ -1,6 +1,6 @@
 /* A ring keeps the latest records, whatever their sizes are. */
 #define _DEFAULT_SOURCE /* mincore */
-#include "agent/api/ring.h"
+#include "agent/runtime/ring.h"
 
 #include <stdalign.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Delivers cluster events to handlers and monitors. */
-#ifndef SELKIE_AGENT_NOTIFY_H
-#define SELKIE_AGENT_NOTIFY_H
+#ifndef SELKIE_AGENT_RUNTIME_NOTIFY_H
+#define SELKIE_AGENT_RUNTIME_NOTIFY_H
 
 #include "agent/events/event.h"
 #include "base/list.h"

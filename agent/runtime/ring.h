@@ -1,6 +1,6 @@
 /* A ring buffer of variable-size records in a fixed amount of memory. */
-#ifndef SELKIE_AGENT_API_RING_H
-#define SELKIE_AGENT_API_RING_H
+#ifndef SELKIE_AGENT_RUNTIME_RING_H
+#define SELKIE_AGENT_RUNTIME_RING_H
 
 #include <stddef.h>
 

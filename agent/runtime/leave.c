@@ -1,9 +1,9 @@
-#include "agent/leave.h"
+#include "agent/runtime/leave.h"
 
-#include "agent/agent_state.h"
 #include "agent/base/systemd.h"
 #include "agent/catalog/catalog.h"
 #include "agent/elections/elections.h"
+#include "agent/runtime/agent_state.h"
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
 

@@ -1,9 +1,9 @@
-#include "agent/member.h"
+#include "agent/runtime/member.h"
 
 #include "agent/base/address_text.h"
 #include "agent/base/own_member.h"
 #include "agent/base/rights.h"
-#include "agent/notify.h"
+#include "agent/runtime/notify.h"
 #include "cli/memory.h"
 
 #include <errno.h>

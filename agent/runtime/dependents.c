@@ -1,4 +1,4 @@
-#include "agent/dependents.h"
+#include "agent/runtime/dependents.h"
 
 #include "agent/catalog/catalog.h"
 

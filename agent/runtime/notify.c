@@ -1,9 +1,9 @@
-#include "agent/notify.h"
+#include "agent/runtime/notify.h"
 
-#include "agent/agent_state.h"
 #include "agent/api/api.h"
 #include "agent/discovery/lost.h"
 #include "agent/events/roster.h"
+#include "agent/runtime/agent_state.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 #define _DEFAULT_SOURCE /* madvise */
-#include "agent/api/ring.h"
+#include "agent/runtime/ring.h"
 
 #include "base/minmax.h"
 
