@@ -1,5 +1,6 @@
 #include "agent/init.h"
 
+#include "agent/api/api.h"
 #include "agent/runtime/agent_state.h"
 
 static void deliver_event(void *agent, const struct agent_event *event) {
@@ -17,6 +18,7 @@ void agent_init(struct agent *agent) {
     context->member = &agent->member;
     context->options = &agent->options;
     context->log = &agent->options.log;
+    agent->publish_event = api_publish_event;
     agent->searches.context = context;
     agent->kv.context = context;
     agent->handlers =

@@ -129,6 +129,7 @@ PARTLY = {
     "agent/api/change.c": "read_seeds add_seeds change_tag change_tags change_maintenance send_event",
     "agent/api/kv_read.c": "read_stale",
     "agent/api/kv_write.c": "",
+    "agent/api/requests.c": "",
     "agent/api/kv_merge.c": "",
     "agent/api/credentials.c": "",
     "agent/api/kv_endorse.c": "read_endorsing",

@@ -45,7 +45,7 @@ static bool add_seeds(struct change_request *change) {
     char seeds[SEEDS_SIZE], added[SEEDS_SIZE];
     memcpy(seeds, agent->seeds, sizeof seeds);
     if (!read_seeds(added, json_object_get(change->body, "seeds"), error) || !seed_commands_refuse(added, error) ||
-        !seed_list_add(agent, seeds, added, error)) {
+        !seed_list_add(&agent->context, seeds, added, error)) {
         return false;
     }
     bool good = member_set_seeds(agent, seeds, error);

@@ -5,6 +5,19 @@
 #include "agent/http/respond.h"
 #include "agent/runtime/agent_state.h"
 
+/* A request with a body. */
+struct change_request {
+    struct agent *agent;
+    json_t *body, *result;
+    unsigned status; /* of a refusal: 400 unless it is changed */
+    struct error error;
+};
+
+/* Reads the body as read_object does, and calls `apply`. Responds with the result, or with the error if `apply` returns
+ * false. */
+void respond_to_change(struct agent *agent, struct http_request *request, const char *const *fields,
+                       bool (*apply)(struct change_request *change));
+
 /* Routes that only read. */
 void get_agent(struct agent *agent, struct http_request *request);
 void get_members(struct agent *agent, struct http_request *request);

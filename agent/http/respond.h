@@ -30,19 +30,4 @@ unsigned status_of(int node_error);
  * On error, it sends an error response and returns NULL. */
 json_t *read_object(struct http_request *request, const char *const *fields);
 
-struct agent;
-
-/* A request with a body. */
-struct change_request {
-    struct agent *agent;
-    json_t *body, *result;
-    unsigned status; /* of a refusal: 400 unless it is changed */
-    struct error error;
-};
-
-/* Reads the body as read_object does, and calls `apply`. Responds with the result, or with the error if `apply` returns
- * false. */
-void respond_to_change(struct agent *agent, struct http_request *request, const char *const *fields,
-                       bool (*apply)(struct change_request *change));
-
 #endif

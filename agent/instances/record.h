@@ -89,6 +89,4 @@ enum record_status record_worst_status(const struct instance_record *record);
 /* Returns what a key adds to the digest of its member's records (selkie_node_record_digest). */
 uint32_t record_key_digest(const char *key);
 
-struct agent;
-
 #endif

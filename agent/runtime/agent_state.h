@@ -92,6 +92,8 @@ struct agent {
     struct lost_instances lost;
     struct kv_store kv;
     struct jobs jobs;
+    void (*publish_event)(struct agent *agent, const struct agent_event *event); /* to monitors and the history */
+
     struct list monitors;   /* clients that stream events */
     uv_timer_t *heartbeat;  /* for server-sent event streams; NULL: there are none */
     struct history history; /* recent events and log lines */

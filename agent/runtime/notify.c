@@ -1,6 +1,5 @@
 #include "agent/runtime/notify.h"
 
-#include "agent/api/api.h"
 #include "agent/discovery/lost.h"
 #include "agent/events/roster.h"
 #include "agent/runtime/agent_state.h"
@@ -10,7 +9,7 @@
 #include <string.h>
 
 unsigned notify_event(struct agent *agent, const struct agent_event *event) {
-    api_publish_event(agent, event);
+    agent->publish_event(agent, event);
     return handlers_run(&agent->handlers, event);
 }
 

@@ -1,7 +1,6 @@
 #include "agent/settings/seed_list.h"
 
 #include "agent/base/address_text.h"
-#include "agent/runtime/agent_state.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,13 +24,13 @@ static void drop(char *list, size_t at, size_t length) {
 }
 
 /* Drop the first seed that is a member, or leads to this agent. */
-static bool drop_member(const struct agent *agent, char *list, bool also_of_settings) {
+static bool drop_member(const struct agent_context *context, char *list, bool also_of_settings) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
-    while (selkie_node_next_seed(agent->member.node, &cursor, &seed)) {
+    while (selkie_node_next_seed(context->member->node, &cursor, &seed)) {
         size_t length = strlen(seed.text);
         const char *found = address_text_find(list, seed.text, length);
-        bool may_go = also_of_settings || address_text_find(agent->options.seeds, seed.text, length) == NULL;
+        bool may_go = also_of_settings || address_text_find(context->options->seeds, seed.text, length) == NULL;
         if (found != NULL && may_go && (seed.is_member || seed.is_self)) {
             drop(list, (size_t)(found - list), length);
             return true;
@@ -44,12 +43,12 @@ static bool has_capacity(const char *list, size_t length) {
     return address_text_count(list) < SELKIE_NODE_SEEDS_MAX && strlen(list) + length + 2 <= SEEDS_SIZE;
 }
 
-static bool add(const struct agent *agent, char *list, const char *seed, size_t length, struct error *error) {
+static bool add(const struct agent_context *context, char *list, const char *seed, size_t length, struct error *error) {
     if (address_text_find(list, seed, length) != NULL) {
         return true;
     }
     while (!has_capacity(list, length)) {
-        if (!drop_member(agent, list, false) && !drop_member(agent, list, true)) {
+        if (!drop_member(context, list, false) && !drop_member(context, list, true)) {
             return error_set(error, "too many seeds: the agent is still trying to join %u others",
                              address_text_count(list));
         }
@@ -57,12 +56,12 @@ static bool add(const struct agent *agent, char *list, const char *seed, size_t 
     return seed_list_append(list, seed, length);
 }
 
-bool seed_list_add(const struct agent *agent, char list[SEEDS_SIZE], const char *seeds, struct error *error) {
+bool seed_list_add(const struct agent_context *context, char list[SEEDS_SIZE], const char *seeds, struct error *error) {
     const char *seed;
     size_t length;
     bool good = true;
     while (good && (seed = address_text_next(&seeds, &length)) != NULL) {
-        good = add(agent, list, seed, length, error);
+        good = add(context, list, seed, length, error);
     }
     return good;
 }
