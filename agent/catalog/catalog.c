@@ -106,7 +106,8 @@ void catalog_follow_entry(struct catalog *catalog, const struct selkie_kv_entry 
 
 static bool is_decision_due(const struct catalog *catalog) {
     const uint64_t age_ms = catalog->now_ms - catalog->readiness.decided_ms;
-    if (catalog->view.readiness == CATALOG_READY || catalog->view.readiness == CATALOG_REVOKED) {
+    if ((catalog->view.readiness == CATALOG_READY && catalog->saved.is_restored) ||
+        catalog->view.readiness == CATALOG_REVOKED) {
         return age_ms > 0 || catalog->view.version != catalog->readiness.decided_version;
     }
     return age_ms >= WAITING_MS;

@@ -128,14 +128,25 @@ static struct catalog_instance *from_record(struct known_record *known) {
     return instance;
 }
 
-/* Member data does not say which check has changed, so all get its verdict until the record agrees. */
+static enum instance_health health_of(enum record_status status, bool is_draining) {
+    static const enum instance_health healths[] = {
+        [RECORD_STARTING] = INSTANCE_STARTING, [RECORD_CRITICAL] = INSTANCE_FAILING};
+    return is_draining ? INSTANCE_DRAINING : healths[status];
+}
+
+/* Member data does not say which check has changed, so all get its verdict until the record agrees. Of instances that
+ * share an endpoint it describes the best, so it can only make them worse. */
 static struct catalog_instance *impose_health(struct catalog_instance *instance,
-                                              const struct selkie_node_instance *listed) {
+                                              const struct selkie_node_instance *listed, bool is_shared) {
     const struct instance_record *record = instance->source->record;
-    const enum record_status status = status_in_member_data(listed);
+    const enum record_status status = status_in_member_data(listed), recorded = record_worst_status(record);
+    instance->is_in_member_data = true;
+    if (is_shared && health_of(recorded, record->is_draining) >= health_of(status, listed->is_draining)) {
+        return instance;
+    }
     instance->record = *record;
     instance->record.is_draining = listed->is_draining;
-    if ((record_worst_status(record) <= RECORD_WARNING) == (status == RECORD_PASSING)) {
+    if (health_of(recorded, false) == health_of(status, false) || (is_shared && listed->is_draining)) {
         return instance;
     }
     if (record->check_count == 0) {
@@ -154,11 +165,9 @@ static struct catalog_instance *impose_health(struct catalog_instance *instance,
 }
 
 static void derive_fields(struct catalog_instance *instance, const struct catalog_member *member) {
-    static const enum instance_health healths[] = {
-        [RECORD_STARTING] = INSTANCE_STARTING, [RECORD_CRITICAL] = INSTANCE_FAILING};
     const bool is_draining = instance->record.is_draining || member->maintenance != NULL;
     instance->status = record_worst_status(&instance->record);
-    instance->health = is_draining ? INSTANCE_DRAINING : healths[instance->status];
+    instance->health = health_of(instance->status, is_draining);
     instance->address = instance->record.host[0] != '\0' ? instance->record.host : member->ip;
     instance->digest = fnv64_add(instance->digest, &member->address, SELKIE_INET_ADDR_SIZE);
 }
@@ -212,19 +221,20 @@ static void add_listed(struct sorted *list, const struct selkie_node_instance *l
     const uint16_t port = selkie_inet_port(&id.address);
     char text[INSTANCE_ID_SIZE];
     const struct catalog_instance plain = {.record = {.service = listed->service, .id = instance_id_format(&id, text)}};
-    size_t count = 0, last = 0;
+    uint16_t matches[MEMBER_RECORDS_MAX];
+    size_t count = 0;
     for (size_t i = 0; i < list->count; i++) {
-        struct catalog_instance *instance = list->items[i];
+        const struct catalog_instance *instance = list->items[i];
         if (has_same_endpoint(instance, &id, port) && instance->has_record &&
             (listed->has_record || strcmp(instance->record.id, text) == 0)) {
-            instance->is_in_member_data = true;
-            last = i;
-            count++;
+            SELKIE_ASSERT(count < MEMBER_RECORDS_MAX);
+            matches[count++] = (uint16_t)i;
         }
     }
-    if (count == 1) {
-        list->items[last] = impose_health(list->items[last], listed);
-    } else if (count == 0 && sorted_find(list, order_in_member, &plain) == NULL) {
+    for (size_t i = 0; i < count; i++) {
+        list->items[matches[i]] = impose_health(list->items[matches[i]], listed, count > 1);
+    }
+    if (count == 0 && sorted_find(list, order_in_member, &plain) == NULL) {
         sorted_insert(list, order_in_member, &plain, from_member_data(listed, text));
     }
 }

@@ -19,9 +19,10 @@
 #include <stdlib.h>
 
 enum {
-    LISTED_MS = 33000,   /* after joining. The node lists absent members after 32 s (P33.9) */
-    WAIT_MS = 45000,     /* after joining */
-    REMEMBERED_S = 86400 /* how long the snapshot has a failed member (P33.8) */
+    LISTED_MS = 33000,       /* after joining. The node lists absent members after 32 s (P33.9) */
+    WAIT_FOR_ONE_MS = 20000, /* after joining */
+    WAIT_MS = 45000,         /* after joining */
+    REMEMBERED_S = 86400     /* how long the snapshot has a failed member (P33.8) */
 };
 
 static uint64_t add_to_checksum(uint64_t checksum, const char *text) {
@@ -132,12 +133,13 @@ bool saved_restore(struct catalog *catalog) {
     const size_t absent_count = selkie_node_absent_count(catalog->options.node, SELKIE_S(REMEMBERED_S));
     const bool may_wait = catalog->now_ms - catalog->readiness.joined_ms < WAIT_MS;
     catalog->saved.were_any_absent = catalog->saved.were_any_absent || absent_count > 0;
+    const bool may_go_on = absent_count <= 1 && catalog->now_ms - catalog->readiness.joined_ms >= WAIT_FOR_ONE_MS;
     if (may_wait && catalog->saved.members == NULL && is_any_member_awaited(catalog, absent_count)) {
-        return false;
+        return may_go_on;
     }
     json_object_foreach(catalog->saved.members, text, records) {
         if (may_wait && selkie_inet_parse(&address, text) && is_member_awaited(catalog, &address, absent_count > 0)) {
-            return false;
+            return may_go_on;
         }
     }
     json_object_foreach(catalog->saved.members, text, records) {
@@ -151,6 +153,7 @@ bool saved_restore(struct catalog *catalog) {
     json_decref(catalog->saved.doubted);
     catalog->saved = (struct saved){.is_restored = true};
     members_review(catalog);
+    (void)next_version(catalog);
     return true;
 }
 

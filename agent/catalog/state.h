@@ -192,7 +192,8 @@ void members_free_entries(struct catalog *catalog);
 
 /* ---- saved.c ---- */
 
-/* Returns false while a member of the previous run is neither back nor listed as failed or left. */
+/* Returns false while a member of the previous run is neither back nor listed as failed or left. A single
+ * machine must not hold up the others, so the wait for it ends before saved.is_restored. */
 bool saved_restore(struct catalog *catalog);
 
 /* ---- readiness.c ---- */

@@ -115,15 +115,18 @@ static void restart_reader(void) {
     free(saved);
 }
 
-static void it_is_not_ready_after_a_restart_until_it_has_the_failed_members(void **state) {
+static void after_a_restart_one_failed_member_holds_up_lists_briefly_and_its_service_fully(void **state) {
     (void)state;
     PUBLISH(2, "db", .id = "a");
     crash(2);
     run_ms(60000);
     restart_reader();
     RUN_UNTIL(view->readiness == CATALOG_RESTORING, 5)
+    run_ms(19000);
+    assert_int_equal(view->readiness, CATALOG_RESTORING);
+    RUN_UNTIL(catalog_unavailable(catalog, NULL) == NULL, 2)
     assert_null(catalog_save(catalog));
-    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
+    RUN_UNTIL(catalog_unavailable(catalog, "db") == NULL, 15)
     assert_string_equal(service("db")->instances.items[0]->record.id, "a");
     assert_int_equal(count_usable("db"), 0);
 }
@@ -223,7 +226,7 @@ int main(void) {
         CLUSTER_TEST(members_with_one_name_are_marked_while_both_live),
         cmocka_unit_test_setup_teardown(silent_seeds_leave_it_unanswered_after_15_seconds, set_up_alone, tear_down),
         CLUSTER_TEST(missing_records_refuse_their_service_and_only_then_the_lists),
-        CLUSTER_TEST(it_is_not_ready_after_a_restart_until_it_has_the_failed_members),
+        CLUSTER_TEST(after_a_restart_one_failed_member_holds_up_lists_briefly_and_its_service_fully),
         CLUSTER_TEST(a_single_failure_never_becomes_doubted),
         CLUSTER_TEST(a_restart_neither_ends_nor_begins_a_doubt),
         CLUSTER_TEST(members_that_are_cut_off_during_a_restart_are_all_doubted),

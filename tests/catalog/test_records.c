@@ -89,6 +89,17 @@ static void member_data_decides_the_health_of_an_instance_that_it_describes_alon
     assert_string_equal(listed(), "a critical, b passing");
 }
 
+static void no_instance_is_healthier_than_member_data_says_of_its_endpoint(void **state) {
+    (void)state;
+    set_record("a", RECORD_CRITICAL);
+    set_in_member_data(SELKIE_HEALTH_UNCHECKED, true);
+    assert_string_equal(listed(), "a starting");
+    set_record("b", RECORD_PASSING);
+    assert_string_equal(listed(), "a critical, b starting");
+    assert_int_equal(selkie_node_drain_service(node_of(READER), "web", true), 0);
+    assert_int_equal(catalog_update(catalog)->self->instances.items[1]->health, INSTANCE_DRAINING);
+}
+
 static void write_raw(const char *key, const void *value, size_t size, bool is_ephemeral) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = key,
@@ -217,6 +228,7 @@ int main(void) {
         cmocka_unit_test(the_format_of_records_is_stable),
         CLUSTER_TEST(a_marked_instance_is_hidden_until_its_record_arrives),
         CLUSTER_TEST(member_data_decides_the_health_of_an_instance_that_it_describes_alone),
+        CLUSTER_TEST(no_instance_is_healthier_than_member_data_says_of_its_endpoint),
         CLUSTER_TEST(only_the_invalid_record_is_ignored),
         CLUSTER_TEST(the_records_of_each_member_are_bounded),
         CLUSTER_TEST(a_peer_cannot_damage_or_replace_the_records_of_others),
