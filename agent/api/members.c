@@ -23,10 +23,18 @@ static const struct accusers *find_accusers(const struct agent *agent, const str
     return is_accused ? accusers_of(&agent->accused, &member->address) : NULL;
 }
 
+static bool has_records(const struct catalog_member *member) {
+    size_t i = 0;
+    while (i < member->instances.count && !member->instances.items[i]->has_record) {
+        i++;
+    }
+    return i < member->instances.count;
+}
+
 static json_t *describe_now(const struct agent *agent, const struct selkie_node_member *member) {
     json_t *object = describe_member(member);
     const struct catalog_member *known = catalog_find_member(agent->catalog, &member->address);
-    if (known != NULL) {
+    if (known != NULL && has_records(known)) { /* otherwise member data has them all, in the order of their addresses */
         json_put(object, "services", view_member_services(known));
     }
     accusers_describe(find_accusers(agent, member), object);

@@ -66,10 +66,10 @@ struct instance_id agent_event_instance_id(const struct agent_event *event) {
 int event_instance_compare(const struct event_instance *one, const struct event_instance *other) {
     const struct selkie_node_instance *a = &one->data, *b = &other->data;
     int order = strcasecmp(a->service, b->service);
-    order = order != 0 ? order : selkie_inet_port(&a->address) - selkie_inet_port(&b->address);
     order = order != 0 ? order : a->has_own_address - b->has_own_address;
     order = order != 0 || !a->has_own_address ? order : memcmp(a->address.ip, b->address.ip, sizeof a->address.ip);
     order = order != 0 ? order : strcasecmp(or_empty(one->host), or_empty(other->host));
+    order = order != 0 ? order : selkie_inet_port(&a->address) - selkie_inet_port(&b->address);
     return order != 0 ? order : strcmp(or_empty(one->id), or_empty(other->id));
 }
 

@@ -6,12 +6,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* ---- Instances ---- */
 
 struct endpoint {
     struct event_instance instance;
-    const struct catalog_instance *unlisted; /* NULL: member data describes the instance */
+    const struct catalog_instance *source; /* NULL: member data has the tags, the weight and `strict` */
 };
 
 /* Sorted, and without duplicates. */
@@ -25,28 +26,70 @@ static void add_endpoint(struct endpoints *list, const struct endpoint *endpoint
     list->items[list->count++] = *endpoint;
 }
 
-static void add_unlisted(struct endpoints *list, const struct catalog_instance *unlisted) {
-    const struct instance_record *record = &unlisted->record;
-    const bool has_host_name = record->host[0] != '\0' && selkie_inet_is_unspecified(&unlisted->endpoint);
-    add_endpoint(list, &(struct endpoint){.instance = {.data = catalog_describe_instance(unlisted),
+static void add_source(struct endpoints *list, const struct catalog_instance *source) {
+    const struct instance_record *record = &source->record;
+    const bool has_host_name = record->host[0] != '\0' && selkie_inet_is_unspecified(&source->endpoint);
+    add_endpoint(list, &(struct endpoint){.instance = {.data = catalog_describe_instance(source),
                                                        .host = has_host_name ? record->host : NULL,
                                                        .id = record->port == 0 ? record->id : NULL},
-                                          .unlisted = unlisted});
+                                          .source = source});
 }
 
-/* The best instance of an endpoint comes first. Member data has made that choice already. */
+/* Within an endpoint, its entry of member data comes first, and then its best instance. */
 static int compare_endpoints(const void *a, const void *b) {
     const struct endpoint *one = a, *other = b;
     int order = event_instance_compare(&one->instance, &other->instance);
-    if (order != 0 || one->unlisted == NULL || other->unlisted == NULL) {
-        return order != 0 ? order : (one->unlisted != NULL) - (other->unlisted != NULL);
+    if (order != 0 || one->source == NULL || other->source == NULL) {
+        return order != 0 ? order : (one->source != NULL) - (other->source != NULL);
     }
-    order = (int)one->unlisted->health - (int)other->unlisted->health;
-    return order != 0 ? order : strcmp(one->unlisted->record.id, other->unlisted->record.id);
+    order = (int)one->source->health - (int)other->source->health;
+    return order != 0 ? order : strcmp(one->source->record.id, other->source->record.id);
 }
 
-/* `member` may be NULL. The caller frees the items. */
-static struct endpoints list_endpoints(const struct catalog_member *member) {
+/* Keeps the first item of each endpoint, with the state of the best instance. */
+static void merge_endpoints(struct endpoints *list) {
+    size_t kept = 0;
+    if (list->count > 1) {
+        qsort(list->items, list->count, sizeof *list->items, compare_endpoints);
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        const struct event_instance *next = &list->items[i].instance;
+        if (kept == 0 || event_instance_compare(&list->items[kept - 1].instance, next) != 0) {
+            list->items[kept++] = list->items[i];
+        } else if (list->items[i - 1].source == NULL) {
+            struct selkie_node_instance *entry = &list->items[kept - 1].instance.data;
+            entry->state = next->data.state;
+            entry->health = next->data.health;
+            entry->is_draining = next->data.is_draining;
+        }
+    }
+    list->count = kept;
+}
+
+static bool shares_name_and_port(const struct catalog_instance *one, const struct catalog_instance *other) {
+    return one->record.port == other->record.port && strcasecmp(one->record.service, other->record.service) == 0;
+}
+
+/* A member can have thousands of instances, and most changes add, replace or remove one. Returns that one, or NULL. */
+static const struct catalog_instance *find_only_change(struct catalog_instances old, struct catalog_instances new) {
+    size_t first = 0;
+    while (first < old.count && first < new.count &&old.items[first] == new.items[first]) {
+        first++;
+    }
+    while (first < old.count && first < new.count &&old.items[old.count - 1] == new.items[new.count - 1]) {
+        old.count--;
+        new.count--;
+    }
+    const size_t removed = old.count - first, added = new.count - first;
+    if (removed + added == 1 ||
+        (removed == 1 && added == 1 && shares_name_and_port(old.items[first], new.items[first]))) {
+        return added == 1 ? new.items[first] : old.items[first];
+    }
+    return NULL;
+}
+
+/* `member` may be NULL. With `only`, leaves out the records that cannot share its endpoint. Free the items. */
+static struct endpoints list_endpoints(const struct catalog_member *member, const struct catalog_instance *only) {
     struct endpoints list = {0};
     if (member == NULL) {
         return list;
@@ -57,20 +100,12 @@ static struct endpoints list_endpoints(const struct catalog_member *member) {
         add_endpoint(&list, &listed);
     }
     for (size_t i = 0; i < member->instances.count; i++) {
-        if (!member->instances.items[i]->is_in_member_data) {
-            add_unlisted(&list, member->instances.items[i]);
+        const struct catalog_instance *instance = member->instances.items[i];
+        if (instance->is_in_member_data || only == NULL || shares_name_and_port(instance, only)) {
+            add_source(&list, instance);
         }
     }
-    if (list.count > 1) {
-        qsort(list.items, list.count, sizeof *list.items, compare_endpoints);
-    }
-    size_t kept = 0;
-    for (size_t i = 0; i < list.count; i++) {
-        if (kept == 0 || event_instance_compare(&list.items[kept - 1].instance, &list.items[i].instance) != 0) {
-            list.items[kept++] = list.items[i];
-        }
-    }
-    list.count = kept;
+    merge_endpoints(&list);
     return list;
 }
 
@@ -88,10 +123,10 @@ static const struct endpoint *seek_endpoint(const struct endpoints *list, size_t
 
 /* Returns the tags that member data has or would have. Other tags can contain the comma that separates them. */
 static const char *format_labels(const struct endpoint *endpoint, char text[INSTANCE_TAGS_SIZE]) {
-    if (endpoint->unlisted == NULL) {
+    if (endpoint->source == NULL) {
         return endpoint->instance.data.tags;
     }
-    const struct instance_record *record = &endpoint->unlisted->record;
+    const struct instance_record *record = &endpoint->source->record;
     text[0] = '\0';
     for (size_t i = 0, length = 0; i < record->tag_count; i++) {
         const char *tag = record->tags[i], *comma = length > 0 ? "," : "";
@@ -105,7 +140,7 @@ static const char *format_labels(const struct endpoint *endpoint, char text[INST
 static bool has_changed(const struct endpoint *before, const struct endpoint *after) {
     const struct selkie_node_instance *old = &before->instance.data, *new = &after->instance.data;
     char old_tags[INSTANCE_TAGS_SIZE], new_tags[INSTANCE_TAGS_SIZE];
-    if (before->unlisted != NULL && before->unlisted == after->unlisted) {
+    if (before->source != NULL && before->source == after->source) {
         return false;
     }
     return strcmp(instance_shown_state(old), instance_shown_state(new)) != 0 || old->weight != new->weight ||
@@ -118,7 +153,7 @@ static void deliver_endpoint(const struct roster *roster, const struct selkie_no
     char tags[INSTANCE_TAGS_SIZE];
     struct agent_event event = agent_event_from_service(member, &endpoint->instance, is_gone);
     event.instance.data.tags = format_labels(endpoint, tags);
-    event.is_only_record = endpoint->unlisted != NULL;
+    event.is_only_record = endpoint->source != NULL;
     roster->deliver(roster->context, &event);
 }
 
@@ -126,7 +161,9 @@ static void deliver_endpoint(const struct roster *roster, const struct selkie_no
  * changes, a consumer that keys by the name of the service must end up with the new instance. */
 static void deliver_instances(const struct roster *roster, const struct selkie_node_member *member,
                               const struct catalog_member *before, const struct catalog_member *after) {
-    const struct endpoints old = list_endpoints(before), new = list_endpoints(after);
+    const struct catalog_instance *only =
+        before != NULL && after != NULL ? find_only_change(before->instances, after->instances) : NULL;
+    const struct endpoints old = list_endpoints(before, only), new = list_endpoints(after, only);
     for (size_t i = 0, at = 0; i < old.count; i++) {
         if (seek_endpoint(&new, &at, &old.items[i]) == NULL) {
             deliver_endpoint(roster, member, &old.items[i], true);

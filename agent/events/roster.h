@@ -6,7 +6,7 @@
  *   arrives later, it is a different member. Without a previous member, it joins without a name, and again with it.
  * - An update that changes nothing is not delivered. The start and end of maintenance are updates.
  * - Service events follow the event of their member. When a member is gone, so are its services.
- * - An instance with a port goes by its endpoint. Its ID arrives with its record, which must not look like a removal. */
+ * - An instance with a port goes by its endpoint. The late arrival of its ID must not look like a removal. */
 #ifndef SELKIE_AGENT_EVENTS_ROSTER_H
 #define SELKIE_AGENT_EVENTS_ROSTER_H
 

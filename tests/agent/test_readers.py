@@ -111,7 +111,6 @@ class Table(Case):
             ("is not checked yet", "starts:80", {"check_ttl_s": 3600}),
             ("fails a check", "fails:80", {"status": "critical"}),
             ("fails a check, and is `strict`", "strict:80", {"status": "critical", "strict": True}),
-            ("has an expired TTL", "expires:80", {"ttl_s": 2}),
             ("has no port", "worker:none", {}),
             ("has a host name", "named:db.example.com:80", {}),
             ("has `_` in its name", "a_b:80", {}),
@@ -119,6 +118,10 @@ class Table(Case):
         ):
             register(owner, service, **fields)
             self.check(state, reader, service.split(":")[0])
+        register(owner, "expires:80")
+        until(lambda: count_in_dns(reader, "expires"), reader)
+        register(owner, "expires:80", ttl_s=1)
+        self.check("has an expired TTL", reader, "expires")
         for number in range(20):
             register(owner, f"{number:x<63}:80")
         register(owner, "y" * 63 + ":80")
@@ -195,7 +198,14 @@ class Events(Case):
             for number in 2, 1:
                 self.assertEqual(agent.run("deregister", f"id={name}-{number}")[0], 0)
             events = [(event["kind"], event["service"]["id"]) for event in service_events(agent, name)]
-            self.assertEqual(events, [(f"service-{state}", f"{name}:80") for state in ("passing", "failing", "removed")])
+            self.assertEqual(events, [(f"service-{one}", f"{name}:80") for one in ("passing", "failing", "removed")])
+
+    def test_an_id_that_moves_to_another_port_is_removed_from_the_old_one(self):
+        agent = self.start()
+        for port, name in (1, "a"), (2, "b"), (3, "c"), (4, "b"):
+            register(agent, f"a_b:{port}", id=name)
+        events = [(event["service"]["state"], event["service"]["port"]) for event in service_events(agent, "a_b")]
+        self.assertEqual(events, [("passing", 1), ("passing", 2), ("passing", 3), ("removed", 2), ("passing", 4)])
 
 
 class Warnings(Case):
@@ -211,6 +221,22 @@ class Warnings(Case):
             self.assertIn("cut off", err)
         self.assertEqual(reader.run("services", "--stale")[::2], (0, ""))
         self.assertNotIn("incomplete", request(reader, "GET", "services?self=true")[1])
+
+    def test_all_readers_refuse_after_a_restart_while_the_machines_of_a_service_are_missing(self):
+        seed = self.start(*FAST)
+        flags = *FAST, *SERVES, "--name", "lb", "--snapshot", self.agents.folder / "snapshot"
+        reader = self.agents.start(*flags, join=seed)
+        owners = [self.start_owner(reader, name, *FAST) for name in "ab"]
+        for owner in owners:
+            owner.signal(signal.SIGKILL)
+        until(lambda: all(list(one.members().values()).count("failed") == 2 for one in (seed, reader)), reader)
+        reader.signal(signal.SIGTERM)
+        reader.exit_code()
+        reader = self.agents.start(*flags, join=seed)
+        self.assertEqual(reader.run("services")[0], 1)
+        self.assertEqual(_dns.ask(reader.json("info")["dns"][0], "a.service.selkie"), ("SERVFAIL", 0))
+        self.assertEqual(request(reader, "GET", "targets")[0], 503)
+        self.assertEqual(_consul_api.ask(reader, "health/service/a").status, 503)
 
     def test_a_metric_counts_members_with_a_duplicate_name(self):
         reader = self.start(*_jobs.PATIENT)
