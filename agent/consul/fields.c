@@ -130,7 +130,7 @@ static bool add_field(json_t *result, const struct consul_field *fields, const c
     json_t *converted = convert_value(field, value, error);
     if (converted == NULL) {
         error_prefix(error, "\"%s\": ", name);
-        error->code = is_supported ? 0 : refusal_code(fields, field);
+        error->code = field->refusal == NULL ? 0 : refusal_code(fields, field);
         return false;
     }
     if (!is_empty(converted, 0)) { /* as "0s" is */
