@@ -29,10 +29,11 @@ static void add_endpoint(struct endpoints *list, const struct endpoint *endpoint
 static void add_source(struct endpoints *list, const struct catalog_instance *source) {
     const struct instance_record *record = &source->record;
     const bool has_host_name = record->host[0] != '\0' && selkie_inet_is_unspecified(&source->endpoint);
-    add_endpoint(list, &(struct endpoint){.instance = {.data = catalog_describe_instance(source),
-                                                       .host = has_host_name ? record->host : NULL,
-                                                       .id = record->port == 0 ? record->id : NULL},
-                                          .source = source});
+    add_endpoint(list,
+                 &(struct endpoint){.instance = {.data = catalog_describe_instance(source),
+                                                 .host = has_host_name ? record->host : NULL,
+                                                 .id = source->has_record && record->port == 0 ? record->id : NULL},
+                                    .source = source});
 }
 
 /* Within an endpoint, its entry of member data comes first, and then its best instance. */
@@ -49,9 +50,7 @@ static int compare_endpoints(const void *a, const void *b) {
 /* Keeps the first item of each endpoint, with the state of the best instance. */
 static void merge_endpoints(struct endpoints *list) {
     size_t kept = 0;
-    if (list->count > 1) {
-        qsort(list->items, list->count, sizeof *list->items, compare_endpoints);
-    }
+    qsort(list->items, list->count, sizeof *list->items, compare_endpoints);
     for (size_t i = 0; i < list->count; i++) {
         const struct event_instance *next = &list->items[i].instance;
         if (kept == 0 || event_instance_compare(&list->items[kept - 1].instance, next) != 0) {
@@ -105,7 +104,9 @@ static struct endpoints list_endpoints(const struct catalog_member *member, cons
             add_source(&list, instance);
         }
     }
-    merge_endpoints(&list);
+    if (list.items != NULL) {
+        merge_endpoints(&list);
+    }
     return list;
 }
 
