@@ -76,7 +76,7 @@ static void use_settings(const struct agent_options *options) {
                                                      .address = spec.id.address,
                                                      .has_own_address = !selkie_inet_is_unspecified(&spec.id.address)};
         const struct instance_id id = instance_id_of(&in_node);
-        FUZZ_MUST(service_settings_have(options, &spec.id) && instance_is_same(&in_node, &in_node));
+        FUZZ_MUST(service_settings_have(options, &spec.id));
         for (const char *check = NULL; (check = check_list_next(&options->checks, &id, check)) != NULL;) {
             use_target(check_target(check), &spec);
         }

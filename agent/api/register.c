@@ -37,8 +37,7 @@ static json_t *read_change(const struct agent *agent, struct http_request *reque
     return read_object(request, fields);
 }
 
-static void add_registration(struct agent *agent, struct http_request *request, const struct definition *definition,
-                             bool has_more) {
+static void add_registration(struct agent *agent, struct http_request *request, const struct definition *definition) {
     const char *service = definition->spec.id.service;
     struct error error;
     char id[INSTANCE_ID_SIZE];
@@ -63,7 +62,7 @@ static void add_registration(struct agent *agent, struct http_request *request, 
         json_t *object = json_object();
         json_put(object, "id", json_text(id));
         json_put(object, "renewed", json_boolean(is_renewal));
-        if (has_more && registry_file_is_used(agent->registry->file)) {
+        if (definition->has_more && client_socket_of(request) == NULL && registry_file_is_used(agent->registry->file)) {
             registry_file_defer(agent->registry->file);
             json_put(object, "warning", json_null());
             respond(request, 200, object);
@@ -74,21 +73,16 @@ static void add_registration(struct agent *agent, struct http_request *request, 
 }
 
 void post_register(struct agent *agent, struct http_request *request) {
-    struct definition definition = {.ttl_us = 0};
+    struct definition definition;
     struct error error;
     json_t *body = read_change(agent, request, NULL);
     if (body == NULL) {
         return;
     }
-    const json_t *more = json_object_get(body, "more");
-    const bool has_more = json_is_true(more), is_valid = more == NULL || json_is_null(more) || json_is_boolean(more);
-    (void)json_object_del(body, "more");
-    if (!is_valid) {
-        respond_error(request, 400, "\"more\": true or false is expected");
-    } else if (!definition_read(&definition, body, &error)) {
+    if (!definition_read(&definition, body, &error)) {
         respond_error(request, 400, error.text);
     } else if (clients_admit_registration(request, &definition)) {
-        add_registration(agent, request, &definition, has_more && client_socket_of(request) == NULL);
+        add_registration(agent, request, &definition);
     }
     instance_spec_free(&definition.spec);
     json_decref(body);

@@ -70,9 +70,6 @@ const char *instance_id_format_host(const struct instance_id *id, char text[SELK
 bool instance_id_equal(const struct instance_id *a, const struct instance_id *b);
 bool instance_id_same_endpoint(const struct instance_id *a, const struct instance_id *b);
 
-/* Returns true if two instances that the node has described have the same identity. */
-bool instance_is_same(const struct selkie_node_instance *a, const struct selkie_node_instance *b);
-
 /* Returns true if the instance has the ID of the selector, or its name, port and host as far as they are given. */
 bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance);
 

@@ -169,12 +169,6 @@ bool instance_id_equal(const struct instance_id *a, const struct instance_id *b)
     return strcmp(instance_id_format(a, a_text), instance_id_format(b, b_text)) == 0;
 }
 
-bool instance_is_same(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
-    return selkie_inet_port(&a->address) == selkie_inet_port(&b->address) && a->has_own_address == b->has_own_address &&
-           (!a->has_own_address || selkie_inet_same_address(&a->address, &b->address)) &&
-           strcasecmp(a->service, b->service) == 0;
-}
-
 bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance) {
     if (selector->given[0] != '\0') {
         return instance_id_equal(selector, instance);

@@ -27,6 +27,7 @@ struct definition {
     bool is_attached;          /* it lasts as long as the client's connection, and is not stored */
     bool is_resumed;           /* it gets the state that it had in the previous run of the agent */
     bool reports_loss;         /* if its connection closes before it is deregistered, the instance is lost */
+    bool has_more;             /* another registration follows at once, so the file can wait */
     /* The path of the client socket that owns it; "": the control socket. No field of a request sets it. */
     char client_socket[sizeof((struct sockaddr_un *)0)->sun_path];
 };

@@ -175,10 +175,10 @@ static bool read_details(struct instance_spec *spec, const json_t *object, struc
 /* ---- Reading: the whole ---- */
 
 static bool check_name(const char *name, struct error *error) {
-    enum { OTHERS = 10 };
-    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service",      "ttl_s",         "attached", "resumed",
-                                                   "report_loss",  "meta",          "checks",   "tagged_addresses",
-                                                   "tag_override", "warning_weight"};
+    enum { OTHERS = 11 };
+    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service",      "ttl_s",          "attached", "resumed",
+                                                   "report_loss",  "meta",           "checks",   "tagged_addresses",
+                                                   "tag_override", "warning_weight", "more"};
     for (size_t i = 0; i < FIELDS_SIZE; i++) {
         known[OTHERS + i] = fields[i].name;
     }
@@ -214,6 +214,7 @@ static bool read_definition(struct definition *definition, json_t *object, struc
     return read_spec(&definition->spec, object, error) &&
            read_switch(object, "attached", &definition->is_attached, error) &&
            read_switch(object, "resumed", &definition->is_resumed, error) &&
+           read_switch(object, "more", &definition->has_more, error) &&
            read_switch(object, "report_loss", &definition->reports_loss, error) &&
            (definition->is_attached || !definition->reports_loss ||
             error_set(error, "\"report_loss\" needs \"attached\"")) &&
