@@ -2,6 +2,7 @@
 
 #include "agent/base/text_list.h"
 #include "agent/events/describe.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -104,7 +105,7 @@ static struct endpoints list_endpoints(const struct catalog_member *member, cons
             add_source(&list, instance);
         }
     }
-    if (list.items != NULL) {
+    if (list.count > 1) {
         merge_endpoints(&list);
     }
     return list;
@@ -165,6 +166,7 @@ static void deliver_instances(const struct roster *roster, const struct selkie_n
     const struct catalog_instance *only =
         before != NULL && after != NULL ? find_only_change(before->instances, after->instances) : NULL;
     const struct endpoints old = list_endpoints(before, only), new = list_endpoints(after, only);
+    SELKIE_ASSERT((old.items != NULL || old.count == 0) && (new.items != NULL || new.count == 0));
     for (size_t i = 0, at = 0; i < old.count; i++) {
         if (seek_endpoint(&new, &at, &old.items[i]) == NULL) {
             deliver_endpoint(roster, member, &old.items[i], true);
