@@ -8,6 +8,7 @@ enum {
     QUIET_MAX_MS = 2000, /* in a busy cluster, members never stop joining */
     UNANSWERED_MS = 15000,
     ARRIVAL_MS = 10000,       /* without progress */
+    CATCH_UP_BYTES = 16384,   /* less growth of the store is no progress: ordinary writes would prolong the wait */
     ISOLATION_MS = 15 * 60000 /* after this, the other members are taken to be really gone */
 };
 
@@ -37,6 +38,7 @@ bool catalog_is_isolated(const struct catalog *catalog) {
            (catalog->counts.live == 0 && (is_searching || catalog->counts.failed > 0));
 }
 
+/* Members that join a ready agent only add to its answers, so it stays ready. */
 static enum catalog_readiness follow_joining(struct catalog *catalog) {
     struct readiness *state = &catalog->readiness;
     const enum selkie_node_state node_state = selkie_node_get_state(catalog->options.node);
@@ -44,11 +46,11 @@ static enum catalog_readiness follow_joining(struct catalog *catalog) {
     if (!state->has_joined && node_state == SELKIE_NODE_STATE_JOINED) {
         state->has_joined = true;
         state->joined_ms = now_ms;
-        state->arrival = (struct arrival){0};
+        state->arrival = (struct arrival){.is_over = catalog->view.readiness == CATALOG_READY};
     }
     if (state->has_joined) {
         const bool is_quiet = now_ms - state->member_joined_ms >= QUIET_MS || now_ms - state->joined_ms >= QUIET_MAX_MS;
-        return is_quiet ? CATALOG_READY : CATALOG_JOINING;
+        return is_quiet || state->arrival.is_over ? CATALOG_READY : CATALOG_JOINING;
     }
     if (node_state == SELKIE_NODE_STATE_JOINING || catalog_expects_members(catalog)) {
         return now_ms - state->started_ms < UNANSWERED_MS ? CATALOG_JOINING : CATALOG_UNANSWERED;
@@ -104,7 +106,7 @@ static bool has_everything_arrived(struct catalog *catalog) {
     }
     /* In the first catch-up, records queue behind the user's entries. */
     selkie_node_kv_get_status(catalog->options.node, &store);
-    if (!store.is_synced && store.size + store.reserved_size > arrival->largest_store) {
+    if (!store.is_synced && store.size + store.reserved_size >= arrival->largest_store + CATCH_UP_BYTES) {
         arrival->largest_store = store.size + store.reserved_size;
         arrival->progress_ms = catalog->now_ms;
     }

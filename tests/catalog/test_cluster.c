@@ -85,6 +85,19 @@ static void silent_seeds_leave_it_unanswered_after_15_seconds(void **state) {
     assert_false(catalog_is_isolated(catalog));
 }
 
+static void a_cluster_of_one_stays_ready_while_others_join_it(void **state) {
+    (void)state;
+    assert_int_equal(selkie_node_join(node_of(READER), ""), 0);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 10)
+    start_others();
+    assert_int_equal(selkie_node_join(node_of(1), "10.0.0.1"), 0);
+    for (unsigned ms = 0; ms < 20000; ms += STEP_MS) {
+        run_ms(STEP_MS);
+        assert_null(catalog_unavailable(catalog, "web"));
+    }
+    assert_int_equal(view->members.count, MEMBERS);
+}
+
 static void announce_missing_record(unsigned member, const char *name) {
     assert_int_equal(selkie_node_set_record_digest(node_of(member), 1), 0);
     OFFER(member, name, .has_record = true);
@@ -225,6 +238,7 @@ int main(void) {
         CLUSTER_TEST(a_walk_neither_skips_nor_repeats_what_stays),
         CLUSTER_TEST(members_with_one_name_are_marked_while_both_live),
         cmocka_unit_test_setup_teardown(silent_seeds_leave_it_unanswered_after_15_seconds, set_up_alone, tear_down),
+        cmocka_unit_test_setup_teardown(a_cluster_of_one_stays_ready_while_others_join_it, set_up_alone, tear_down),
         CLUSTER_TEST(missing_records_refuse_their_service_and_only_then_the_lists),
         CLUSTER_TEST(after_a_restart_one_failed_member_holds_up_lists_briefly_and_its_service_fully),
         CLUSTER_TEST(a_single_failure_never_becomes_doubted),
