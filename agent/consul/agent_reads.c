@@ -127,8 +127,8 @@ static const struct instance_record *read_instance(struct listed_instance *own, 
                                        .tags = own->tags,
                                        .meta = own->meta,
                                        .tagged_addresses = own->addresses,
-                                       .tag_count = min_size(json_array_size(tags), RECORD_ITEMS_MAX),
-                                       .check_count = json_array_size(json_object_get(object, "checks"))};
+                                       .tag_count = (uint16_t)min_size(json_array_size(tags), RECORD_ITEMS_MAX),
+                                       .check_count = (uint16_t)json_array_size(json_object_get(object, "checks"))};
     for (size_t i = 0; i < record->tag_count; i++) {
         own->tags[i] = json_string_value(json_array_get(tags, i));
     }

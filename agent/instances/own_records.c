@@ -18,9 +18,10 @@ struct encoded_record {
     size_t cost;
 };
 
+/* Each list ends after its first item too many, which record_encode refuses. */
 static void list_tags(struct instance_record *record, const json_t *tags) {
     const char **list = memory_zeroed(json_array_size(tags) + 1, sizeof *list);
-    for (; record->tag_count < json_array_size(tags); record->tag_count++) {
+    for (; record->tag_count < json_array_size(tags) && record->tag_count <= RECORD_ITEMS_MAX; record->tag_count++) {
         list[record->tag_count] = json_string_value(json_array_get(tags, record->tag_count));
     }
     record->tags = list;
@@ -32,11 +33,15 @@ static void list_pairs(struct instance_record *record, const json_t *details) {
     struct record_address *tagged = memory_zeroed(json_object_size(addresses) + 1, sizeof *tagged);
     const char *key;
     json_object_foreach(meta, key, value) {
-        pairs[record->meta_count++] = (struct record_meta){key, json_string_value(value)};
+        if (record->meta_count <= RECORD_ITEMS_MAX) {
+            pairs[record->meta_count++] = (struct record_meta){key, json_string_value(value)};
+        }
     }
     json_object_foreach(addresses, key, value) {
-        tagged[record->tagged_address_count++] =
-            (struct record_address){key, json_text_of(value, "address"), (uint16_t)json_count_of(value, "port")};
+        if (record->tagged_address_count <= RECORD_ITEMS_MAX) {
+            tagged[record->tagged_address_count++] =
+                (struct record_address){key, json_text_of(value, "address"), (uint16_t)json_count_of(value, "port")};
+        }
     }
     record->meta = pairs;
     record->tagged_addresses = tagged;
@@ -73,7 +78,8 @@ bool instance_spec_fits_record(const struct instance_spec *spec) {
     struct record_check *checks = memory_zeroed(json_array_size(named) + 1, sizeof *checks);
     struct instance_record record = {.checks = checks};
     struct encoded_record encoded;
-    for (; record.check_count < json_array_size(named); record.check_count++) {
+    for (; record.check_count < json_array_size(named) && record.check_count <= RECORD_ITEMS_MAX;
+         record.check_count++) {
         const json_t *check = json_array_get(named, record.check_count);
         const char *type = json_object_get(check, "http") != NULL ? "http" : "tcp"; /* as long as "ttl" */
         checks[record.check_count] =
@@ -211,7 +217,7 @@ static int write_record(struct own_table *table, const struct own_instance *inst
                   (struct instance_record){.is_draining = instance->drain != NULL,
                                            .drain_reason = drain_reason,
                                            .checks = instance->checks,
-                                           .check_count = instance->check_count});
+                                           .check_count = (uint16_t)instance->check_count});
     struct own_record *record = find_own_record(own, encoded.key);
     int failed = validate_record(own, &encoded, record, error);
     failed = failed != 0 ? failed : write_entry(table, &encoded, error);

@@ -235,6 +235,6 @@ struct instance_record *record_decode(const char *key, const void *bytes, size_t
 
 size_t record_cost(const struct instance_record *record, size_t size) {
     enum { ITEM_COST = 32, CHECK_COST = 256 };
-    return size + ITEM_COST * (record->tag_count + record->meta_count + record->tagged_address_count) +
-           CHECK_COST * record->check_count;
+    return size + ITEM_COST * ((size_t)record->tag_count + record->meta_count + record->tagged_address_count) +
+           CHECK_COST * (size_t)record->check_count;
 }

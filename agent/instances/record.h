@@ -41,22 +41,23 @@ struct record_address {
     uint16_t port;
 };
 
-/* All text is UTF-8. For encoding, NULL means "". After decoding, no text is NULL. */
+/* All text is UTF-8. For encoding, NULL means "". After decoding, no text is NULL. It is compact, because the
+ * catalog has one for each instance in the cluster. */
 struct instance_record {
     const char *id; /* never empty: without an ID of its own, that of instance_id_format */
     const char *service;
     const char *host;                /* an IP address without brackets, or a host name; "": the member's address */
     uint16_t port;                   /* 0: none */
     uint16_t weight, warning_weight; /* a `weight` of 0 is decoded as 1 */
-    bool is_strict, has_tag_override;
-    bool is_strict_implied; /* see instance_spec */
-    bool is_draining;
+    uint16_t tag_count, meta_count, tagged_address_count, check_count;
+    bool is_strict : 1, has_tag_override : 1;
+    bool is_strict_implied : 1; /* see instance_spec */
+    bool is_draining : 1;
     const char *drain_reason;
     const char *const *tags;
     const struct record_meta *meta;
     const struct record_address *tagged_addresses;
     const struct record_check *checks;
-    size_t tag_count, meta_count, tagged_address_count, check_count;
 };
 
 /* Returns "passing", "warning", "starting" or "critical". */
