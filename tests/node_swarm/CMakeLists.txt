@@ -1,16 +1,20 @@
 # The swarm for whole nodes: one program, and some of its seeds as tests. README.md describes it.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
-add_executable(node_swarm ${sources} ../swarm/draw.c ../common/authority.c)
-selkie_compile_options(node_swarm)
-target_compile_definitions(node_swarm PRIVATE _POSIX_C_SOURCE=200809L)
-target_include_directories(node_swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/.. ${PROJECT_SOURCE_DIR}/src)
-target_link_libraries(node_swarm PRIVATE selkie_node_inside) # for kv_set_tombstone_lifetimes
+list(FILTER sources EXCLUDE REGEX "/no_guest\\.c$")
+add_library(node_swarm_world OBJECT ${sources} ../swarm/draw.c ../common/authority.c)
+selkie_compile_options(node_swarm_world)
+target_compile_definitions(node_swarm_world PUBLIC _POSIX_C_SOURCE=200809L)
+target_include_directories(node_swarm_world PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/.. ${PROJECT_SOURCE_DIR}/src)
+target_link_libraries(node_swarm_world PUBLIC selkie_node_inside) # for kv_set_tombstone_lifetimes
 foreach(function rights_allow certified_name_covers revocation_set_lacks signature_create signature_is_valid
         crypto_aead_xchacha20poly1305_ietf_encrypt crypto_aead_xchacha20poly1305_ietf_decrypt crypto_auth_hmacsha256
         crypto_scalarmult crypto_scalarmult_base crypto_sign_seed_keypair crypto_sign_detached
         crypto_sign_verify_detached kv_may_be_replay)
-    target_link_options(node_swarm PRIVATE -Wl,--wrap=${function}) # see wrap.h
+    target_link_options(node_swarm_world PUBLIC -Wl,--wrap=${function}) # see wrap.h
 endforeach()
+add_executable(node_swarm no_guest.c)
+selkie_compile_options(node_swarm)
+target_link_libraries(node_swarm PRIVATE node_swarm_world)
 
 selkie_register(node_swarm/first_seeds node_swarm --seeds 1 150 --require-coverage
     --file ${CMAKE_CURRENT_SOURCE_DIR}/rare_seeds.txt)

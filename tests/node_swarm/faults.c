@@ -201,6 +201,7 @@ static bool inject_force_leave(const struct fault *fault) {
     }
     trace(fault->world, TOPIC_FAULTS, caller, "declares that %s left",
           network_name(fault->world, fault->machine->address));
+    fault->machine->declared_left_us = fault->world->now_us;
     int error = selkie_node_force_leave(caller->node, &victim);
     process_after_call(caller);
     return error == 0;

@@ -5,8 +5,8 @@
 #include "trace.h"
 
 /* Identifier, name, and the topics of the trace that explain a violation. Those from FIRST_CREDENTIAL_INVARIANT on
- * need --credentials. The headers check_*.h state each
- * invariant, apart from these two:
+ * need --credentials, and those from FIRST_GUEST_INVARIANT on belong to tests/discovery_swarm. The headers check_*.h
+ * state each invariant, apart from these two:
  *
  *   node-contract  No assertion fails, calls fail only for lack of memory and finish, datagrams have a valid size and
  *                  address, and the allocator is used as documented.
@@ -82,14 +82,23 @@
     X(SECRECY_RIGHTS, "secrecy-rights", TOPIC_TRUST | TOPIC_MEMBERS)                                                   \
     X(SECRECY_ERASED, "secrecy-erased", TOPIC_TRUST)                                                                   \
     X(SECRECY_NONCES, "secrecy-nonces", TOPIC_TRUST)                                                                   \
-    X(MEMBERS_CALM, "members-calm", TOPIC_TRUST | TOPIC_MEMBERS | TOPIC_LOG)
+    X(MEMBERS_CALM, "members-calm", TOPIC_TRUST | TOPIC_MEMBERS | TOPIC_LOG)                                           \
+    X(READERS_AGREE, "readers-agree", TOPIC_INSTANCES | TOPIC_MEMBERS)                                                 \
+    X(NO_FALSE_EMPTINESS, "no-false-emptiness", TOPIC_INSTANCES | TOPIC_MEMBERS)                                       \
+    X(HURTS_ONLY_ITSELF, "hurts-only-itself", TOPIC_INSTANCES | TOPIC_MEMBERS)                                         \
+    X(NOTHING_UNDONE, "nothing-undone", TOPIC_INSTANCES | TOPIC_MEMBERS)                                               \
+    X(WATCHERS_WAKE, "watchers-wake", TOPIC_INSTANCES | TOPIC_MEMBERS)                                                 \
+    X(CATALOG_CONVERGES, "catalog-converges", TOPIC_INSTANCES | TOPIC_MEMBERS)                                         \
+    X(INSTANCE_RIGHTS, "instance-rights", TOPIC_INSTANCES | TOPIC_MEMBERS)
 
 enum invariant {
 #define X(identifier, name, topics) identifier,
     INVARIANTS(X)
 #undef X
         INVARIANT_COUNT,
-    FIRST_CREDENTIAL_INVARIANT = RIGHTS_ADMISSION
+    FIRST_CREDENTIAL_INVARIANT = RIGHTS_ADMISSION,
+    FIRST_GUEST_INVARIANT = READERS_AGREE,
+    FIRST_GUEST_CREDENTIAL_INVARIANT = INSTANCE_RIGHTS
 };
 
 /* Rare situations without which the invariants would hold trivially. */

@@ -13,7 +13,7 @@ enum { EXIT_VIOLATION = 1, EXIT_USAGE = 2, LISTED_SEEDS_MAX = 8 };
 enum { SEEDS_FOR_ALL_BREAKAGES = 2000 }; /* only a quarter of the runs have one */
 
 static const char usage[] =
-    "usage: node_swarm (--seed N | --seeds FROM COUNT | --file FILE) [OPTION...]\n"
+    "(--seed N | --seeds FROM COUNT | --file FILE) [OPTION...]\n"
     "  --only PREFIX       report only the invariants whose names begin with PREFIX; may be repeated\n"
     "  --store             let every seed stress the key-value store, without another workload\n"
     "  --credentials       give the members credentials, from the start or by a migration, and add intruders\n"
@@ -38,6 +38,10 @@ struct summary {
     struct coverage coverage;
 };
 
+static const char *program_name(void) {
+    return guest != NULL ? guest->program : "node_swarm";
+}
+
 /* ---- One seed ---- */
 
 static char crash_report[80];
@@ -54,7 +58,7 @@ static void explain_violation(const struct plan *plan, enum invariant invariant,
     struct result result;
     plan_print(plan);
     run_plan(plan, &filter, &result);
-    printf("repeat with: node_swarm --seed %" PRIu64 "%s%s --only %s\n", plan->seed,
+    printf("repeat with: %s --seed %" PRIu64 "%s%s --only %s\n", program_name(), plan->seed,
            plan->focus == FOCUS_STORE ? " --store" : "", plan->credentials.is_on ? " --credentials" : "",
            invariant_name(invariant));
 }
@@ -82,6 +86,7 @@ static void add_result(struct summary *summary, const struct result *result) {
     add_counts(summary->coverage.situations, result->coverage.situations, SITUATION_COUNT);
     add_counts(summary->coverage.breakages, result->coverage.breakages, BREAKAGE_KIND_COUNT);
     add_counts(summary->coverage.exceptions, result->coverage.exceptions, EXCEPTION_COUNT);
+    add_counts(summary->coverage.of_guest, result->coverage.of_guest, GUEST_COUNTERS_MAX);
 }
 
 static void report_violations(const struct plan *plan, const struct result *result, const struct arguments *arguments,
@@ -135,14 +140,41 @@ static unsigned print_count(const char *group, const char *name, uint64_t count)
     return count == 0;
 }
 
-/* Returns how many things were never exercised. */
+/* These return how many things were never exercised. A guest leaves out some kinds of faults. */
+static unsigned print_guest_coverage(const struct coverage *coverage, bool has_credentials) {
+    unsigned missing = 0;
+    for (unsigned i = 0; i < FAULT_KIND_COUNT; i++) {
+        if (coverage->faults[i] > 0) {
+            (void)print_count("fault", fault_name(i), coverage->faults[i]);
+        }
+    }
+    for (unsigned i = 0; i < BREAKAGE_KIND_COUNT; i++) {
+        (void)print_count("breakage", breakage_name(i), coverage->breakages[i]);
+    }
+    const enum invariant end = has_credentials ? INVARIANT_COUNT : FIRST_GUEST_CREDENTIAL_INVARIANT;
+    for (enum invariant i = FIRST_GUEST_INVARIANT; i < end; i++) {
+        missing += print_count("invariant", invariant_name(i), coverage->checks[i]);
+    }
+    for (unsigned i = 0; i < guest->counter_count; i++) {
+        const struct guest_counter *counter = &guest->counters[i];
+        if (has_credentials || counter->need != NEEDED_WITH_CREDENTIALS) {
+            unsigned is_missing = print_count(counter->group, counter->name, coverage->of_guest[i]);
+            missing += counter->need != NEEDED_NEVER ? is_missing : 0;
+        }
+    }
+    return missing;
+}
+
 static unsigned print_coverage(const struct summary *summary, bool has_credentials) {
     const struct coverage *coverage = &summary->coverage;
+    if (guest != NULL) {
+        return print_guest_coverage(coverage, has_credentials);
+    }
     unsigned missing = 0;
     for (unsigned i = 0; i < (has_credentials ? FAULT_KIND_COUNT : FIRST_CREDENTIAL_FAULT); i++) {
         missing += print_count("fault", fault_name(i), coverage->faults[i]);
     }
-    for (enum invariant i = 0; i < (has_credentials ? INVARIANT_COUNT : FIRST_CREDENTIAL_INVARIANT); i++) {
+    for (enum invariant i = 0; i < (has_credentials ? FIRST_GUEST_INVARIANT : FIRST_CREDENTIAL_INVARIANT); i++) {
         if (i != DETERMINISM) { /* which only --twice checks */
             missing += print_count("invariant", invariant_name(i), coverage->checks[i]);
         }
@@ -239,7 +271,7 @@ static bool parse_arguments(int argc, char **argv, struct arguments *arguments) 
     for (int i = 1, taken; i < argc; i += taken) {
         taken = parse_option(argv + i, argc - i, arguments);
         if (taken == 0) {
-            fprintf(stderr, "node_swarm: %s is unknown, or its value is missing or not valid\n", argv[i]);
+            fprintf(stderr, "%s: %s is unknown, or its value is missing or not valid\n", program_name(), argv[i]);
             return false;
         }
     }
@@ -260,7 +292,7 @@ static bool run_file(const struct arguments *arguments, struct summary *summary)
         if (parse_number(line, &seed)) {
             run_seed(seed, arguments, summary);
         } else if (line[0] != '#') {
-            fprintf(stderr, "node_swarm: %s: expected a seed or a comment: %s", arguments->file, line);
+            fprintf(stderr, "%s: %s: expected a seed or a comment: %s", program_name(), arguments->file, line);
             is_valid = false;
         }
     }
@@ -272,7 +304,7 @@ int main(int argc, char **argv) {
     struct arguments arguments = {0};
     struct summary summary = {0};
     if (!parse_arguments(argc, argv, &arguments)) {
-        fputs(usage, stderr);
+        fprintf(stderr, "usage: %s %s", program_name(), usage);
         return EXIT_USAGE;
     }
     signal(SIGABRT, report_crash);

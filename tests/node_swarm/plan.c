@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "faults.h"
+#include "guest.h"
 #include "trace.h"
 
 static void draw_machines(struct plan *plan, struct draw *draw) {
@@ -108,7 +109,7 @@ void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_crede
     struct draw draw = draw_stream(seed, STREAM_PLAN);
     *plan = (struct plan){.seed = seed, .credentials.is_on = has_credentials};
     enum focus focus = draw_focus(&draw);
-    plan->focus = only_store ? FOCUS_STORE : focus;
+    plan->focus = only_store || guest != NULL ? FOCUS_STORE : focus;
     draw_machines(plan, &draw);
     kv_workload_draw(plan);
     draw_options(plan, &draw);
@@ -123,6 +124,9 @@ void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_crede
     serving_draw(plan);
     if (has_credentials) {
         credentials_draw(plan);
+    }
+    if (guest != NULL) {
+        guest->adapt_plan(plan);
     }
 }
 

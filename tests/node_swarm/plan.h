@@ -26,7 +26,9 @@ enum stream {
     STREAM_CREDENTIALS,
     STREAM_INTRUDERS,
     STREAM_OUTSIDER,
-    STREAM_BREAKAGE
+    STREAM_BREAKAGE,
+    STREAM_GUEST_PLAN,
+    STREAM_GUEST
 };
 
 /* What a run stresses. The store also takes part in some of the runs that stress messages. */

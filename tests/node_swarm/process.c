@@ -129,6 +129,9 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     events_on_change(process, change, member);
     kv_ephemeral_on_member_change(process, change, member);
     available_on_member_change(process, change, member);
+    if (guest != NULL) {
+        guest->on_change(process, change, member);
+    }
 }
 
 static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
@@ -192,6 +195,9 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     struct process *process = ctx;
     process->notifications++;
+    if (guest != NULL && guest->on_entry(process, entry)) {
+        return;
+    }
     if (!rights_on_entry(process, entry)) {
         kv_on_change(process, entry);
     }
@@ -336,12 +342,17 @@ static void join_cluster(struct process *process) {
     UNTIL_MEMORY_SUFFICES(process, selkie_node_set_tag(node, "role", "cache"));
     UNTIL_MEMORY_SUFFICES(process,
                           selkie_node_set_tag(node, "owner-id", serving_owner_id(process->world, process->machine)));
-    UNTIL_MEMORY_SUFFICES(process, selkie_node_set_service(node, "web", 80, true));
+    if (guest == NULL) {
+        UNTIL_MEMORY_SUFFICES(process, selkie_node_set_service(node, "web", 80, true));
+    }
     if (process->machine->plan->is_candidate) {
         UNTIL_MEMORY_SUFFICES(process, selkie_node_set_can_lead(node, true, process->world->plan->quorum));
     }
     elections_join(process);
     UNTIL_MEMORY_SUFFICES(process, selkie_node_join(node, SEED_NAME));
+    if (guest != NULL) {
+        guest->start(process);
+    }
     process_after_call(process);
 }
 
@@ -440,6 +451,9 @@ void process_leave(struct process *process, uint64_t timeout_us) {
 void process_end(struct process *process) {
     selkie_node *node = process->node;
     intruders_sample(process->world);
+    if (guest != NULL) {
+        guest->stop(process);
+    }
     events_on_end(process);
     kv_on_end(process);
     vm_drop_snapshot(process);

@@ -45,6 +45,7 @@ struct process {
     struct rights_view rights;
     struct memory_use memory;
     struct vm vm;
+    struct guest_process *guest;
 };
 
 /* Starts a process on a machine at this time. If the node has no memory to start, it is tried again. */

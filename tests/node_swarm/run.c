@@ -61,6 +61,9 @@ static void sample_nodes(struct world *world, const struct action *action) {
         revocations_import_lost(world);
         operator_endorse_orphans(world);
     }
+    if (guest != NULL) {
+        guest->sample(world);
+    }
     world_schedule(world, world->now_us + SAMPLE_EVERY_US, *action);
 }
 
@@ -77,6 +80,9 @@ static bool has_settled(struct world *world) {
     events_check_settled(world);
     kv_check_settled(world);
     revocations_check_settled(world);
+    if (guest != NULL) {
+        guest->check_settled(world);
+    }
     return world->is_settled;
 }
 
@@ -226,12 +232,18 @@ static void end_processes(struct world *world) {
 void run_plan(const struct plan *plan, const struct trace_filter *filter, struct result *result) {
     *result = (struct result){0};
     current_world = world_new(plan, filter, result);
+    if (guest != NULL) {
+        guest->init(current_world);
+    }
     if (setjmp(after_panic) == 0) {
         run_phases(current_world);
         end_processes(current_world);
     }
     result->trace_hash = current_world->trace.hash;
     result->duration_us = current_world->now_us;
+    if (guest != NULL) {
+        guest->free(current_world);
+    }
     world_free(current_world);
     current_world = NULL;
 }

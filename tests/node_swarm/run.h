@@ -3,6 +3,7 @@
 #define NODE_SWARM_RUN_H
 
 #include "faults.h"
+#include "guest.h"
 #include "invariants.h"
 #include "node_swarm/kv/breakage.h"
 #include "node_swarm/kv/check_available.h"
@@ -15,6 +16,7 @@ struct coverage {
     uint64_t situations[SITUATION_COUNT];
     uint64_t breakages[BREAKAGE_KIND_COUNT];
     uint64_t exceptions[EXCEPTION_COUNT]; /* the members that kv-available has judged, by the exception they needed */
+    uint64_t of_guest[GUEST_COUNTERS_MAX];
 };
 
 struct result {

@@ -22,7 +22,8 @@ enum topic {
     TOPIC_EPHEMERAL = 1 << 11,
     TOPIC_TRUST = 1 << 12,
     TOPIC_HEARTBEATS = 1 << 13,
-    TOPICS_ALL = (1 << 14) - 1
+    TOPIC_INSTANCES = 1 << 14,
+    TOPICS_ALL = (1 << 15) - 1
 };
 
 /* The numbers of the messages, events or keys that a violation is about. They count from 1; 0 stands for none. */

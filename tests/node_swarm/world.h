@@ -41,6 +41,7 @@ struct machine {
     struct selkie_inet only_seed; /* port 0: all machines are its seeds */
     bool refuses_datagrams;       /* while no process runs: the machine is up and answers with ICMP errors */
     bool is_lost;                 /* it never starts again */
+    uint64_t declared_left_us;    /* when an operator last did that; 0: never */
 
     struct clock clock;
     int64_t wall_clock_error_ms;
@@ -124,6 +125,8 @@ struct world {
     uint64_t intruder_relayed_us; /* the latest time at which one could; 0: never */
     uint16_t marks;               /* that intruders have made */
     struct outsider outsider;
+
+    struct guest_world *guest;
 };
 
 /* Iterates over the running processes, including those that are paused or leaving. */

@@ -351,4 +351,7 @@ void breakage_run(struct world *world) {
     do {
         world_run_until(world, world->now_us + CHECK_EVERY_US);
     } while (!world->is_stuck && !available_check(world, until_us));
+    if (guest != NULL) {
+        guest->finish_breakage(world);
+    }
 }

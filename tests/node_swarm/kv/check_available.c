@@ -29,8 +29,7 @@ static bool is_stalled_by_larger_limit(const struct process *process) {
     return size + world->heartbeats.sizes[SPACE_ORDINARY] > 2 * limit;
 }
 
-/* Its only seed is stale or hard to reach, and no healthy member has found it. */
-static bool has_silent_seeds(const struct process *process) {
+bool available_has_silent_seeds(const struct process *process) {
     struct world *world = process->world;
     const struct machine *machine = process->machine;
     if (selkie_inet_port(&machine->only_seed) == 0) {
@@ -47,7 +46,8 @@ static bool has_silent_seeds(const struct process *process) {
 
 static bool has_healthy_source(const struct process *process) {
     FOR_EACH_PROCESS(process->world, other) {
-        if (is_healthy(other) && is_synced(other) && !is_stalled_by_larger_limit(other) && !has_silent_seeds(other)) {
+        if (is_healthy(other) && is_synced(other) && !is_stalled_by_larger_limit(other) &&
+            !available_has_silent_seeds(other)) {
             return true;
         }
     }
@@ -65,7 +65,7 @@ static bool lacks_source_and_file(const struct process *process) {
 
 static bool lacks_source_and_neighbour(const struct process *process) {
     FOR_EACH_PROCESS(process->world, other) {
-        if (other != process && is_healthy(other) && !has_silent_seeds(other)) {
+        if (other != process && is_healthy(other) && !available_has_silent_seeds(other)) {
             return false;
         }
     }
@@ -116,7 +116,7 @@ static const struct {
     [EXCEPT_CUT_SHORT] = {"catch-up-cut-short", is_cut_short},
     [EXCEPT_FILE_ASIDE] = {"file-aside", waits_with_file_aside},
     [EXCEPT_ORPHANS] = {"orphans", waits_for_orphans},
-    [EXCEPT_SILENT_SEEDS] = {"silent-seeds", has_silent_seeds},
+    [EXCEPT_SILENT_SEEDS] = {"silent-seeds", available_has_silent_seeds},
     [EXCEPT_STALLED] = {"stalled-by-larger-limit", is_stalled_by_larger_limit},
 };
 

@@ -35,4 +35,7 @@ void available_on_member_change(struct process *process, enum selkie_node_change
 /* Is called twice a second. Returns true once the outcome is known for all starts and writes before `until_us`. */
 bool available_check(struct world *world, uint64_t until_us);
 
+/* Returns true if its only seed is stale or hard to reach, and no healthy member has found it. */
+bool available_has_silent_seeds(const struct process *process);
+
 #endif

@@ -1,0 +1,39 @@
+/* A guest is a program that runs on every node of the swarm, with its own workload and invariants. It gets the swarm's
+ * machines, faults, phases and command line. tests/discovery_swarm is one. */
+#ifndef NODE_SWARM_GUEST_H
+#define NODE_SWARM_GUEST_H
+
+#include "plan.h"
+
+enum { GUEST_COUNTERS_MAX = 48 };
+
+/* A line of the summary. */
+struct guest_counter {
+    const char *group, *name;
+    enum { NEEDED_ALWAYS, NEEDED_WITH_CREDENTIALS, NEEDED_NEVER } need; /* by --require-coverage */
+};
+
+struct guest {
+    const char *program;
+    const struct guest_counter *counters;
+    unsigned counter_count;
+
+    /* A run. Its plan stresses the store. */
+    void (*adapt_plan)(struct plan *plan);
+    void (*init)(struct world *world);
+    void (*sample)(struct world *world);
+    void (*check_settled)(struct world *world);
+    void (*finish_breakage)(struct world *world);
+    void (*free)(struct world *world);
+
+    /* A process. Its node may call back before `start`, which follows selkie_node_join. */
+    void (*start)(struct process *process);
+    void (*on_change)(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member);
+    bool (*on_entry)(struct process *process, const struct selkie_kv_entry *entry); /* true: the key is the guest's */
+    void (*stop)(struct process *process);
+};
+
+/* Each program defines it. NULL: the nodes run alone. */
+extern const struct guest *const guest;
+
+#endif
