@@ -29,7 +29,7 @@ selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
 set(large agent/slow_credential_cluster agent/slow_credentials agent/slow_instance_ids agent/slow_processes
     agent/test_revoke cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning
     lab/test_help node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
-    agent/slow_consul_hostile
+    agent/slow_consul_hostile agent/test_consul_connections
     agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
@@ -56,6 +56,7 @@ set(simulations
     node/members/test_duplicate_names node/events/test_signed_events node/kv/test_access node/kv/test_file
     node/kv/test_partial node/kv/test_synced node/kv/test_tombstones node/leader/test_handover node/leader/test_named
     node/kv/test_sick_member
+    discovery_swarm/first_seeds discovery_swarm/credential_seeds discovery_swarm/same_seed_same_trace
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
     node_swarm/credential_seeds node_swarm/credential_store_seeds parts/test_schedule sim/test_chance swarm/first_seeds)
 foreach(test IN LISTS simulations)

@@ -1,0 +1,17 @@
+# The swarm for service discovery: one program, and some of its seeds as tests. README.md describes it.
+file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
+add_executable(discovery_swarm ${sources} ../agent/dns/dig.c)
+selkie_compile_options(discovery_swarm)
+selkie_reach(discovery_swarm cli agent)
+# Only the agent's archive, so that all of the node comes from the library that the swarm wraps.
+add_dependencies(discovery_swarm selkie_agent)
+target_link_libraries(discovery_swarm PRIVATE $<TARGET_FILE:selkie_agent> selkie_cli node_swarm_world selkie::libuv)
+
+selkie_register(discovery_swarm/first_seeds discovery_swarm --seeds 1 60 --require-coverage)
+selkie_register(discovery_swarm/credential_seeds discovery_swarm --credentials --seeds 1 40 --require-coverage)
+selkie_register(discovery_swarm/same_seed_same_trace discovery_swarm --seeds 1 4 --twice --only determinism)
+if(SELKIE_CHECK_TREE) # optimised
+    selkie_register(discovery_swarm/more_seeds discovery_swarm --seeds 61 1000 --require-coverage)
+    selkie_register(discovery_swarm/more_seeds_with_credentials discovery_swarm --credentials --seeds 41 500
+        --require-coverage)
+endif()

@@ -1,0 +1,306 @@
+/* Reads the real answers, and compares them with the manual's table; check_readers.h states the invariant. Lists are
+ * compared by the sum of the hashes of their items. */
+#include "check_readers.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/dns/dig.h"
+#include "agent/events/views.h"
+
+static void expect_agreement(struct process *process, bool agrees, const char *reader, const char *subject) {
+    count_check(process->world, READERS_AGREE);
+    if (!agrees) {
+        violate(process->world, READERS_AGREE, NO_SUBJECTS, "on %s, %s and the catalog differ on %s", process->name,
+                reader, subject);
+    }
+}
+
+/* The address ends at a quote, or with its line. */
+static uint64_t hash_item(const char *address, uint64_t port, uint64_t detail) {
+    return hash_bytes(hash_number(hash_number(1, port), detail), address, strcspn(address, "\"\n"));
+}
+
+static const char *text_after(const char *text, const char *mark) {
+    const char *found = strstr(text, mark);
+    return found != NULL ? found + strlen(mark) : "";
+}
+
+static bool is_ready(const struct process *process) {
+    return catalog_view(process->guest->catalog)->readiness == CATALOG_READY;
+}
+
+/* ---- Events and metrics ---- */
+
+/* A member stays itself when it moves. */
+static unsigned char *announced_of(struct process *process, const struct selkie_inet *address, bool is_self) {
+    return process->guest->announced[is_self ? ADDRESSES_MAX : network_address(address)];
+}
+
+void readers_on_event(void *context, const struct agent_event *event) {
+    struct process *process = context;
+    if (event->instance.data.service == NULL) {
+        return;
+    }
+    const char *state = agent_event_service_state(event);
+    const uint16_t port = selkie_inet_port(&event->instance.data.address);
+    unsigned char *announced =
+        &announced_of(process, &event->member.address, event->member.is_self)[slot_endpoint(port)];
+    trace(process->world, TOPIC_TAGS, process, "event: %s:%u of %s is %s", event->instance.data.service, port,
+          network_name(process->world, network_address(&event->member.address)), state);
+    *announced = 0;
+    for (enum instance_health health = INSTANCE_PASSING; health <= INSTANCE_DRAINING; health++) {
+        *announced = strcmp(state, instance_health_name(health)) == 0 ? (unsigned char)(health + 1) : *announced;
+    }
+}
+
+static void check_events(struct process *process, unsigned address, const unsigned char *expected) {
+    static const char *const states[] = {"absent", "passing", "starting", "failing", "draining"};
+    const unsigned char *announced = process->guest->announced[address];
+    if (memcmp(expected, announced, ENDPOINT_COUNT) == 0) {
+        return;
+    }
+    unsigned i = 0;
+    while (expected[i] == announced[i]) {
+        i++;
+    }
+    violate(process->world, READERS_AGREE, NO_SUBJECTS, "on %s, endpoint %u of %s is %s, but %s in the events",
+            process->name, i, address < ADDRESSES_MAX ? network_name(process->world, address) : "itself",
+            states[expected[i]], states[announced[i]]);
+}
+
+void readers_check_members(struct process *process) {
+    const struct catalog_members members = catalog_view(process->guest->catalog)->members;
+    unsigned char expected[ADDRESSES_MAX + 1][ENDPOINT_COUNT] = {{0}};
+    json_int_t passing[SERVICE_COUNT] = {0};
+    json_t *metrics = json_object();
+    for (size_t i = 0; i < members.count; i++) {
+        const struct catalog_member *member = members.items[i];
+        unsigned char *states = expected[member->is_self ? ADDRESSES_MAX : network_address(&member->address)];
+        view_count_passing(metrics, member);
+        for (size_t k = 0; k < member->instances.count && !member->is_failed; k++) {
+            const struct catalog_instance *instance = member->instances.items[k];
+            unsigned char *best = &states[slot_endpoint(instance->record.port)];
+            *best = *best == 0 || instance->health < *best ? (unsigned char)(instance->health + 1) : *best;
+            passing[slots[slot_find(instance->record.id, instance->record.port)].service] +=
+                instance->health == INSTANCE_PASSING;
+        }
+    }
+    for (unsigned address = 0; address <= ADDRESSES_MAX; address++) {
+        check_events(process, address, expected[address]);
+    }
+    for (enum service service = 0; service < SERVICE_COUNT; service++) {
+        const char *name = service_names[service];
+        expect_agreement(process, json_integer_value(json_object_get(metrics, name)) == passing[service], "the metrics",
+                         name);
+    }
+    json_decref(metrics);
+}
+
+/* ---- The other readers. Their checks return true for a successful answer without a usable instance ---- */
+
+static bool has_text(const json_t *object, const char *key, const char *text) {
+    const char *value = json_string_value(json_object_get(object, key));
+    return value != NULL && strcmp(value, text) == 0;
+}
+
+static bool check_services(struct process *process, enum service service) {
+    const struct catalog_instances list = instances_of(process, service);
+    bool has_usable = false;
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catalog_instance *instance = list.items[i];
+        json_t *item = view_service(instance);
+        const char *field = has_text(item, "state", "failing") ? "health" : "state";
+        const bool is_shown = has_text(item, field, instance_health_name(instance->health)) &&
+                              json_integer_value(json_object_get(item, "port")) == instance->record.port;
+        expect_agreement(process, instance->member->is_failed ? item == NULL : is_shown, "selkie services",
+                         instance->record.id);
+        has_usable |= has_text(item, "state", "passing");
+        json_decref(item);
+    }
+    return !has_usable && is_ready(process);
+}
+
+static bool is_lost(const struct process *process, const struct catalog_instance *instance) {
+    return instance->member->is_failed && !catalog_is_kept(process->guest->catalog, instance);
+}
+
+static bool check_targets(struct process *process, enum service service) {
+    const struct catalog_instances list = instances_of(process, service);
+    bool has_usable = false;
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catalog_instance *instance = list.items[i];
+        json_t *item = view_target(process->guest->catalog, instance);
+        const json_t *labels = json_object_get(item, "labels");
+        const char *state = is_lost(process, instance) ? "lost" : instance_health_name(instance->health);
+        const bool is_left_out = instance->is_withheld || service == BACKUP;
+        expect_agreement(process, is_left_out ? item == NULL : has_text(labels, "__meta_selkie_state", state),
+                         "the targets", instance->record.id);
+        has_usable |= has_text(labels, "__meta_selkie_state", "passing");
+        json_decref(item);
+    }
+    return !has_usable && service != BACKUP &&
+           catalog_unavailable(process->guest->catalog, service_names[service]) == NULL;
+}
+
+/* ---- The Consul API ---- */
+
+/* Returns NULL for 503. */
+static char *read_consul(struct process *process, enum consul_catalog_route route, const char *name) {
+    const struct consul_catalog_read read = {
+        .route = route, .name = name, .catalog = process->guest->catalog, .datacenter = "dc1"};
+    if (consul_catalog_unavailable(&read) != NULL) {
+        count(process->world, SAW_UNAVAILABLE);
+        return NULL;
+    }
+    expect_agreement(process, is_ready(process), "the Consul API", "readiness");
+    return watchers_render(&read, NULL);
+}
+
+static uint64_t expect_consul_entries(const struct process *process, enum service service) {
+    const struct catalog_instances list = instances_of(process, service);
+    uint64_t sum = 0;
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catalog_instance *instance = list.items[i];
+        const bool is_usable = instance->health == INSTANCE_PASSING && !is_lost(process, instance);
+        if (instance->is_withheld) {
+            count(process->world, SAW_WITHHELD);
+        } else {
+            sum += hash_item(instance->address, instance->record.port, is_usable ? instance->status : RECORD_CRITICAL);
+        }
+    }
+    return sum;
+}
+
+/* Parsing all of the JSON would take most of the time of a run. */
+static bool check_consul_health(struct process *process, enum service service) {
+    static const char opening[] = "\"Service\":{";
+    char *body = read_consul(process, CONSUL_HEALTH_SERVICE, service_names[service]);
+    if (body == NULL) {
+        return false;
+    }
+    bool has_usable = false;
+    uint64_t sum = 0;
+    for (char *entry = strstr(body, opening), *next; entry != NULL; entry = next) {
+        if ((next = strstr(entry + 1, opening)) != NULL) {
+            next[-1] = '\0';
+        }
+        enum record_status status = strstr(entry, "\"warning\"") != NULL ? RECORD_WARNING : RECORD_PASSING;
+        status = strstr(entry, "\"critical\"") != NULL ? RECORD_CRITICAL : status;
+        sum +=
+            hash_item(text_after(entry, "\"Address\":\""), strtoul(text_after(entry, "\"Port\":"), NULL, 10), status);
+        has_usable |= status != RECORD_CRITICAL;
+    }
+    expect_agreement(process, sum == expect_consul_entries(process, service), "health/service", service_names[service]);
+    free(body);
+    return !has_usable;
+}
+
+static bool check_consul_list(struct process *process, enum service service) {
+    char key[SERVICE_NAME_SIZE], *body = read_consul(process, CONSUL_CATALOG_SERVICES, "");
+    if (body == NULL) {
+        return false;
+    }
+    snprintf(key, sizeof key, "\"%s\":", service_names[service]);
+    const bool is_listed = strstr(body, key) != NULL;
+    expect_agreement(process, is_listed == (expect_consul_entries(process, service) != 0), "catalog/services",
+                     service_names[service]);
+    free(body);
+    return !is_listed;
+}
+
+/* ---- DNS ---- */
+
+static bool is_dns_candidate(const struct process *process, const struct catalog_instance *instance) {
+    return !instance->member->is_failed || catalog_is_kept_in_dns(process->guest->catalog, instance);
+}
+
+/* Only a service that is not strict falls back to its best instances. Kept instances do not prevent that. */
+static enum instance_health find_served_health(struct catalog_instances list, enum service service) {
+    enum instance_health best = service == DB ? INSTANCE_PASSING : INSTANCE_FAILING;
+    for (size_t i = 0; i < list.count; i++) {
+        best = !list.items[i]->member->is_failed && list.items[i]->health < best ? list.items[i]->health : best;
+    }
+    return best;
+}
+
+/* DNS merges equal records, so this is a set: of the addresses, or of the ports of each machine. */
+struct record_set {
+    uint64_t addresses, endpoints[MACHINES_MAX];
+};
+
+static struct record_set expect_records(const struct process *process, enum service service) {
+    const struct catalog_instances list = instances_of(process, service);
+    const enum instance_health served = find_served_health(list, service);
+    struct record_set set = {0};
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catalog_instance *instance = list.items[i];
+        const uint16_t port = instance->record.port;
+        if (!is_dns_candidate(process, instance) || instance->health > served) {
+            continue;
+        }
+        if (instance->member->is_failed || instance->health != INSTANCE_PASSING) {
+            count(process->world, instance->member->is_failed ? SAW_KEPT : SAW_FALLBACK);
+        }
+        set.addresses |= service != BILLING ? bit(network_address(&instance->member->address)) : 0;
+        if (port != 0) {
+            set.endpoints[slot_machine(port)] |= bit(slot_endpoint(port));
+        }
+    }
+    return set;
+}
+
+/* Reads the text of dig_read. The addresses of an SRV answer are in its additional section. */
+static struct record_set parse_records(const char *text, bool is_ipv6) {
+    const char *address_mark = is_ipv6 ? " AAAA fd00::" : " A 10.0.0.";
+    struct record_set set = {0};
+    for (const char *at = text; *(at = text_after(at, address_mark)) != '\0';) {
+        set.addresses |= bit((unsigned)strtoul(at, NULL, is_ipv6 ? 16 : 10) - 1);
+    }
+    for (const char *at = text; *(at = text_after(at, " SRV ")) != '\0';) {
+        const uint16_t port = (uint16_t)strtoul(text_after(text_after(at, " "), " "), NULL, 10);
+        set.endpoints[slot_machine(port)] |= bit(slot_endpoint(port));
+    }
+    return set;
+}
+
+static bool check_dns(struct process *process, enum service service) {
+    static struct dns_reply reply;
+    static char text[DIG_TEXT_SIZE];
+    const bool is_ipv6 = process->world->plan->is_ipv6;
+    const enum catalog_readiness readiness = catalog_view(process->guest->catalog)->readiness;
+    char name[DNS_NAME_SIZE];
+    uint8_t query[DIG_QUESTION_SIZE];
+    snprintf(name, sizeof name, "%s.service." DNS_DEFAULT_DOMAIN, service_names[service]);
+    const size_t size = dig_ask(query, name, service != BACKUP ? DNS_SRV : is_ipv6 ? DNS_AAAA : DNS_A, 0);
+    process->guest->responder.hosts.now_ms = process_monotonic_clock(process) / 1000;
+    dns_answer(&process->guest->responder, &(struct dns_client){.uses_tcp = true}, query, size, &reply);
+    expect_agreement(process, dig_read(text, reply.bytes, reply.size), "a damaged DNS answer", name);
+
+    const bool is_silent = readiness == CATALOG_JOINING || readiness == CATALOG_REVOKED;
+    const struct record_set expected = is_silent ? (struct record_set){0} : expect_records(process, service);
+    const struct record_set actual = parse_records(text, is_ipv6);
+    expect_agreement(process, memcmp(&expected, &actual, sizeof actual) == 0, "DNS", name);
+    if (instances_of(process, service).count == 0) {
+        const bool knows = readiness == CATALOG_READY || readiness == CATALOG_UNANSWERED;
+        expect_agreement(process, reply.result == (knows ? DNS_WAS_MISSING : DNS_WAS_NOT_READY), "DNS", "readiness");
+    }
+    return reply.result != DNS_WAS_ANSWERED && reply.result != DNS_WAS_NOT_READY;
+}
+
+const char *readers_check_service(struct process *process, enum service service) {
+    static const struct {
+        const char *name;
+        bool (*check)(struct process *process, enum service service);
+    } readers[] = {{"catalog/services", check_consul_list},
+                   {"targets", check_targets},
+                   {"health/service", check_consul_health},
+                   {"selkie services", check_services},
+                   {"DNS", check_dns}};
+    const char *empty = NULL;
+    for (size_t i = 0; i < COUNT_OF(readers); i++) {
+        empty = readers[i].check(process, service) ? readers[i].name : empty;
+    }
+    return empty;
+}

@@ -1,0 +1,18 @@
+/* readers-agree  DNS, the sum of the events, `selkie services`, the metrics, the targets and the Consul API show each
+ *                instance of an agent's catalog as the table in docs/discovery.md says, and show no other instance.
+ *                While the catalog is not ready, none of them claims that a service does not exist. */
+#ifndef DISCOVERY_SWARM_CHECK_READERS_H
+#define DISCOVERY_SWARM_CHECK_READERS_H
+
+#include "agent/events/event.h"
+#include "state.h"
+
+void readers_on_event(void *process, const struct agent_event *event);
+
+/* Checks the events and the metrics. */
+void readers_check_members(struct process *process);
+
+/* Checks the other readers. Returns one that answers successfully without a usable instance, or NULL. */
+const char *readers_check_service(struct process *process, enum service service);
+
+#endif

@@ -1,0 +1,251 @@
+/* Compares catalogs with the oracle; check_truth.h states the invariants. */
+#include "check_truth.h"
+
+#include "agent.h"
+#include "check_readers.h"
+#include "operator.h"
+
+#define DEADLINE_US SELKIE_S(30)
+#define ARRIVAL_US SELKIE_MS(9700) /* 10 s on a fast clock */
+
+/* ---- Preconditions ---- */
+
+static bool is_healthy(const struct process *process) {
+    return process_can_call(process) && breakage_is_healthy(process->world, process->machine) &&
+           !site_of(process)->lies;
+}
+
+static bool has_working_path(const struct process *reader, const struct process *owner, uint64_t since_us) {
+    return is_healthy(owner) && owner->started_us <= since_us && owner->machine->declared_left_us <= since_us &&
+           kv_undisturbed_since(owner) <= since_us && kv_undisturbed_since(reader) <= since_us &&
+           network_was_reliable_since(reader->world, reader->machine->address, owner->machine->address, since_us);
+}
+
+/* Only the node knows what fits into member data. */
+static void note_member_data(struct process *process) {
+    struct site *site = site_of(process);
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        struct intent *intent = &site->intents[slot];
+        const enum service service = slots[slot].service;
+        bool is_in_data = intent->is_registered && service != EXPORTER && service != BACKUP && service != BILLING;
+        if (is_in_data && site->is_bulky && !agent_find_row(process, slot)->is_in_node) {
+            count(process->world, SAW_OVERFLOW);
+            is_in_data = false;
+        }
+        intent->in_data_since_us = is_in_data ? smaller(intent->in_data_since_us, process->world->now_us) : NEVER;
+    }
+}
+
+static const struct catalog_member *find_member(const struct process *reader, const struct process *owner) {
+    const struct selkie_inet address = network_inet(reader->world, owner->machine->address);
+    return catalog_find_member(reader->guest->catalog, &address);
+}
+
+static const char *describe_status(const struct process *reader, const struct process *owner) {
+    const struct selkie_inet address = network_inet(reader->world, owner->machine->address);
+    struct selkie_node_member member;
+    return selkie_node_find(reader->node, &address, &member) ? selkie_member_status_name(member.status) : "unknown";
+}
+
+/* ---- No false emptiness ---- */
+
+static bool has_usable_instance(const struct process *reader, enum service service) {
+    const struct catalog_instances list = instances_of(reader, service);
+    for (size_t i = 0; i < list.count; i++) {
+        if (list.items[i]->health == INSTANCE_PASSING && !list.items[i]->member->is_failed &&
+            !list.items[i]->is_withheld) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool had_any_fault_since(struct world *world, uint64_t since_us) {
+    bool had_fault = world->breakage.victim != NULL && world->breakage.scope != BREAKS_START;
+    FOR_EACH_PROCESS(world, one) {
+        FOR_EACH_PROCESS(world, other) {
+            had_fault |= kv_undisturbed_since(one) > since_us ||
+                         !network_was_reliable_since(world, one->machine->address, other->machine->address, since_us);
+        }
+    }
+    return had_fault;
+}
+
+/* Returns the exception that applies to an empty answer, or COUNTER_COUNT. */
+static enum counter find_excuse(const struct process *reader, const struct process *owner, unsigned slot) {
+    const bool needs_record = has_store(reader) && agent_find_row(owner, slot)->has_record;
+    if (needs_record && reader->machine->plan->kv_size == SELKIE_KV_SIZE_MIN) {
+        return EXCUSE_OWN_STORE_FULL;
+    }
+    if (available_has_silent_seeds(reader) || available_has_silent_seeds(owner)) {
+        return EXCUSE_SILENT_SEEDS;
+    }
+    const uint64_t age_us = reader->world->now_us - reader->kv.created_us;
+    if (needs_record && age_us >= ARRIVAL_US && age_us <= DEADLINE_US &&
+        had_any_fault_since(reader->world, reader->kv.created_us)) {
+        return EXCUSE_RECORD_LATE;
+    }
+    return COUNTER_COUNT;
+}
+
+/* The readers are expensive, and readers-agree covers a catalog that has a usable instance. */
+static void check_service_is_shown(struct process *reader, const struct process *owner, unsigned slot) {
+    const enum service service = slots[slot].service;
+    count_check(reader->world, NO_FALSE_EMPTINESS);
+    const char *empty = has_usable_instance(reader, service) ? NULL : readers_check_service(reader, service);
+    const enum counter excuse = empty != NULL ? find_excuse(reader, owner, slot) : COUNTER_COUNT;
+    if (excuse != COUNTER_COUNT) {
+        count(reader->world, excuse);
+    } else if (empty != NULL) {
+        violate(reader->world, NO_FALSE_EMPTINESS, NO_SUBJECTS,
+                "on %s (readiness %d, up for %.0f s), %s lacks %s of %s, which is %s", reader->name,
+                catalog_view(reader->guest->catalog)->readiness, seconds(reader->world->now_us - reader->kv.created_us),
+                empty, service_names[service], owner->name, describe_status(reader, owner));
+    }
+}
+
+static void check_emptiness(struct process *reader, uint64_t since_us) {
+    FOR_EACH_PROCESS(reader->world, owner) {
+        if (!has_working_path(reader, owner, since_us)) {
+            continue;
+        }
+        for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+            const struct intent *intent = &site_of(owner)->intents[slot];
+            if (intent->passing_since_us <= since_us && (has_store(reader) || intent->in_data_since_us <= since_us)) {
+                check_service_is_shown(reader, owner, slot);
+            }
+        }
+    }
+}
+
+/* ---- Rights ---- */
+
+static void check_rights(struct process *reader) {
+    const struct catalog_members members = catalog_view(reader->guest->catalog)->members;
+    for (size_t i = 0; i < members.count; i++) {
+        const struct catalog_member *member = members.items[i];
+        const struct selkie_node_member data = catalog_describe_member(member);
+        if (selkie_node_tag(&data, DEMOTED_TAG) == NULL) {
+            continue;
+        }
+        count_check(reader->world, INSTANCE_RIGHTS);
+        for (size_t k = 0; k < member->instances.count; k++) {
+            const struct instance_record *record = &member->instances.items[k]->record;
+            if (slots[slot_find(record->id, record->port)].service == PAY) {
+                violate(reader->world, INSTANCE_RIGHTS, NO_SUBJECTS, "%s lists %s of %s", reader->name, record->id,
+                        member->name);
+            }
+        }
+    }
+}
+
+void truth_check_process(struct process *process) {
+    note_member_data(process);
+    check_rights(process);
+    if (process->world->now_us > DEADLINE_US) {
+        check_emptiness(process, process->world->now_us - DEADLINE_US);
+    }
+}
+
+/* ---- Convergence ---- */
+
+static bool is_as_intended(const struct catalog_instance *instance, const struct process *owner, unsigned slot) {
+    const struct intent *intent = &site_of(owner)->intents[slot];
+    const bool shows_check = instance->has_record && slots[slot].has_check;
+    return !instance->member->is_failed && !instance->is_withheld && instance->record.weight == intent->variant + 1 &&
+           instance->record.port == slot_port(slot, owner->machine->index, intent->variant) &&
+           instance->health == operator_expected_health(site_of(owner), slot) &&
+           (!shows_check || instance->status == intent->reported);
+}
+
+/* Returns the set of slots that the reader has wrong. Without a store, it cannot tell the twins apart. */
+static uint64_t find_wrong_slots(const struct process *reader, const struct process *owner) {
+    const struct catalog_member *member = find_member(reader, owner);
+    uint64_t listed = 0, wrong = 0;
+    for (size_t i = 0; member != NULL && i < member->instances.count; i++) {
+        const struct catalog_instance *instance = member->instances.items[i];
+        const unsigned slot = slot_find(instance->record.id, instance->record.port);
+        wrong |= is_as_intended(instance, owner, slot) ? listed & bit(slot) : bit(slot);
+        listed |= bit(slot);
+    }
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        const struct intent *intent = &site_of(owner)->intents[slot];
+        const bool is_visible = intent->is_registered && (has_store(reader) || intent->in_data_since_us != NEVER);
+        wrong |= (listed & bit(slot)) ^ (is_visible ? bit(slot) : 0);
+        wrong &= slots[slot].service == TWINS && !has_store(reader) ? ~bit(slot) : UINT64_MAX;
+    }
+    return wrong;
+}
+
+static void check_reader_settled(struct process *reader) {
+    struct world *world = reader->world;
+    const struct catalog_members members = catalog_update(reader->guest->catalog)->members;
+    const char *refusal = catalog_unavailable(reader->guest->catalog, NULL);
+    count_check(world, CATALOG_CONVERGES);
+    if (refusal != NULL) {
+        report_unsettled(world, CATALOG_CONVERGES, NO_SUBJECTS, "%s refuses: %s", reader->name, refusal);
+    }
+    for (size_t i = 0; i < members.count; i++) {
+        if (!members.items[i]->is_failed &&
+            network_process_at(world, network_address(&members.items[i]->address)) == NULL) {
+            report_unsettled(world, CATALOG_CONVERGES, NO_SUBJECTS, "%s lists a former %s", reader->name,
+                             members.items[i]->name);
+        }
+    }
+    FOR_EACH_PROCESS(world, owner) {
+        const uint64_t wrong = is_healthy(owner) ? find_wrong_slots(reader, owner) : 0;
+        if (wrong != 0) {
+            report_unsettled(world, CATALOG_CONVERGES, NO_SUBJECTS, "%s has slot %d of %s wrong", reader->name,
+                             __builtin_ctzll(wrong), owner->name);
+        }
+    }
+}
+
+void truth_check_settled(struct world *world) {
+    FOR_EACH_PROCESS(world, reader) {
+        check_reader_settled(reader);
+    }
+}
+
+/* ---- A fault that stays ---- */
+
+/* Returns true if nothing is wrong, or if it has been wrong for too long. */
+static bool check_pair(struct process *reader, struct process *owner) {
+    struct world *world = reader->world;
+    const char *refusal = reader == owner ? catalog_unavailable(reader->guest->catalog, NULL) : NULL;
+    const uint64_t wrong = find_wrong_slots(reader, owner);
+    uint64_t *since_us = &reader->guest->wrong_since_us[owner->machine->index];
+    count_check(world, HURTS_ONLY_ITSELF);
+    if (wrong == 0 && refusal == NULL) {
+        *since_us = 0;
+        return true;
+    }
+    if (available_has_silent_seeds(reader) || available_has_silent_seeds(owner)) {
+        count(world, EXCUSE_SILENT_SEEDS);
+        *since_us = 0;
+        return true;
+    }
+    *since_us = *since_us < owner->started_us ? world->now_us : *since_us;
+    if (world->now_us <= *since_us + DEADLINE_US) {
+        return false;
+    }
+    if (refusal != NULL) {
+        violate(world, HURTS_ONLY_ITSELF, NO_SUBJECTS, "%s of %s: %s refuses: %s", world->breakage.name,
+                world->breakage.victim->name, reader->name, refusal);
+    } else {
+        violate(world, HURTS_ONLY_ITSELF, NO_SUBJECTS, "%s of %s: %s has slot %d wrong of %s, which is %s",
+                world->breakage.name, world->breakage.victim->name, reader->name, __builtin_ctzll(wrong), owner->name,
+                describe_status(reader, owner));
+    }
+    return true;
+}
+
+bool truth_check_breakage(struct world *world) {
+    bool is_known = true;
+    FOR_EACH_PROCESS(world, reader) {
+        FOR_EACH_PROCESS(world, owner) {
+            is_known &= !is_healthy(reader) || !is_healthy(owner) || check_pair(reader, owner);
+        }
+    }
+    return is_known;
+}

@@ -1,0 +1,164 @@
+/* Plugs the agents into the node swarm: adapts its plan, and decides when the checks run. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent.h"
+#include "check_readers.h"
+#include "check_truth.h"
+#include "operator.h"
+
+#define STEP_US SELKIE_MS(500)
+
+enum { STORE_SIZE_MIN = 64 << 10 /* for all records */, READ_PERCENT = 15, IDLE_READ_PERCENT = 2 };
+
+/* A VM snapshot has only the node's memory. The others need a busy store, which the node swarm covers. */
+static bool is_left_out(const char *fault) {
+    return strcmp(fault, "vm-restore") == 0 || strcmp(fault, "write-burst") == 0 || strcmp(fault, "full-stores") == 0;
+}
+
+static void adapt_plan(struct plan *plan) {
+    struct draw draw = draw_stream(plan->seed, STREAM_GUEST_PLAN);
+    plan->is_encrypted = true;
+    plan->kv.key_count = 4;
+    plan->kv.call_every_us = SELKIE_S(5);
+    plan->kv.max_value_size = (uint32_t)smaller(plan->kv.max_value_size, 2000);
+    plan->credentials.amid_faults = plan->credentials.when_settled = (struct intrusion_plan){0};
+    plan->credentials.has_outsider = plan->credentials.has_calm_procedure = false;
+    for (struct machine_plan *machine = plan->machines; machine < plan->machines + plan->machine_count; machine++) {
+        machine->role = ROLE_AGENT;
+        machine->confirm_within_us = 0;
+        machine->wants_moves = machine->has_wall_clock = true;
+        machine->kv_size = machine->kv_size != 0 ? larger(machine->kv_size, STORE_SIZE_MIN) : 0;
+    }
+    for (unsigned kind = 0; kind < FAULT_KIND_COUNT; kind++) {
+        plan->fault_kinds &= is_left_out(fault_name(kind)) ? ~bit(kind) : UINT64_MAX;
+        plan->fault_kinds |= strcmp(fault_name(kind), "kill") == 0 ? bit(kind) : 0;
+    }
+    if (draw_chance(&draw, 85)) { /* large clusters and long faults are expensive */
+        plan->machine_count = (unsigned)smaller(plan->machine_count, 4);
+        plan->credentials.group &= bit(plan->machine_count) - 1;
+    }
+    if (draw_chance(&draw, 80)) {
+        plan->faults_until_us = smaller(plan->faults_until_us, SELKIE_S(45));
+    }
+    plan->fault_every_us *= DRAW_ONE_OF(&draw, 1, 3, 3); /* so that some members stay healthy for 30 s */
+}
+
+static void init_world(struct world *world) {
+    world->guest = must_allocate_zeroed(1, sizeof *world->guest);
+    world->guest->draw = draw_stream(world->plan->seed, STREAM_GUEST);
+    world->guest->dns = (struct dns_settings){.domain = DNS_DEFAULT_DOMAIN};
+    world->guest->dns.keep_failed_us = SELKIE_S(DRAW_ONE_OF(&world->guest->draw, 0, 10, 900, 900));
+    operator_plan_sites(world);
+}
+
+static void free_world(struct world *world) {
+    for (unsigned i = 0; i < MACHINES_MAX; i++) {
+        free(world->guest->sites[i].registrations);
+        free(world->guest->sites[i].saved_catalog);
+    }
+    free(world->guest);
+}
+
+/* ---- Samples ---- */
+
+/* The catalog's own versions are under test, so they do not decide what is read. */
+static uint64_t hash_service(const struct process *process, enum service service) {
+    const struct catalog_instances list = instances_of(process, service);
+    uint64_t hash = 0;
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catalog_instance *item = list.items[i];
+        const uint16_t fields[] = {item->record.port,
+                                   item->record.weight,
+                                   (uint16_t)item->health,
+                                   (uint16_t)item->status,
+                                   item->is_withheld,
+                                   item->member->is_failed,
+                                   catalog_is_kept(process->guest->catalog, item)};
+        hash = hash_bytes(hash, fields, sizeof fields);
+    }
+    return hash;
+}
+
+/* Reading everything each time would cost many times as much as the rest of a run. */
+static void sample_readers(struct process *process) {
+    struct draw *draw = &process->world->guest->draw;
+    bool is_due = draw_chance(draw, IDLE_READ_PERCENT);
+    if (is_due) {
+        (void)readers_check_service(process, (enum service)draw_below(draw, SERVICE_COUNT));
+    }
+    for (enum service service = 0; service < SERVICE_COUNT; service++) {
+        const uint64_t hash = hash_service(process, service);
+        const bool has_changed = hash != process->guest->read_hashes[service];
+        process->guest->read_hashes[service] = hash;
+        is_due |= has_changed;
+        if (has_changed && draw_chance(draw, READ_PERCENT)) {
+            (void)readers_check_service(process, service);
+        }
+    }
+    if (is_due) {
+        readers_check_members(process);
+        watchers_check(process);
+    }
+}
+
+static void check_agents(struct world *world, const struct action *action) {
+    (void)action;
+    FOR_EACH_PROCESS(world, process) {
+        if (process_is_responsive(process) && process->guest->tick_us > world->now_us) {
+            truth_check_process(process);
+            sample_readers(process);
+        }
+    }
+    if (world->breakage.victim != NULL) {
+        world->guest->is_judged = truth_check_breakage(world);
+    }
+}
+
+/* The checks follow the ticks that these calls ask for. */
+static void sample_world(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        if (process_can_call(process)) {
+            operator_run_checks(process);
+        }
+        if (process_is_responsive(process)) {
+            agent_run_timers(process);
+        }
+    }
+    world_schedule(world, world->now_us, (struct action){.run = check_agents});
+}
+
+/* Some runs last long enough for no-false-emptiness to apply after a restart of all. */
+static void finish_breakage(struct world *world) {
+    const uint64_t until_us = world->now_us + (draw_chance(&world->guest->draw, 15) ? SELKIE_S(40) : SELKIE_S(1));
+    FOR_EACH_PROCESS(world, process) {
+        if (process_can_call(process) && !site_of(process)->lies) {
+            operator_deploy(process);
+        }
+    }
+    do {
+        world_run_until(world, world->now_us + STEP_US);
+    } while (!world->is_stuck && (world->now_us < until_us || !world->guest->is_judged));
+}
+
+static const struct guest_counter counters[] = {
+#define X(identifier, group, name, need) {group, name, NEEDED_##need},
+    COUNTERS(X)
+#undef X
+};
+
+_Static_assert(COUNT_OF(counters) <= GUEST_COUNTERS_MAX, "struct coverage has space for the counters");
+
+const struct guest *const guest = &(const struct guest){.program = "discovery_swarm",
+                                                        .counters = counters,
+                                                        .counter_count = COUNTER_COUNT,
+                                                        .adapt_plan = adapt_plan,
+                                                        .init = init_world,
+                                                        .sample = sample_world,
+                                                        .check_settled = truth_check_settled,
+                                                        .finish_breakage = finish_breakage,
+                                                        .free = free_world,
+                                                        .start = agent_on_start,
+                                                        .on_change = agent_on_change,
+                                                        .on_entry = agent_on_entry,
+                                                        .stop = agent_on_stop};

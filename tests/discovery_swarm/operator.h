@@ -1,0 +1,19 @@
+/* The simulated operator and the health checks. They change instances, and write down what they did. */
+#ifndef DISCOVERY_SWARM_OPERATOR_H
+#define DISCOVERY_SWARM_OPERATOR_H
+
+#include "state.h"
+
+/* Draws what each machine offers, and schedules the operations. */
+void operator_plan_sites(struct world *world);
+
+void operator_on_start(struct process *process);
+void operator_run_checks(struct process *process);
+
+/* Registers an instance, or replaces it, and changes another one. */
+void operator_deploy(struct process *process);
+
+bool operator_may_offer(const struct site *site, unsigned slot);
+enum instance_health operator_expected_health(const struct site *site, unsigned slot);
+
+#endif

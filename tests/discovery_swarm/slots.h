@@ -1,0 +1,33 @@
+/* The instances that the operator can register on a machine. Each has a slot, and a variant that sets its weight. */
+#ifndef DISCOVERY_SWARM_SLOTS_H
+#define DISCOVERY_SWARM_SLOTS_H
+
+#include "agent/catalog/catalog.h"
+#include "node_swarm/basics.h"
+
+enum service { WEB, DB, API, TWINS, EXPORTER, BACKUP, BILLING, PAY, BULK, SERVICE_COUNT };
+enum { SLOT_COUNT = 16, VARIANT_COUNT = 3, ENDPOINT_COUNT = 2 * SLOT_COUNT + 1 };
+
+struct slot {
+    const char *id; /* NULL: member data can describe the instance, if it has space */
+    enum service service;
+    bool has_check, is_setting;
+};
+
+extern const char *const service_names[SERVICE_COUNT];
+extern const struct slot slots[SLOT_COUNT];
+
+/* Returns 0 if the instance has no port. An instance with an ID changes its port with its variant. */
+uint16_t slot_port(unsigned slot, unsigned machine, unsigned variant);
+
+/* Return the machine of a port, and the number of the port within that machine. */
+unsigned slot_machine(uint16_t port);
+unsigned slot_endpoint(uint16_t port);
+
+/* The caller frees the description. */
+struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned variant);
+
+/* `id` may be a default ID. */
+unsigned slot_find(const char *id, uint16_t port);
+
+#endif

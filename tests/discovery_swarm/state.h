@@ -1,0 +1,108 @@
+/* What the discovery swarm adds to the world and to each process of the node swarm. */
+#ifndef DISCOVERY_SWARM_STATE_H
+#define DISCOVERY_SWARM_STATE_H
+
+#include "agent/dns/answer.h"
+#include "agent/instances/own_table.h"
+#include "check_watchers.h"
+#include "node_swarm/world.h"
+#include "slots.h"
+
+#define DEMOTED_TAG "demoted" /* marks member data that was signed without the right to PAY */
+
+/* What the operator has done to an instance. This is the oracle. */
+struct intent {
+    bool is_registered, is_drained;
+    unsigned variant;
+    enum record_status server;   /* what the next run of its check finds */
+    enum record_status reported; /* what the last run found */
+    uint64_t changed_us;
+    uint64_t passing_since_us, in_data_since_us; /* NEVER: it is not */
+
+    /* Sets of states (check_durable.c): since the last acknowledgement, and since the running write began. */
+    uint64_t since_ack, since_write;
+};
+
+/* A machine's share of the oracle, and its files. */
+struct site {
+    struct intent intents[SLOT_COUNT];
+    uint64_t slots; /* the set that the operator uses */
+    bool is_bulky;  /* its member data may be full */
+    bool is_in_maintenance;
+    uint64_t demoted_us; /* when it lost the right to PAY; 0: never */
+    bool lies;           /* since then it runs a program that announces records, and has none */
+    uint64_t write_within_us;
+    char *registrations, *saved_catalog; /* NULL: there is no such file */
+};
+
+struct guest_world {
+    struct draw draw;
+    struct site sites[MACHINES_MAX];
+    uint64_t operate_every_us;
+    struct dns_settings dns;
+    bool has_liar;  /* two would be more than one broken machine */
+    bool is_judged; /* no deadline of the breakage is open */
+};
+
+/* A simulated agent. */
+struct guest_process {
+    struct own_table table;
+    struct catalog *catalog;
+    struct dns_responder responder;
+    struct catalog_observer observer;
+    char *unwritten; /* the registrations that are on their way to the disk */
+    uint64_t tick_us, retried_us, saved_us, saved_version;
+
+    unsigned char announced[ADDRESSES_MAX + 1][ENDPOINT_COUNT]; /* the health in the last event, plus 1; 0: none */
+    uint64_t read_hashes[SERVICE_COUNT];                        /* of each service when the readers last read it */
+    uint64_t wrong_since_us[MACHINES_MAX]; /* about each machine, beside a breakage; 0: it is right */
+    struct watcher watcher;
+};
+
+/* Identifier, group, name, and when --require-coverage needs it. */
+#define COUNTERS(X)                                                                                                    \
+    X(DID_REGISTER, "operation", "register", ALWAYS)                                                                   \
+    X(DID_DEREGISTER, "operation", "deregister", ALWAYS)                                                               \
+    X(DID_DRAIN, "operation", "drain-or-undrain", ALWAYS)                                                              \
+    X(DID_CHECK, "operation", "check-result", ALWAYS)                                                                  \
+    X(DID_MAINTENANCE, "operation", "maintenance", ALWAYS)                                                             \
+    X(DID_CRASH, "operation", "crash-after-change", ALWAYS)                                                            \
+    X(DID_DEMOTE, "operation", "remove-right", WITH_CREDENTIALS)                                                       \
+    X(DID_LIE, "operation", "wrong-digest", WITH_CREDENTIALS)                                                          \
+    X(SAW_REFUSAL, "situation", "change-refused", ALWAYS)                                                              \
+    X(SAW_UNACKNOWLEDGED, "situation", "unacknowledged-change-lost", ALWAYS)                                           \
+    X(SAW_OVERFLOW, "situation", "member-data-full", ALWAYS)                                                           \
+    X(SAW_UNAVAILABLE, "situation", "catalog-unavailable", ALWAYS)                                                     \
+    X(SAW_WITHHELD, "situation", "record-missing", ALWAYS)                                                             \
+    X(SAW_KEPT, "situation", "kept-in-gossip-cut", ALWAYS)                                                             \
+    X(SAW_FALLBACK, "situation", "dns-fallback", ALWAYS)                                                               \
+    X(SAW_REDEFINITION, "situation", "only-definition-changed", ALWAYS)                                                \
+    X(EXCUSE_OWN_STORE_FULL, "exception", "own-store-full", NEVER)                                                     \
+    X(EXCUSE_RECORD_LATE, "exception", "record-late", NEVER)                                                           \
+    X(EXCUSE_SILENT_SEEDS, "exception", "silent-seeds", NEVER)
+
+enum counter {
+#define X(identifier, group, name, need) identifier,
+    COUNTERS(X)
+#undef X
+        COUNTER_COUNT
+};
+
+static inline void count(const struct world *world, enum counter counter) {
+    world->result->coverage.of_guest[counter]++;
+}
+
+static inline struct site *site_of(const struct process *process) {
+    return &process->world->guest->sites[process->machine->index];
+}
+
+static inline bool has_store(const struct process *process) {
+    return process->machine->plan->kv_size != 0;
+}
+
+static inline struct catalog_instances instances_of(const struct process *process, enum service service) {
+    const struct catalog_service *found = catalog_find_service(process->guest->catalog, service_names[service]);
+    return found != NULL ? found->instances : (struct catalog_instances){0};
+}
+
+#endif
