@@ -240,7 +240,7 @@ static void all_jobs_are_listed_in_slices(void **state) {
     struct error error;
     for (unsigned i = 0; i < JOBS_MAX; i++) {
         snprintf(name, sizeof name, "job %u", i);
-        assert_true(job_store_define(&served.agent, &(struct job_definition){.name = name}, &error));
+        assert_true(job_store_define(&served.agent.jobs, &(struct job_definition){.name = name}, &error));
     }
     assert_int_equal(count(read_response(send_request("GET", "/v1/jobs", ""), count_slice), "never-ran"), JOBS_MAX);
     assert_true(slices > 0);
