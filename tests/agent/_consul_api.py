@@ -66,12 +66,13 @@ class Case(unittest.TestCase):
         return self.agents.start("--name", name, "--profile", "local", "--consul-api", "127.0.0.1:0", *flags, **options)
 
     def cluster(self, *flags_of_each):
-        """The members m0, m1 and so on, when all of them serve the catalog."""
+        """The members m0, m1 and so on, when all of them serve the catalog, and their stores are synced."""
         agents = []
         for number, flags in enumerate(flags_of_each):
             agents.append(self.start(f"m{number}", *EVERYTHING, *flags, join=agents[0] if agents else None))
         for agent in agents:
             self.until(agent, "catalog/nodes", lambda nodes: len(nodes) == len(agents))
+            until(lambda: not any(why in ask(agent, "kv/a").text for why in ("not synced", "not compared")), agent)
         return agents
 
     def until(self, agent, path, condition):
