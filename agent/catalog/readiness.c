@@ -168,15 +168,12 @@ const char *catalog_readiness_text(enum catalog_readiness readiness) {
 /* One sick member must not refuse the lists of all others. If most seem sick, the fault is probably this agent's, and
  * a service without known instances may have some that are only records. */
 const char *catalog_unavailable(const struct catalog *catalog, const char *service) {
-    if (catalog->view.readiness != CATALOG_READY) {
+    if (catalog->view.readiness != CATALOG_READY || catalog->counts.lacking == 0) {
         return catalog_readiness_text(catalog->view.readiness);
     }
     const struct catalog_service *found = service != NULL ? catalog_find_service(catalog, service) : NULL;
     if (found != NULL && found->withheld_count < found->instances.count) {
         return NULL;
-    }
-    if (service != NULL && !catalog->saved.is_restored) {
-        return catalog_readiness_text(CATALOG_RESTORING);
     }
     if (found != NULL && ((const struct service_entry *)found)->overdue_count > 0) {
         return "this service has instances, but their records have not arrived";

@@ -128,7 +128,7 @@ static void restart_reader(void) {
     free(saved);
 }
 
-static void after_a_restart_one_failed_member_holds_up_lists_briefly_and_its_service_fully(void **state) {
+static void after_a_restart_one_failed_member_holds_up_all_readers_for_20_seconds(void **state) {
     (void)state;
     PUBLISH(2, "db", .id = "a");
     crash(2);
@@ -139,7 +139,8 @@ static void after_a_restart_one_failed_member_holds_up_lists_briefly_and_its_ser
     assert_int_equal(view->readiness, CATALOG_RESTORING);
     RUN_UNTIL(catalog_unavailable(catalog, NULL) == NULL, 2)
     assert_null(catalog_save(catalog));
-    RUN_UNTIL(catalog_unavailable(catalog, "db") == NULL, 15)
+    assert_null(catalog_unavailable(catalog, "db"));
+    RUN_UNTIL(service("db") != NULL, 15)
     assert_string_equal(service("db")->instances.items[0]->record.id, "a");
     assert_int_equal(count_usable("db"), 0);
 }
@@ -240,7 +241,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(silent_seeds_leave_it_unanswered_after_15_seconds, set_up_alone, tear_down),
         cmocka_unit_test_setup_teardown(a_cluster_of_one_stays_ready_while_others_join_it, set_up_alone, tear_down),
         CLUSTER_TEST(missing_records_refuse_their_service_and_only_then_the_lists),
-        CLUSTER_TEST(after_a_restart_one_failed_member_holds_up_lists_briefly_and_its_service_fully),
+        CLUSTER_TEST(after_a_restart_one_failed_member_holds_up_all_readers_for_20_seconds),
         CLUSTER_TEST(a_single_failure_never_becomes_doubted),
         CLUSTER_TEST(a_restart_neither_ends_nor_begins_a_doubt),
         CLUSTER_TEST(members_that_are_cut_off_during_a_restart_are_all_doubted),
