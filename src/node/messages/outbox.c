@@ -119,9 +119,10 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why) {
 }
 
 /* Continues in a new channel to the same process. Messages that were sent are reported as lost, because retransmitting
- * them might deliver them twice. */
+ * them might deliver them twice. A link also loses its other frames: after a restore from a VM snapshot, one of them
+ * could have just the position that the receiver expects, and hide the gap (P39.14). */
 static void reset_channel(selkie_node *node, struct outbox *outbox) {
-    size_t sent = count_sent(outbox);
+    size_t sent = outbox->kind == CHANNEL_LINKS ? outbox->queue.count : count_sent(outbox);
     for (size_t i = 0; i < sent; i++) { /* P34.6 */
         outcome_lost(node, outcome_dequeue(node, &outbox->queue), SELKIE_NODE_E_RESET, true);
     }
