@@ -71,19 +71,19 @@ static bool shares_name_and_port(const struct catalog_instance *one, const struc
 }
 
 /* A member can have thousands of instances, and most changes add, replace or remove one. Returns that one, or NULL. */
-static const struct catalog_instance *find_only_change(struct catalog_instances old, struct catalog_instances new) {
+static const struct catalog_instance *find_only_change(struct catalog_instances old, struct catalog_instances now) {
     size_t first = 0;
-    while (first < old.count && first < new.count &&old.items[first] == new.items[first]) {
+    while (first < old.count && first < now.count && old.items[first] == now.items[first]) {
         first++;
     }
-    while (first < old.count && first < new.count &&old.items[old.count - 1] == new.items[new.count - 1]) {
+    while (first < old.count && first < now.count && old.items[old.count - 1] == now.items[now.count - 1]) {
         old.count--;
-        new.count--;
+        now.count--;
     }
-    const size_t removed = old.count - first, added = new.count - first;
+    const size_t removed = old.count - first, added = now.count - first;
     if (removed + added == 1 ||
-        (removed == 1 && added == 1 && shares_name_and_port(old.items[first], new.items[first]))) {
-        return added == 1 ? new.items[first] : old.items[first];
+        (removed == 1 && added == 1 && shares_name_and_port(old.items[first], now.items[first]))) {
+        return added == 1 ? now.items[first] : old.items[first];
     }
     return NULL;
 }
@@ -140,13 +140,13 @@ static const char *format_labels(const struct endpoint *endpoint, char text[INST
 }
 
 static bool has_changed(const struct endpoint *before, const struct endpoint *after) {
-    const struct selkie_node_instance *old = &before->instance.data, *new = &after->instance.data;
+    const struct selkie_node_instance *old = &before->instance.data, *now = &after->instance.data;
     char old_tags[INSTANCE_TAGS_SIZE], new_tags[INSTANCE_TAGS_SIZE];
     if (before->source != NULL && before->source == after->source) {
         return false;
     }
-    return strcmp(instance_shown_state(old), instance_shown_state(new)) != 0 || old->weight != new->weight ||
-           old->is_strict != new->is_strict ||
+    return strcmp(instance_shown_state(old), instance_shown_state(now)) != 0 || old->weight != now->weight ||
+           old->is_strict != now->is_strict ||
            strcmp(format_labels(before, old_tags), format_labels(after, new_tags)) != 0;
 }
 
@@ -165,21 +165,21 @@ static void deliver_instances(const struct roster *roster, const struct selkie_n
                               const struct catalog_member *before, const struct catalog_member *after) {
     const struct catalog_instance *only =
         before != NULL && after != NULL ? find_only_change(before->instances, after->instances) : NULL;
-    const struct endpoints old = list_endpoints(before, only), new = list_endpoints(after, only);
-    SELKIE_ASSERT((old.items != NULL || old.count == 0) && (new.items != NULL || new.count == 0));
+    const struct endpoints old = list_endpoints(before, only), now = list_endpoints(after, only);
+    SELKIE_ASSERT((old.items != NULL || old.count == 0) && (now.items != NULL || now.count == 0));
     for (size_t i = 0, at = 0; i < old.count; i++) {
-        if (seek_endpoint(&new, &at, &old.items[i]) == NULL) {
+        if (seek_endpoint(&now, &at, &old.items[i]) == NULL) {
             deliver_endpoint(roster, member, &old.items[i], true);
         }
     }
-    for (size_t i = 0, at = 0; i < new.count; i++) {
-        const struct endpoint *previous = seek_endpoint(&old, &at, &new.items[i]);
-        if (previous == NULL || has_changed(previous, &new.items[i])) {
-            deliver_endpoint(roster, member, &new.items[i], false);
+    for (size_t i = 0, at = 0; i < now.count; i++) {
+        const struct endpoint *previous = seek_endpoint(&old, &at, &now.items[i]);
+        if (previous == NULL || has_changed(previous, &now.items[i])) {
+            deliver_endpoint(roster, member, &now.items[i], false);
         }
     }
     free(old.items);
-    free(new.items);
+    free(now.items);
 }
 
 /* ---- Members ---- */
@@ -233,9 +233,9 @@ static void deliver_gone(const struct roster *roster, enum selkie_node_change ki
 }
 
 static bool has_same_labels(const struct catalog_member *before, const struct catalog_member *after) {
-    const char *old = before->maintenance, *new = after->maintenance;
+    const char *old = before->maintenance, *now = after->maintenance;
     return tag_text_equal(before->tags, after->tags) &&
-           (old == NULL || new == NULL ? old == new : strcmp(old, new) == 0);
+           (old == NULL || now == NULL ? old == now : strcmp(old, now) == 0);
 }
 
 static void deliver_live(const struct roster *roster, enum selkie_node_change kind,

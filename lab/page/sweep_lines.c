@@ -15,21 +15,21 @@ typedef bool parse_value(const char *text, double *value);
 
 static bool parse_as_count(const char *text, double *value) {
     uint64_t count = 0;
-    bool good = parse_count(text, 0, UINT64_MAX, &count, &(struct error){{0}});
+    bool good = parse_count(text, 0, UINT64_MAX, &count, &(struct error){0});
     *value = (double)count;
     return good;
 }
 
 static bool parse_as_duration(const char *text, double *value) {
     uint64_t us = 0;
-    bool good = parse_duration(text, &us, &(struct error){{0}});
+    bool good = parse_duration(text, &us, &(struct error){0});
     *value = (double)us;
     return good;
 }
 
 static bool parse_as_percentage(const char *text, double *value) {
     uint32_t ppm = 0;
-    bool good = parse_percentage(text, &ppm, &(struct error){{0}});
+    bool good = parse_percentage(text, &ppm, &(struct error){0});
     *value = ppm;
     return good;
 }

@@ -12,7 +12,7 @@
 
 static void expect_refused(const char *flags, const char *message) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);
-    struct error error = {{0}};
+    struct error error = {0};
     assert_false(read_flags(options, flags, &error));
     if (strstr(error.text, message) == NULL) {
         fail_msg("\"%s\" does not say \"%s\"", error.text, message);

@@ -18,7 +18,7 @@ struct varied {
 
 static struct varied begin(const char *flags) {
     struct varied it = {.options = memory_zeroed(1, sizeof *it.options)};
-    struct error error = {{0}};
+    struct error error = {0};
     if (!read_flags(it.options, flags, &error)) {
         fail_msg("%s: %s", flags, error.text);
     }
