@@ -641,7 +641,7 @@ paths:
         content:
           application/json:
             schema: {type: object, required: [text], properties: {text: {type: string}}}
-      responses: {'200': {$ref: '#/components/responses/Empty'}, default: {$ref: '#/components/responses/Error'}}
+      responses: {'200': {$ref: '#/components/responses/Written'}, default: {$ref: '#/components/responses/Error'}}
   /v1/revocations:
     get:
       summary: List the revocations

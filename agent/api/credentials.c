@@ -115,10 +115,13 @@ static bool apply_revocations(struct change_request *change) {
     return failed == 0 || error_set(&change->error, "%s", selkie_node_strerror(failed));
 }
 
-/* A revocation is in force even if it is not stored, which the log and an alert report. */
+/* A revocation is in force even if it is not stored, so that is only a warning. */
 static void on_revocations_stored(void *request, const char *problem) {
-    (void)problem;
-    respond(request, 200, json_object());
+    json_t *result = json_object();
+    if (problem != NULL) {
+        json_put(result, "warning", json_text(problem));
+    }
+    respond(request, 200, result);
 }
 
 void post_revoke(struct agent *agent, struct http_request *request) {

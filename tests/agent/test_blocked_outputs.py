@@ -177,7 +177,8 @@ def revocation_file(case, starts_with_credential):
     for _ in case.stall_disk(lambda: case.send("POST", "revoke", {"text": lines[0]}), lines[1]):
         yield
         asked = time.monotonic()
-        case.assertEqual(request(case.agent, "POST", "revoke", {"text": lines[1]})[0], 200)
+        status, answer = request(case.agent, "POST", "revoke", {"text": lines[1]})
+        case.assertEqual((status, list(answer)), (200, ["warning"]))
         case.assertGreater(time.monotonic() - asked, 1, "the answer waits for the disk")
         case.assertFalse(confirms() or case.agent.json("info")["credential"]["revocations_stored"])
     until(confirms, case.agent)
