@@ -109,8 +109,19 @@ class Agent:
         """Wait until it ends."""
         return self.process.wait(DEADLINE)
 
+    def has_busy_thread(self):
+        """Whether a thread other than the loop's is waiting for a processor or the disk, as far as the system says."""
+        with contextlib.suppress(OSError):
+            tasks = pathlib.Path(f"/proc/{self.process.pid}/task").iterdir()
+            stats = [(task / "stat").read_text() for task in tasks if task.name != str(self.process.pid)]
+            return any(re.search(r"\) [RD] ", stat) for stat in stats)
+        return False
+
     def text(self):
-        """Its log, without the pauses that a busy machine causes."""
+        """Its log, without the pauses that a busy machine causes. There, the log's thread can lag behind a response."""
+        deadline = time.monotonic() + 1
+        while self.has_busy_thread() and time.monotonic() < deadline:
+            time.sleep(0.01)
         lines = self.log.read_text(errors="replace").splitlines(keepends=True)
         return "".join(line for line in lines if PAUSE not in line)
 
