@@ -104,15 +104,33 @@ static size_t append_character(struct consul_answer *answer, const unsigned char
     return size;
 }
 
+/* Tests eight bytes at once for a control character, a quote, a backslash, or one that is not ASCII. */
+static bool is_plain_word(uint64_t word) {
+    const uint64_t ones = UINT64_MAX / 255;
+    const uint64_t borrows = (word - ones * ' ') | ((word ^ ones * '"') - ones) | ((word ^ ones * '\\') - ones);
+    return ((word | borrows) & ones * 0x80) == 0;
+}
+
+/* Copies the bytes up to the first that is not plain ASCII, and returns their number. */
+static size_t copy_plain(char *to, const unsigned char *from, size_t size) {
+    size_t count = 0;
+    for (; size - count >= sizeof(uint64_t) && is_plain_word(small_word(from + count)); count += sizeof(uint64_t)) {
+        memcpy(to + count, from + count, sizeof(uint64_t));
+    }
+    for (; count < size && from[count] >= ' ' && from[count] < 0x80 && from[count] != '"' && from[count] != '\\';
+         count++) {
+        to[count] = (char)from[count];
+    }
+    return count;
+}
+
 void answer_quote(struct consul_answer *answer, const char *text, size_t length) {
     const unsigned char *at = (const unsigned char *)text, *end = at + length;
     answer_raw(answer, "\"");
-    while (at < end) {
-        const unsigned char *plain = at;
-        while (at < end && *at >= ' ' && *at < 0x80 && *at != '"' && *at != '\\') {
-            at++;
-        }
-        answer_bytes(answer, plain, (size_t)(at - plain));
+    while (at < end && answer_reserve(answer, (size_t)(end - at))) {
+        const size_t count = copy_plain(answer->bytes + answer->size, at, (size_t)(end - at));
+        answer->size += count;
+        at += count;
         at += at < end ? append_character(answer, at, (size_t)(end - at)) : 0;
     }
     answer_raw(answer, "\"");

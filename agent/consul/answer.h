@@ -27,9 +27,13 @@ void answer_init(struct consul_answer *answer, const char *path);
 /* Makes room for more bytes. Returns false if memory runs out. */
 bool answer_grow(struct consul_answer *answer, size_t more);
 
+static inline bool answer_reserve(struct consul_answer *answer, size_t more) {
+    return more <= answer->capacity - answer->size || answer_grow(answer, more);
+}
+
 /* Appends bytes as they are. */
 static inline void answer_bytes(struct consul_answer *answer, const void *bytes, size_t size) {
-    if (size > 0 && (size <= answer->capacity - answer->size || answer_grow(answer, size))) {
+    if (size > 0 && answer_reserve(answer, size)) {
         memcpy(answer->bytes + answer->size, bytes, size);
         answer->size += size;
     }

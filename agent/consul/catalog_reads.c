@@ -1,6 +1,7 @@
 #include "agent/consul/catalog_reads.h"
 
 #include "base/minmax.h"
+#include "base/prefetch.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -197,15 +198,27 @@ static int compare_tags(const void *a, const void *b) {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
+/* A loop that does little with each instance would mostly wait for memory. */
+static const struct catalog_instance *fetch_instance(struct catalog_instances list, size_t index) {
+    if (index + 8 < list.count) {
+        prefetch(&list.items[index + 8]->record.tags);
+        prefetch(&list.items[index + 8]->is_withheld);
+        prefetch(list.items[index + 4]->record.tags);
+    }
+    return list.items[index];
+}
+
 /* Instances mostly repeat the tags of their neighbor, which saves sorting them. */
 static void list_service_tags(const struct listing *listing, struct catalog_instances service) {
     const struct instance_record *previous = NULL;
     const char **tags = NULL;
     size_t count = 0, capacity = 0, distinct = 0;
     uint64_t digests = 0;
+    const bool is_filtered = listing->read->parameters.count > 0;
     for (size_t i = 0; i < service.count; i++) {
-        const struct instance_record *record = &service.items[i]->record;
-        if (service.items[i]->is_withheld || !selects_member(listing->read, service.items[i]->member)) {
+        const struct catalog_instance *instance = fetch_instance(service, i);
+        const struct instance_record *record = &instance->record;
+        if (instance->is_withheld || (is_filtered && !selects_member(listing->read, instance->member))) {
             continue;
         }
         for (size_t j = 0; j < record->tag_count; j++) {
@@ -215,7 +228,7 @@ static void list_service_tags(const struct listing *listing, struct catalog_inst
             }
         }
         previous = record;
-        digests = (digests ^ digests >> 32 ^ service.items[i]->digest) * UINT64_C(0x9e3779b97f4a7c15);
+        digests = (digests ^ digests >> 32 ^ instance->digest) * UINT64_C(0x9e3779b97f4a7c15);
     }
     if (count > 0) {
         qsort(tags, count, sizeof *tags, compare_tags);

@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_CONSUL_CONSUL_H
 
 #include "agent/base/context.h"
+#include "agent/catalog/catalog.h"
 #include "agent/http/server.h"
 #include "cli/error.h"
 #include "cli/json.h"
@@ -29,7 +30,7 @@ struct consul {
     bool is_on;
     unsigned waiting_max;
     struct list queries;
-    struct catalog_observer *observer;
+    struct catalog_observer observer;
     uv_timer_t store_check;           /* runs while the store has readers */
     struct list due;                  /* the queries that are being evaluated, in turns */
     uv_idle_t next_slice;             /* runs while there are any */

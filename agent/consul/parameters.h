@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* All zeros: none. The fields are private. */
+/* All zeros: none. */
 struct consul_parameters {
     char *text;
     struct consul_parameter {

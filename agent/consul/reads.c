@@ -129,6 +129,14 @@ static const char *explain_unavailable(const struct consul_call *call, const str
     return read->source == CONSUL_FROM_STORE ? consul_store_unavailable(call->consul) : NULL;
 }
 
+/* Makes all earlier writes visible. Returns why the read gets 503, or NULL. */
+static const char *prepare_source(const struct consul_call *call, const struct consul_read *read) {
+    if (read->source != CONSUL_FROM_STORE) {
+        (void)catalog_update(call->consul->catalog);
+    }
+    return explain_unavailable(call, read);
+}
+
 static uint64_t version_of_query(const struct consul_query *query) {
     const struct consul_catalog_read catalog_read = catalog_read_of(&query->call, query->read);
     return query->read->source == CONSUL_FROM_CATALOG ? consul_catalog_version(&catalog_read) : 0;
@@ -379,7 +387,7 @@ static bool may_continue(struct consul *consul, struct consul_query *query) {
 /* Does at least one step, and puts the query where it belongs. The data is checked before each slice, because it may
  * become incomplete between two. */
 static void run_query(struct consul *consul, struct consul_query *query, uint64_t ends_ns) {
-    const char *unavailable = query->cursor != NULL ? explain_unavailable(&query->call, query->read) : NULL;
+    const char *unavailable = query->cursor != NULL ? prepare_source(&query->call, query->read) : NULL;
     query->is_outdated |= query->version != version_of_query(query);
     if (unavailable != NULL) {
         finish_answer(query, unavailable);
@@ -407,7 +415,6 @@ static void run_query(struct consul *consul, struct consul_query *query, uint64_
 static void on_idle(uv_idle_t *idle) {
     struct consul *consul = idle->data;
     const uint64_t ends_ns = uv_hrtime() + SLICE_NS;
-    (void)catalog_update(consul->catalog);
     do {
         run_query(consul, LIST_POP(&consul->due, struct consul_query, turn), ends_ns);
     } while (!list_is_empty(&consul->due) && uv_hrtime() < ends_ns);
@@ -497,8 +504,7 @@ static bool read_wait(const struct consul_call *call, uint64_t *wait_ms, struct 
 
 void consul_read(const struct consul_call *call, const struct consul_read *read) {
     struct consul *consul = call->consul;
-    (void)catalog_update(call->consul->catalog);
-    const char *unavailable = explain_unavailable(call, read);
+    const char *unavailable = prepare_source(call, read);
     const bool is_full =
         consul->waiting_count >= consul->waiting_max || consul->unsent_count >= 2 * consul->waiting_max;
     uint64_t index = 0, wait_ms = 0;
@@ -551,9 +557,8 @@ void consul_start(struct consul *consul) {
     (void)uv_idle_init(consul->context->loop, &consul->next_slice);
     (void)uv_timer_init(consul->context->loop, &consul->store_check);
     consul->next_slice.data = consul->store_check.data = consul;
-    consul->observer = memory_zeroed(1, sizeof *consul->observer);
-    *consul->observer = (struct catalog_observer){.settled = review_queries, .context = consul};
-    catalog_observe(consul->catalog, consul->observer);
+    consul->observer = (struct catalog_observer){.settled = review_queries, .context = consul};
+    catalog_observe(consul->catalog, &consul->observer);
 }
 
 void consul_stop(struct consul *consul) {
@@ -573,8 +578,7 @@ void consul_stop(struct consul *consul) {
     }
     uv_close((uv_handle_t *)&consul->next_slice, NULL);
     uv_close((uv_handle_t *)&consul->store_check, NULL);
-    catalog_unobserve(consul->catalog, consul->observer);
-    free(consul->observer);
+    catalog_unobserve(consul->catalog, &consul->observer);
     json_decref(consul->logged_refusals);
     consul->is_on = false;
 }

@@ -157,6 +157,12 @@ class Answers(_consul_api.Case):
         counts = [agent.text().count(text) for text in ("unknown route agent/token,", "unknown route ", "secret")]
         self.assertEqual(counts, [1, 64, 0])
 
+    def test_a_character_is_escaped_at_any_position(self):
+        agent = self.start("m0", *_consul_api.EVERYTHING)
+        tags = ["a" * count + character + "b" * 8 for character in '"\\\u00e4 #]' for count in range(9)]
+        self.put(agent, "agent/service/register", {"Name": "web", "Tags": tags})
+        self.assertEqual(ask(agent, "agent/service/web").json["Tags"], tags)
+
     def test_long_lists_are_complete_and_sorted(self):
         owner, other = self.cluster([], [])
         names = [f"web-{number:03}" for number in range(150)]
