@@ -134,7 +134,7 @@ class Answers(_consul_api.Case):
             self.assertEqual((one.status, both.status, len(both.json), both.json[0]), (status, status, 2, one.json))
             self.assertEqual(ask(agent, "agent/health/service/name/Web?format=text")[::2], (status, word))
         self.assertEqual(ask(agent, "agent/health/service/id/web/2").status, 200)
-        for path in ("service/Web", "health/service/id/Web", "health/service/name/db", "health/service/id/a?format=text"):
+        for path in ("service/a", "health/service/id/Web", "health/service/name/a", "health/service/id/a?format=text"):
             self.assertEqual(ask(agent, f"agent/{path}").status, 404, path)
 
     def test_repeated_slashes_count_only_in_keys_and_ids(self):
