@@ -141,6 +141,7 @@ class Lab(unittest.TestCase):
             machine.start_agent(*self.flags_of(machine))
         for machine in self.machines:
             self.expect(3, lambda: len(machine.get("catalog/nodes") or []))
+            self.expect([], lambda: machine.get("kv/?keys"))
 
     def flags_of(self, machine):
         return ()
