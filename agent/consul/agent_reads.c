@@ -6,6 +6,8 @@
 #include "agent/registry/by_id.h"
 #include "base/minmax.h"
 
+#include <strings.h>
+
 /* The lowest version that Nomad accepts. Clients expect more routes from later ones. */
 #define CLAIMED_VERSION "1.8.0"
 
@@ -175,7 +177,7 @@ static json_t *select_instances(const struct consul_call *call, bool is_by_name)
         json_append(selected, json_incref(found));
     }
     for (size_t i = 0; i < json_array_size(found); i++) {
-        if (strcmp(json_text_of(json_array_get(found, i), "name"), call->name) == 0) {
+        if (strcasecmp(json_text_of(json_array_get(found, i), "name"), call->name) == 0) {
             json_append(selected, json_incref(json_array_get(found, i)));
         }
     }

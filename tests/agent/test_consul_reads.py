@@ -132,7 +132,7 @@ class Answers(_consul_api.Case):
             one, both = (ask(agent, f"agent/health/service/{rest}") for rest in ("id/web/1", "name/Web"))
             self.assertEqual(one.json, {"AggregatedStatus": word, "Service": service, "Checks": checks})
             self.assertEqual((one.status, both.status, len(both.json), both.json[0]), (status, status, 2, one.json))
-            self.assertEqual(ask(agent, "agent/health/service/name/Web?format=text")[::2], (status, word))
+            self.assertEqual(ask(agent, "agent/health/service/name/wEB?format=text")[::2], (status, word))
         self.assertEqual(ask(agent, "agent/health/service/id/web/2").status, 200)
         for path in ("service/a", "health/service/id/Web", "health/service/name/a", "health/service/id/a?format=text"):
             self.assertEqual(ask(agent, f"agent/{path}").status, 404, path)
