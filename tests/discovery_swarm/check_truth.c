@@ -21,6 +21,18 @@ static bool has_working_path(const struct process *reader, const struct process 
            network_was_reliable_since(reader->world, reader->machine->address, owner->machine->address, since_us);
 }
 
+/* The broken member is the only seed of a newcomer, or the only other member. */
+static bool has_silent_seeds(const struct process *reader) {
+    bool has_healthy_seed = false;
+    FOR_EACH_PROCESS(reader->world, other) {
+        has_healthy_seed |= other != reader && breakage_is_healthy(reader->world, other->machine) &&
+                            selkie_inet_port(&reader->machine->only_seed) == 0;
+    }
+    return available_has_silent_seeds(reader) ||
+           (reader->world->breakage.scope == BREAKS_TRAFFIC && !has_healthy_seed &&
+            catalog_view(reader->guest->catalog)->readiness == CATALOG_UNANSWERED);
+}
+
 /* Only the node knows what fits into member data. */
 static void note_member_data(struct process *process) {
     struct site *site = site_of(process);
@@ -77,7 +89,7 @@ static enum counter find_excuse(const struct process *reader, const struct proce
     if (needs_record && reader->machine->plan->kv_size == SELKIE_KV_SIZE_MIN) {
         return EXCUSE_OWN_STORE_FULL;
     }
-    if (available_has_silent_seeds(reader) || available_has_silent_seeds(owner)) {
+    if (has_silent_seeds(reader) || available_has_silent_seeds(owner)) {
         return EXCUSE_SILENT_SEEDS;
     }
     const uint64_t age_us = reader->world->now_us - reader->kv.created_us;
@@ -209,6 +221,14 @@ void truth_check_settled(struct world *world) {
 
 /* ---- A fault that stays ---- */
 
+/* The program with the wrong digest and the victim are two sick members, and can be most of those with records. */
+static bool faces_two_sick_members(const struct process *reader) {
+    const struct world *world = reader->world;
+    return world->guest->has_liar && !world->guest->sites[world->breakage.victim->index].lies &&
+           !breakage_is_healthy(world, world->breakage.victim) &&
+           catalog_view(reader->guest->catalog)->readiness == CATALOG_READY;
+}
+
 /* Returns true if nothing is wrong, or if it has been wrong for too long. */
 static bool check_pair(struct process *reader, struct process *owner) {
     struct world *world = reader->world;
@@ -220,7 +240,7 @@ static bool check_pair(struct process *reader, struct process *owner) {
         *since_us = 0;
         return true;
     }
-    if (available_has_silent_seeds(reader) || available_has_silent_seeds(owner)) {
+    if (has_silent_seeds(reader) || available_has_silent_seeds(owner)) {
         count(world, EXCUSE_SILENT_SEEDS);
         *since_us = 0;
         return true;
@@ -229,7 +249,9 @@ static bool check_pair(struct process *reader, struct process *owner) {
     if (world->now_us <= *since_us + DEADLINE_US) {
         return false;
     }
-    if (refusal != NULL) {
+    if (wrong == 0 && faces_two_sick_members(reader)) {
+        count(world, EXCUSE_TWO_SICK);
+    } else if (refusal != NULL) {
         violate(world, HURTS_ONLY_ITSELF, NO_SUBJECTS, "%s of %s: %s refuses: %s", world->breakage.name,
                 world->breakage.victim->name, reader->name, refusal);
     } else {

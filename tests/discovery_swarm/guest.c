@@ -42,6 +42,7 @@ static void adapt_plan(struct plan *plan) {
         plan->faults_until_us = smaller(plan->faults_until_us, SELKIE_S(45));
     }
     plan->fault_every_us *= DRAW_ONE_OF(&draw, 1, 3, 3); /* so that some members stay healthy for 30 s */
+    plan->credentials.lists_key_prefix &= draw_chance(&draw, 30);
 }
 
 static void init_world(struct world *world) {

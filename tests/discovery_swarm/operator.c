@@ -165,6 +165,14 @@ static void crash_after_change(struct world *world, const struct action *action)
     }
 }
 
+static bool has_record_of_pay(const struct site *site) {
+    bool offers = false;
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        offers |= slots[slot].service == PAY && slots[slot].id != NULL && site->intents[slot].is_registered;
+    }
+    return offers;
+}
+
 /* New machines get the rights of the first one. A shared key would allow everything. The store's oracle needs
  * the rights to keys to stay as planned. */
 static bool can_demote(const struct process *process) {
@@ -172,7 +180,8 @@ static bool can_demote(const struct process *process) {
     return !operator_has_key(world) && !world->plan->credentials.starts_with_key &&
            !faults_include(world->plan, "rollback") && world->operator_state.pass == NULL &&
            process->machine->index != 0 && !process->machine->has_group_suffix &&
-           !world->plan->credentials.lists_key_prefix && site_of(process)->demoted_us == 0;
+           !world->plan->credentials.lists_key_prefix && site_of(process)->demoted_us == 0 &&
+           has_record_of_pay(site_of(process));
 }
 
 /* The machine restarts with a credential that lacks a right. Often the old credential is then revoked. */
@@ -185,7 +194,7 @@ static void demote_machine(struct process *process) {
     }
     count(world, DID_DEMOTE);
     site->demoted_us = world->now_us;
-    site->lies = !world->guest->has_liar && draw_chance(&world->guest->draw, 50);
+    site->lies = !world->guest->has_liar && draw_chance(&world->guest->draw, 70);
     world->guest->has_liar |= site->lies;
     machine->rights = RIGHTS_WITHOUT_PAY;
     machine->trust.signer.serial = operator_next_serial(world);
@@ -245,7 +254,7 @@ static void continue_operations(struct world *world, const struct action *action
     if (draw_chance(draw, 3)) {
         world_schedule(world, world->now_us + draw_between(draw, 0, 2 * site_of(process)->write_within_us),
                        (struct action){.run = crash_after_change, .process = process});
-    } else if (draw_chance(draw, 5)) {
+    } else if (draw_chance(draw, 15)) {
         demote_machine(process);
     }
 }
@@ -264,6 +273,7 @@ static void plan_site(struct world *world, struct site *site, unsigned slot_perc
     }
     for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
         struct intent *intent = &site->intents[slot];
+        site->slots |= plan->credentials.is_on && slots[slot].service == PAY && slots[slot].id != NULL ? bit(slot) : 0;
         intent->is_registered = slots[slot].is_setting && (site->slots & bit(slot)) != 0;
         intent->passing_since_us = intent->in_data_since_us = NEVER;
         durable_on_change(intent);

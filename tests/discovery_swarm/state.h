@@ -79,6 +79,7 @@ struct guest_process {
     X(SAW_REDEFINITION, "situation", "only-definition-changed", ALWAYS)                                                \
     X(EXCUSE_OWN_STORE_FULL, "exception", "own-store-full", NEVER)                                                     \
     X(EXCUSE_RECORD_LATE, "exception", "record-late", NEVER)                                                           \
+    X(EXCUSE_TWO_SICK, "exception", "two-sick-members", NEVER)                                                         \
     X(EXCUSE_SILENT_SEEDS, "exception", "silent-seeds", NEVER)
 
 enum counter {
