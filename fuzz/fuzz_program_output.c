@@ -5,7 +5,6 @@
 
 #include "agent/checks/attempt.h"
 #include "agent/handlers/run.h"
-#include "agent/runtime/agent_state.h"
 #include "fuzz/input.h"
 
 #define SECRET "hunter2"
@@ -38,8 +37,9 @@ static void reference_handle(uv_handle_t *handle, void *context) {
 }
 
 static void run_programs(const char *command) {
-    static struct agent agent = {.options.log.level = SELKIE_LOG_ERROR}; /* only the listener gets warnings */
-    struct run run = {.agent = &agent, .invocation = invocation_make(command, false)};
+    static const struct log log = {.level = SELKIE_LOG_ERROR}; /* only the listener gets warnings */
+    struct handlers handlers = {.context = &(struct agent_context){.log = &log}};
+    struct run run = {.handlers = &handlers, .invocation = invocation_make(command, false)};
     const struct program handler = {
         .arguments = run.invocation.words, .input = "", .ended = on_handler_ended, .context = &run};
     uv_loop_t loop;

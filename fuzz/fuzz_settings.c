@@ -67,7 +67,7 @@ static void use_command(const char *command, bool for_serf) {
 static void use_handler(const char *text, bool for_serf) {
     static const struct agent_event event_count[] = {
         {.kind = "member-join", .member = {.tags = "zone=a\0role=web\0"}},
-        {.kind = "service-failing", .member = {.tags = ""}, .instance = {.service = "web"}},
+        {.kind = "service-failing", .member = {.tags = ""}, .instance.data.service = "web"},
         {.kind = "event", .serf_kind = "user", .member = {.tags = ""}, .name = "deploy"},
         {.kind = "leader", .member = {.tags = ""}, .is_about_leader = true}};
     for (size_t i = 0; i < sizeof event_count / sizeof *event_count; i++) {
