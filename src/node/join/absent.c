@@ -56,7 +56,8 @@ size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_
     size_t count = 0;
     for (size_t offset = 0; remembered_next_former(node, &offset, &member);) {
         const bool is_recent = member.since_ms + failed_within_us / 1000 > node_date(node, node->now);
-        count += (member.status == SELKIE_MEMBER_ALIVE || is_recent) && is_unseen(node, &member) &&
+        const bool had_data = member.data_size > 0; /* otherwise it is probably the former address of another member */
+        count += had_data && (member.status == SELKIE_MEMBER_ALIVE || is_recent) && is_unseen(node, &member) &&
                  !duplicate_names_is_in_use(node, tags_read(member.data, member.data_size).name);
     }
     return count;

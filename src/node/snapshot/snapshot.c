@@ -131,7 +131,9 @@ bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, 
     }
     cursor->present_done = true;
     while (remembered_next_former(node, &cursor->former, member)) {
-        if (!is_self(node, member) && !is_known(node, member) &&
+        const bool has_moved = member->status != SELKIE_MEMBER_LEFT &&
+                               duplicate_names_is_in_use(node, tags_read(member->data, member->data_size).name);
+        if (!is_self(node, member) && !is_known(node, member) && !has_moved &&
             (member->status == SELKIE_MEMBER_LEFT || node->now - node->created_at < SELKIE_MS(REMEMBERED_FOR_MS))) {
             return true;
         }
