@@ -278,7 +278,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     if (read_secrets(agent, options, &secrets, error) &&
         check_change(agent, options, &secrets, force, failure, error) &&
         http_tokens_read(options, &secrets.keys, &http_tokens, error) && dns_open(agent->dns, options, error) &&
-        change_node(agent, options, &secrets, error)) {
+        services_check_change(&agent->services, options, error) && change_node(agent, options, &secrets, error)) {
         waiting = list_waiting(agent, options);
         agent->kv.awaits_restart = options->kv.is_on && !agent->options.kv.is_on;
         agent_options_keep(options, &agent->options);

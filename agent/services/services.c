@@ -81,28 +81,48 @@ enum service_result services_commit(struct services *services, struct error *err
 
 /* ---- The settings ---- */
 
-bool services_withdraw_removed(struct services *services, const struct agent_options *options, struct error *error) {
+static void remove_old_settings(struct services *services, const struct agent_options *options) {
     OWN_INSTANCES_EACH (each, &services->table) {
         if (each->origin == ORIGIN_SETTINGS && !service_settings_have(options, own_id(each))) {
             own_table_remove(&services->table, each);
         }
     }
-    return own_table_publish(&services->table, error) == SERVICE_OK;
 }
 
-bool services_change(struct services *services, const struct agent_options *options, struct error *error) {
+/* Publishing them one by one shows which of them does not fit. */
+static bool put_settings(struct services *services, const struct agent_options *options, bool publishes,
+                         struct error *error) {
     struct definition setting = {.is_resumed = services->table.is_starting};
     char id[INSTANCE_ID_SIZE];
-    services->options = options;
-    bool good = services_withdraw_removed(services, options, error);
+    bool good = true;
     for (size_t cursor = 0; good && service_settings_next_whole(options, &cursor, &setting.spec);) {
         good = own_checks_put_instance(services, &setting, true, error) == SERVICE_OK &&
-               own_table_publish(&services->table, error) == SERVICE_OK;
+               (!publishes || own_table_publish(&services->table, error) == SERVICE_OK);
         if (!good && !instance_id_is_name(&setting.spec.id)) { /* lets origins_locate find the file and the line */
             error_prefix(error, "--service %s: ", instance_id_format_endpoint(&setting.spec.id, id));
         }
         instance_spec_free(&setting.spec);
     }
+    return good;
+}
+
+bool services_check_change(struct services *services, const struct agent_options *options, struct error *error) {
+    services->options = options;
+    remove_old_settings(services, options);
+    const bool good = put_settings(services, options, false, error);
+    services_abort_change(services);
+    return good;
+}
+
+bool services_withdraw_removed(struct services *services, const struct agent_options *options, struct error *error) {
+    remove_old_settings(services, options);
+    return own_table_publish(&services->table, error) == SERVICE_OK;
+}
+
+bool services_change(struct services *services, const struct agent_options *options, struct error *error) {
+    services->options = options;
+    const bool good =
+        services_withdraw_removed(services, options, error) && put_settings(services, options, true, error);
     own_rules_evict_for_elections(&services->table);
     return good && own_table_publish(&services->table, error) == SERVICE_OK;
 }

@@ -37,6 +37,9 @@ enum service_result services_commit(struct services *services, struct error *err
 /* Makes the node offer the instances of these settings, tentatively. Set the tags afterwards. */
 bool services_change(struct services *services, const struct agent_options *options, struct error *error);
 
+/* A dry run of services_change, which other members do not see. It finds conflicts, but not what the node refuses. */
+bool services_check_change(struct services *services, const struct agent_options *options, struct error *error);
+
 /* The first step of services_change, for a credential that does not allow the removed instances. */
 bool services_withdraw_removed(struct services *services, const struct agent_options *options, struct error *error);
 

@@ -44,6 +44,18 @@ class Sources(Files):
         self.assertIn("conf.d/empty.conf is empty", agent.text())
         self.assertRegex(agent.run("services")[1], r"(?s)db.*web")
 
+    def test_other_members_see_nothing_of_a_reload_that_conflicts_with_a_registration(self):
+        self.write("conf.d/web.conf", "service old:80")
+        agent = self.agents.start("--config", self.directory)
+        other = self.agents.start(join=agent)
+        self.assertEqual(agent.run("register", "taken:80")[0], 0)
+        other.until_prints("taken", "services")
+        self.write("conf.d/web.conf", "service new:80", "service taken:80")
+        self.assertIn("this instance is registered", agent.run("reload")[2])
+        self.assertEqual(agent.run("register", "last:80")[0], 0)
+        other.until_prints("last", "services")
+        self.assertEqual(re.findall(r"service (?:old|new):80 \w+", other.text()), ["service old:80 passing"])
+
     def test_a_reload_sees_added_and_removed_files(self):
         old = self.write("conf.d/old.conf", "tag old=1")
         agent = self.agents.start("--config", self.directory)
