@@ -122,7 +122,7 @@ bool catalog_is_kept_in_dns(const struct catalog *catalog, const struct catalog_
 enum catalog_readiness {
     CATALOG_READY,
     CATALOG_JOINING,
-    CATALOG_UNANSWERED, /* it has been joining for 15 s. DNS answers as a cluster of one */
+    CATALOG_UNANSWERED, /* it has been joining for 15 s. DNS answers as a cluster of one, unless misses_members */
     CATALOG_ARRIVING,   /* members, their data or their records are on their way */
     CATALOG_RESTORING,  /* members from before the restart are neither back nor listed as failed */
     CATALOG_MINORITY,   /* half or more of them are missing */
@@ -136,6 +136,7 @@ struct catalog_view {
     struct catalog_services services;
     const struct catalog_member *self;
     enum catalog_readiness readiness;
+    bool misses_members;          /* it is UNANSWERED, and had other members until recently */
     size_t duplicate_count;       /* of the live members with has_duplicate_name */
     uint64_t version;             /* of everything, also of what catalog_unavailable returns */
     uint64_t members_version;     /* a member came or went, or its name, tags or has_duplicate_name changed */

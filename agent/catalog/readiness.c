@@ -146,6 +146,7 @@ void readiness_decide(struct catalog *catalog) {
         catalog->view.readiness = readiness;
         (void)next_version(catalog);
     }
+    catalog->view.misses_members = readiness == CATALOG_UNANSWERED && count_absent(catalog, ISOLATION_MS) > 0;
     catalog->readiness.decided_ms = catalog->now_ms;
     catalog->readiness.decided_version = catalog->view.version;
 }

@@ -307,8 +307,9 @@ static void answer_selected_hosts(struct task *task, struct directory_entry *ent
 
 /* One NXDOMAIN makes a load balancer drop all servers, so only a catalog that is ready denies what it does not know. */
 static enum dns_result answer_unknown(const struct task *task) {
-    const enum catalog_readiness readiness = task->responder->view->readiness;
-    return readiness == CATALOG_READY || readiness == CATALOG_UNANSWERED ? DNS_WAS_MISSING : DNS_WAS_NOT_READY;
+    const struct catalog_view *view = task->responder->view;
+    const bool is_cluster_of_one = view->readiness == CATALOG_UNANSWERED && !view->misses_members;
+    return view->readiness == CATALOG_READY || is_cluster_of_one ? DNS_WAS_MISSING : DNS_WAS_NOT_READY;
 }
 
 /* Returns false if nothing has this name. */

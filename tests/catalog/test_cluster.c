@@ -78,6 +78,7 @@ static void silent_seeds_leave_it_unanswered_after_15_seconds(void **state) {
     assert_int_equal(view->readiness, CATALOG_JOINING);
     run_ms(200);
     assert_int_equal(view->readiness, CATALOG_UNANSWERED);
+    assert_false(view->misses_members);
     assert_true(catalog_is_isolated(catalog));
     start_others();
     RUN_UNTIL(view->readiness == CATALOG_READY, 40)
@@ -185,6 +186,20 @@ static void members_that_are_cut_off_during_a_restart_are_all_doubted(void **sta
     assert_int_equal(count_usable("web"), 2);
 }
 
+static void an_agent_that_restarts_while_it_is_cut_off_is_no_cluster_of_one(void **state) {
+    (void)state;
+    OFFER(6, "web");
+    run_ms(60000);
+    network.partition = 1;
+    restart_reader();
+    RUN_UNTIL(view->readiness == CATALOG_UNANSWERED, 16)
+    for (unsigned second = 0; second < 300; second++) {
+        assert_true(view->misses_members);
+        run_ms(1000);
+    }
+    RUN_UNTIL(!view->misses_members, 600)
+}
+
 static void a_service_keeps_instances_for_a_time_unless_one_is_heard(void **state) {
     (void)state;
     OFFER(3, "web");
@@ -245,6 +260,7 @@ int main(void) {
         CLUSTER_TEST(a_single_failure_never_becomes_doubted),
         CLUSTER_TEST(a_restart_neither_ends_nor_begins_a_doubt),
         CLUSTER_TEST(members_that_are_cut_off_during_a_restart_are_all_doubted),
+        CLUSTER_TEST(an_agent_that_restarts_while_it_is_cut_off_is_no_cluster_of_one),
         CLUSTER_TEST(a_service_keeps_instances_for_a_time_unless_one_is_heard),
         CLUSTER_TEST(a_deaf_agent_keeps_its_answer_through_the_cut_and_its_end),
         CLUSTER_TEST(strict_forbids_keeping_unless_it_is_implied),

@@ -283,7 +283,8 @@ static bool check_dns(struct process *process, enum service service) {
     const struct record_set actual = parse_records(text, is_ipv6);
     expect_agreement(process, memcmp(&expected, &actual, sizeof actual) == 0, "DNS", name);
     if (instances_of(process, service).count == 0) {
-        const bool knows = readiness == CATALOG_READY || readiness == CATALOG_UNANSWERED;
+        const bool knows = readiness == CATALOG_READY ||
+                           (readiness == CATALOG_UNANSWERED && !catalog_view(process->guest->catalog)->misses_members);
         expect_agreement(process, reply.result == (knows ? DNS_WAS_MISSING : DNS_WAS_NOT_READY), "DNS", "readiness");
     }
     return reply.result != DNS_WAS_ANSWERED && reply.result != DNS_WAS_NOT_READY;

@@ -327,6 +327,8 @@ static void a_catalog_that_is_not_ready_serves_what_it_has_and_denies_no_unknown
     }
     view.readiness = CATALOG_UNANSWERED;
     assert_string_equal(ask("db.service.selkie", A), "NXDOMAIN\n" AUTHORITY);
+    view.misses_members = true;
+    assert_string_equal(ask("db.service.selkie", A), "SERVFAIL\n");
     view.readiness = CATALOG_REVOKED;
     assert_string_equal(ask("web.service.selkie", A), "SERVFAIL\n");
 }
