@@ -6,7 +6,6 @@
 #include "cli/json.h"
 #include "selkie/node.h"
 
-
 json_t *describe_address(const struct selkie_inet *address);
 json_t *describe_tags(const char *tags); /* as in struct selkie_node_member */
 json_t *describe_instance(const struct selkie_node_instance *instance);

@@ -248,7 +248,7 @@ static void deliver_live(const struct roster *roster, enum selkie_node_change ki
     } else if (!has_same_labels(before, after)) {
         deliver_member(roster, SELKIE_NODE_UPDATED, member);
     }
-    if (before == NULL || before->version != after->version) {
+    if (before == NULL || before->version != after->version || before->services != after->services) {
         deliver_instances(roster, member, before, after);
     }
     if (kind == SELKIE_NODE_SUSPECTED || kind == SELKIE_NODE_RECOVERED) {

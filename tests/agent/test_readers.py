@@ -139,9 +139,10 @@ class Table(Case):
     def check_suspect_member(self):
         reader = self.start(*_jobs.PATIENT, *SERVES)
         owner = self.start_owner(reader, "web", *_jobs.PATIENT)
-        owner.signal(signal.SIGKILL)
+        owner.signal(signal.SIGSTOP)  # a closed port would end the suspicion early
         until(lambda: "suspect" in reader.members().values(), reader)
         self.check("is on a suspect member", reader, "web")
+        owner.signal(signal.SIGKILL)
 
     def check_failed_members(self):
         reader = self.start(*FAST, *SERVES)
@@ -171,6 +172,14 @@ class Table(Case):
 
 
 class Events(Case):
+    def test_new_tags_and_weights_of_an_instance_with_a_record_are_events(self):
+        reader = self.start(*_jobs.PATIENT)
+        owner = self.start(*_jobs.PATIENT, join=reader)
+        for fields in {"tags": ["a"], "weight": 1}, {"tags": ["b"], "weight": 1}, {"tags": ["b"], "weight": 7}:
+            register(owner, "web:80", id="web-1", **fields)
+            for agent in owner, reader:
+                until(lambda: any(fields.items() <= one["service"].items() for one in service_events(agent, "web")))
+
     def test_handlers_get_instances_without_a_port_or_an_ip_address(self):
         script, calls = self.agents.folder / "handler", self.agents.folder / "calls"
         variables = "|".join(f"$SELKIE_SERVICE_{name}" for name in ("ID", "ADDRESS", "IP", "PORT", "TAGS"))
