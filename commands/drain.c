@@ -139,8 +139,7 @@ static bool check_selection(const struct drain_options *options, const struct ar
     return options->all || options->reason[0] == '\0' || error_set(error, "--reason needs --all");
 }
 
-/* Sets *with_records to a word that selects instances with records, if there is one. Their drains need more than the
- * snapshot, so `unstored` gets the agent's warning for them. */
+/* Sets *with_records to a word that selects instances with records, if there is one. `unstored` gets any warning. */
 static int post_each(const struct drain_options *options, const struct arguments *arguments, const char *target,
                      const char **with_records, struct error *unstored, struct error *error) {
     int code = EXIT_SUCCESS;
@@ -151,6 +150,8 @@ static int post_each(const struct drain_options *options, const struct arguments
         code = answer != NULL ? EXIT_SUCCESS : code;
         if (json_flag_of(answer, "records")) {
             *with_records = arguments->words[i].text;
+        }
+        if (json_object_get(answer, "warning") != NULL) {
             error_set(unstored, "%s", json_text_of(answer, "warning"));
         }
         json_decref(answer);

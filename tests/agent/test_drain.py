@@ -69,13 +69,14 @@ class Snapshot(Case):
                 self.assertEqual(code, 0)
                 self.assertRegex(err, f"(?m)^selkie( {command})?: warning: .*cannot write its snapshot")
 
-    def test_a_failed_write_of_the_registrations_is_reported_if_they_hold_the_drain(self):
-        agent = self.start("--service", "web:80 id=web-1")
+    def test_a_failed_write_of_the_registrations_is_reported(self):
+        agent = self.start("--service", "web:80 id=web-1", "--service", "plain:1")
         self.file.mkdir()
-        for command in ("drain", "undrain"):
-            code, _, err = agent.run(command, "web")
-            self.assertEqual(code, 0)
-            self.assertRegex(err, "a restart of the agent may undo this: .*registrations")
+        for service in ("web", "plain"):
+            for command in ("drain", "undrain"):
+                code, _, err = agent.run(command, service)
+                self.assertEqual(code, 0)
+                self.assertRegex(err, "a restart of the agent may undo this: .*registrations")
 
     def test_a_repeated_command_retries_a_failed_write_of_the_registrations_at_once(self):
         agent = self.start("--service", "web:80 id=web-1")
