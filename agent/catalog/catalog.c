@@ -139,7 +139,7 @@ static void review(struct catalog *catalog) {
     follow_store_right(catalog);
     gossip_cut_listen(catalog);
     if (catalog->readiness.remembers_members && catalog->now_ms - catalog->readiness.joined_ms < RESTORED_MS) {
-        members_follow_restored(catalog);
+        saved_restore_failed(catalog);
     }
     records_review(catalog);
     members_review(catalog);

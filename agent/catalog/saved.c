@@ -123,6 +123,18 @@ static void restore_member(struct catalog *catalog, const struct selkie_inet *ad
     }
 }
 
+void saved_restore_failed(struct catalog *catalog) {
+    struct selkie_inet address;
+    const char *text;
+    json_t *records;
+    json_object_foreach(catalog->saved.members, text, records) {
+        if (selkie_inet_parse(&address, text)) {
+            restore_member(catalog, &address, records);
+        }
+    }
+    members_follow_restored(catalog);
+}
+
 bool saved_restore(struct catalog *catalog) {
     struct selkie_inet address;
     const char *text;
@@ -142,12 +154,7 @@ bool saved_restore(struct catalog *catalog) {
             return may_go_on;
         }
     }
-    json_object_foreach(catalog->saved.members, text, records) {
-        if (selkie_inet_parse(&address, text)) {
-            restore_member(catalog, &address, records);
-        }
-    }
-    members_follow_restored(catalog);
+    saved_restore_failed(catalog);
     members_follow_records(catalog);
     json_decref(catalog->saved.members);
     json_decref(catalog->saved.doubted);

@@ -192,6 +192,9 @@ void members_free_entries(struct catalog *catalog);
 
 /* ---- saved.c ---- */
 
+/* Adds the members of the previous run that the node now lists as failed, with their saved records. */
+void saved_restore_failed(struct catalog *catalog);
+
 /* Returns false while a member of the previous run is neither back nor listed as failed or left. A single
  * machine must not hold up the others, so the wait for it ends before saved.is_restored. */
 bool saved_restore(struct catalog *catalog);

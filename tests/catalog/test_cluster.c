@@ -200,6 +200,17 @@ static void an_agent_that_restarts_while_it_is_cut_off_is_no_cluster_of_one(void
     RUN_UNTIL(!view->misses_members, 600)
 }
 
+static void a_minority_gets_the_saved_records_of_the_missing_members(void **state) {
+    (void)state;
+    PUBLISH(6, "db", .id = "a");
+    run_ms(60000);
+    network.partition = 2;
+    run_ms(60000);
+    restart_reader();
+    RUN_UNTIL(service("db") != NULL && service("db")->instances.items[0]->has_record, 40)
+    assert_int_equal(view->readiness, CATALOG_MINORITY);
+}
+
 static void a_service_keeps_instances_for_a_time_unless_one_is_heard(void **state) {
     (void)state;
     OFFER(3, "web");
@@ -261,6 +272,7 @@ int main(void) {
         CLUSTER_TEST(a_restart_neither_ends_nor_begins_a_doubt),
         CLUSTER_TEST(members_that_are_cut_off_during_a_restart_are_all_doubted),
         CLUSTER_TEST(an_agent_that_restarts_while_it_is_cut_off_is_no_cluster_of_one),
+        CLUSTER_TEST(a_minority_gets_the_saved_records_of_the_missing_members),
         CLUSTER_TEST(a_service_keeps_instances_for_a_time_unless_one_is_heard),
         CLUSTER_TEST(a_deaf_agent_keeps_its_answer_through_the_cut_and_its_end),
         CLUSTER_TEST(strict_forbids_keeping_unless_it_is_implied),
