@@ -223,6 +223,8 @@ class Responses(unittest.TestCase):
             self.provoke_credential_fields(authority, other)
             for command, output in certified:
                 self.expect(command, output)
+            self.post("/v1/revoke", "{}", text=authority.revocation("ops-1"))
+            self.assertIn("revoked", self.call("api /v1/services")[0]["incomplete"])
         others = [example for example in EXAMPLES if example not in certified]
         for command, output in sorted(others, key=lambda example: route_of(example[0]) == "POST /v1/leave"):
             self.expect(command, output)
