@@ -57,6 +57,7 @@ set(simulations
     node/kv/test_partial node/kv/test_synced node/kv/test_tombstones node/leader/test_handover node/leader/test_named
     node/kv/test_sick_member
     discovery_swarm/first_seeds discovery_swarm/credential_seeds discovery_swarm/same_seed_same_trace
+    discovery_swarm/regression_seeds
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
     node_swarm/credential_seeds node_swarm/credential_store_seeds parts/test_schedule sim/test_chance swarm/first_seeds)
 foreach(test IN LISTS simulations)
