@@ -116,11 +116,11 @@ static void add_jobs(void) {
         const struct job_definition definition = {.name = name, .interval_s = i % 2 == 0 ? 60 : JOB_INTERVAL_ABSENT};
         struct job_run run = {.id = "0000000000000001", .state = JOB_SUCCEEDED, .address = crowd.members[0].address};
         require(job_store_define(&served.agent.jobs, &definition, &error) &&
-                    job_store_record(&served.agent, name, &run, &error),
+                    job_store_record(&served.agent.jobs, name, &run, &error),
                 "cannot add a job");
         run.id[0] = '1';
         run.state = JOB_FAILED;
-        require(job_store_record(&served.agent, name, &run, &error), "cannot record a run");
+        require(job_store_record(&served.agent.jobs, name, &run, &error), "cannot record a run");
     }
 }
 
@@ -129,7 +129,7 @@ static void fill_store(void) {
     static char value[SELKIE_KV_VALUE_MAX];
     char key[32];
     memset(value, 'x', sizeof value);
-    for (unsigned i = 0; kv_status_of(&served.agent).size < SELKIE_KV_SIZE_DEFAULT / 8 * 7; i++) {
+    for (unsigned i = 0; kv_status_of(&served.agent.kv).size < SELKIE_KV_SIZE_DEFAULT / 8 * 7; i++) {
         snprintf(key, sizeof key, "data/%05u", i);
         const struct selkie_kv_entry entry = {
             .struct_size = sizeof entry, .key = key, .value = value, .value_size = i < 20 ? sizeof value : 100};

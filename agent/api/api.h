@@ -12,7 +12,7 @@ struct agent_event;
 
 /* The request handlers for the control socket and for --http. Their context is the agent. */
 void api_handle(void *agent, struct http_request *request);
-void api_handle_remote(void *agent, struct http_request *request);
+void api_handle_remote(void *context, struct http_request *request);
 
 /* The same for a client socket. Its context is a struct client_socket. */
 void api_handle_client(void *context, struct http_request *request);

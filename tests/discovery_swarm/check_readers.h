@@ -7,7 +7,7 @@
 #include "agent/events/event.h"
 #include "state.h"
 
-void readers_on_event(void *process, const struct agent_event *event);
+void readers_on_event(void *context, const struct agent_event *event);
 
 /* Checks the events and the metrics. */
 void readers_check_members(struct process *process);
