@@ -262,7 +262,21 @@ static bool check_pair(struct process *reader, struct process *owner) {
     return true;
 }
 
+/* The deadlines begin when a restart of all is over: until then, more than one machine is down. */
+static bool is_restart_running(const struct world *world) {
+    bool is_running = false;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        const struct machine *machine = &world->machines[i];
+        is_running |= machine != world->breakage.victim && machine->start_count > 0 && machine->process == NULL &&
+                      !machine->is_lost;
+    }
+    return is_running;
+}
+
 bool truth_check_breakage(struct world *world) {
+    if (is_restart_running(world)) {
+        return false;
+    }
     bool is_known = true;
     FOR_EACH_PROCESS(world, reader) {
         FOR_EACH_PROCESS(world, owner) {
