@@ -245,10 +245,20 @@ void own_table_fill_node(struct own_table *table) {
 
 /* ---- The table ---- */
 
+/* Without its entry, the service in the tags is passing. So a drained one stays until the tag has gone, or the commit. */
+static bool must_outlast_tag(const struct own_table *table, const struct own_instance *row) {
+    if (row->fate != OWN_REMOVED || row->drain == NULL || !instance_id_is_name(own_id(row))) {
+        return false;
+    }
+    const struct selkie_node_member self = own_member(table->node);
+    const char *service = selkie_node_tag(&self, "service");
+    return service != NULL && strcasecmp(service, own_id(row)->service) == 0;
+}
+
 static void withdraw_rows(struct own_table *table, bool includes_replaced) {
     OWN_ROWS_EACH (row, table) {
         if (row->fate != OWN_KEPT && (includes_replaced || row->fate != OWN_REPLACED) &&
-            (!row->is_in_node || leave_entry(table, row) == 0) && row->has_record) {
+            !must_outlast_tag(table, row) && (!row->is_in_node || leave_entry(table, row) == 0) && row->has_record) {
             own_records_withdraw(table, row);
         }
     }

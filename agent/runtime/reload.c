@@ -81,7 +81,8 @@ static bool withdraw_removed(struct agent *agent, const struct agent_options *op
         }
     }
     if (!services_withdraw_removed(&agent->services, options, error) ||
-        !member_set_tags(agent, &agent->options.tags, &kept, error)) {
+        !member_set_tags(agent, &agent->options.tags, &kept, error) ||
+        own_table_publish(&agent->services.table, error) != SERVICE_OK) { /* the drain of the tags' service goes last */
         return false;
     }
     elections_leave_removed(&agent->elections, options);
