@@ -95,7 +95,11 @@ static void free_wait(uv_handle_t *timer) {
 static void finish_wait(struct revocation_wait *wait, int uv_error) {
     list_remove(&wait->agent->revocations.waits, &wait->link);
     uv_close((uv_handle_t *)&wait->timer, free_wait);
-    wait->done(wait->context, uv_error != 0 ? uv_strerror(uv_error) : NULL);
+    struct error problem;
+    if (uv_error != 0) {
+        error_set(&problem, "cannot write %s: %s", wait->agent->revocations.path, uv_strerror(uv_error));
+    }
+    wait->done(wait->context, uv_error != 0 ? problem.text : NULL);
 }
 
 static void poll_file(uv_timer_t *timer) {
