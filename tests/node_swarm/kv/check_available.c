@@ -29,11 +29,19 @@ static bool is_stalled_by_larger_limit(const struct process *process) {
     return size + world->heartbeats.sizes[SPACE_ORDINARY] > 2 * limit;
 }
 
+/* In a cluster of two, the broken machine is the only seed. */
+static bool has_never_heard_its_peer(const struct process *process) {
+    const struct world *world = process->world;
+    struct selkie_node_stats stats;
+    selkie_node_get_stats(process->node, &stats);
+    return world->plan->machine_count == 2 && world->breakage.scope == BREAKS_TRAFFIC && stats.datagrams_received == 0;
+}
+
 bool available_has_silent_seeds(const struct process *process) {
     struct world *world = process->world;
     const struct machine *machine = process->machine;
     if (selkie_inet_port(&machine->only_seed) == 0) {
-        return false;
+        return has_never_heard_its_peer(process);
     }
     FOR_EACH_PROCESS(world, other) {
         if (is_healthy(other) && selkie_inet_port(&other->machine->only_seed) == 0 && kv_lists_store(process, other)) {
