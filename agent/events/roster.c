@@ -283,8 +283,8 @@ void roster_follow(const struct roster *roster, const struct catalog_change *cha
         return;
     }
     if (after == NULL && (change->reported == NULL || change->kind == SELKIE_NODE_MOVED)) {
-        if (before != NULL) {
-            deliver_gone(roster, SELKIE_NODE_FAILED, before);
+        if (before != NULL) { /* without a report, this member has taken its address, which is no failure */
+            deliver_gone(roster, change->reported != NULL ? SELKIE_NODE_FAILED : SELKIE_NODE_LEFT, before);
         }
         return;
     }
