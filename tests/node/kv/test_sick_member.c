@@ -244,6 +244,25 @@ static void a_sick_root_dismisses_the_children_that_write_nothing(void **state) 
     }
 }
 
+/* Rules: P39.13. The root notices nothing, so it does not help. */
+static void a_member_that_bypasses_the_root_itself_is_no_bypass_for_an_older_one(void **state) {
+    (void)state;
+    for (unsigned is_dead_end = 0; is_dead_end <= 1; is_dead_end++) {
+        form_in_order_without_digests(6);
+        if (is_dead_end) {
+            kv_topology_note_failure(stores_node(5), stores_link(5, 0));
+            selkie_node_wake(stores_node(5));
+            stores_run(SELKIE_S(1));
+        }
+        assert_null(stores_link(3, 5));
+        kv_topology_note_failure(stores_node(3), stores_link(3, 0));
+        stores_node(3)->kv->links.bypass = kv_link_open(stores_node(3), node_self(stores_node(5)));
+        selkie_node_wake(stores_node(3));
+        stores_run(SELKIE_S(2));
+        assert_int_equal(stores_link(3, 5) == NULL, is_dead_end);
+    }
+}
+
 /* Rules: P39.13 */
 static void a_root_that_is_short_of_memory_is_bypassed(void **state) {
     (void)state;
@@ -334,6 +353,7 @@ int main(void) {
         STORES_TEST(a_member_whose_link_to_a_sick_parent_works_still_gets_the_writes),
         STORES_TEST(the_second_oldest_finds_the_only_member_whose_link_to_a_sick_root_works),
         STORES_TEST(a_sick_root_dismisses_the_children_that_write_nothing),
+        STORES_TEST(a_member_that_bypasses_the_root_itself_is_no_bypass_for_an_older_one),
         STORES_TEST(a_root_that_is_short_of_memory_is_bypassed),
         STORES_TEST(a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree),
         STORES_TEST(a_link_whose_other_end_is_gone_closes),
