@@ -166,11 +166,27 @@ static struct own_instance *find_sharer(const struct own_table *table, const str
     return NULL;
 }
 
+/* Readers apply an entry's state to every record at its endpoint, so a new entry has to stand for all of them. */
+static void set_records_in_node(struct own_table *table, const struct instance_id *endpoint, bool is_in_node) {
+    OWN_INSTANCES_EACH (each, table) {
+        if (each->has_record && !each->is_new && instance_id_same_endpoint(own_id(each), endpoint)) {
+            each->is_in_node = is_in_node;
+        }
+    }
+}
+
 /* An instance that does not fit has only a record. */
 static int publish_entry(struct own_table *table, struct own_instance *instance, bool is_shared, struct error *error) {
     const bool was_in_node = instance->is_in_node;
     instance->is_in_node = true;
-    int failed = update_entry(table, own_id(instance), !was_in_node && !is_shared);
+    const bool is_new_entry = !was_in_node && !is_shared;
+    if (is_new_entry && instance->has_record) {
+        set_records_in_node(table, own_id(instance), true);
+    }
+    int failed = update_entry(table, own_id(instance), is_new_entry);
+    if (is_new_entry && failed == SELKIE_NODE_E_TOO_LARGE) {
+        set_records_in_node(table, own_id(instance), false);
+    }
     if (failed == SELKIE_NODE_E_TOO_LARGE) {
         instance->is_in_node = was_in_node;
         const bool may_stay_out =
@@ -213,7 +229,7 @@ static bool is_left_out(const struct own_instance *instance) {
     return !instance->is_in_node && instance_id_suits_node(own_id(instance));
 }
 
-/* Takes the latest instance out of member data. A client displaces no instance of the operator. */
+/* Takes the latest endpoint out of member data. A client displaces no instance of the operator. */
 static bool leave_out_last(struct own_table *table, bool is_for_client) {
     struct own_instance *last = NULL;
     struct error ignored;
@@ -222,7 +238,11 @@ static bool leave_out_last(struct own_table *table, bool is_for_client) {
             last = each;
         }
     }
-    return last != NULL && publish_record(table, last, &ignored) == 0 && leave_entry(table, last) == 0;
+    bool good = last != NULL;
+    for (; good && last != NULL; last = find_sharer(table, last)) {
+        good = publish_record(table, last, &ignored) == 0 && leave_entry(table, last) == 0;
+    }
+    return good;
 }
 
 bool own_table_make_room(struct own_table *table) {
