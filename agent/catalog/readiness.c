@@ -30,12 +30,23 @@ bool catalog_expects_members(const struct catalog *catalog) {
            (catalog->readiness.remembers_members && selkie_node_absent_count(catalog->options.node, UINT64_MAX) > 0);
 }
 
+/* The node does not report that a failed member was revoked or marked as left, so counts.failed can lag. */
+static bool has_failed_member(const selkie_node *node) {
+    struct selkie_node_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &member);) {
+        if (member.status == SELKIE_MEMBER_FAILED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool catalog_is_isolated(const struct catalog *catalog) {
     const struct readiness *state = &catalog->readiness;
     const selkie_node *node = catalog->options.node;
     const bool is_searching = !state->has_joined && (state->remembers_members || has_other_seed(node, true));
     return selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING ||
-           (catalog->counts.live == 0 && (is_searching || catalog->counts.failed > 0));
+           (catalog->counts.live == 0 && (is_searching || has_failed_member(node)));
 }
 
 /* Members that join a ready agent only add to its answers, so it stays ready. */

@@ -189,10 +189,12 @@ class Revoke(CertifiedCase):
         warning = "warning: the agent is revoked, so its data may be out of date\n"
         self.assertEqual(agent.run("kv", "get", "flag"), (0, "on", f"selkie kv: {warning}"))
         self.refuse(agent.run("kv", "get", "missing"), warning)
-        for command in ("kv list", "kv export", "services --json", "members", "why ops-1", "jobs", "leader --all"):
+        for command in ("kv list", "kv export", "services --stale", "members", "why ops-1", "jobs", "leader --all"):
             status, output, errors = agent.run(*command.split())
             self.assertEqual((status, errors), (0, f"selkie {command.split()[0]}: {warning}"), command)
             self.assertNotIn("out of date", output)
+        status, output, errors = agent.run("services", "--json")  # the catalog is unavailable
+        self.assertEqual((status, warning in errors, '"services"' in output), (1, True, True))
         self.assertEqual(agent.run("info")[2], "")
 
     def test_a_new_credential_brings_back_the_registrations_of_a_revoked_agent(self):
