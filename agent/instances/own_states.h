@@ -6,8 +6,8 @@
  *                "setting web-1": "web:80", "client api:81": {"drain": ""}}
  *
  * A key is "operator" or "client", for the kind of socket, and the ID: a drain never passes from one kind to the other.
- * "tags" is for the service that `selkie tags` has added. "setting" marks a drained instance of the settings, so that the next start can tell a removed setting from a wrapper
- * that has not returned yet.
+ * "tags" is for the service that `selkie tags` has added. "setting" marks a drained instance of the settings, so that
+ * the next start can tell a removed setting from a wrapper that has not returned yet.
  *
  * The node's snapshot has a copy of the drains in member data, and version 0.4 has some drains only there. They are
  * taken over unless the file has `owns_drains`. `client_drains` says which of them are those of clients. Its null makes
