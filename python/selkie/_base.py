@@ -116,6 +116,7 @@ class BaseCluster(DeprecatedCalls):
         plaintext: Literal["refuse", "accept", "send"] = "refuse",
         profile: Literal["lan", "wan", "local"] = "lan",
         failed_after: Optional[float] = None,
+        never_impaired: bool = False,
         join_timeout: float = 3,
         leave_timeout: float = 5,
         leave_on_sigterm: bool = True,
@@ -155,7 +156,8 @@ class BaseCluster(DeprecatedCalls):
         :param plaintext: how a member with a key treats unencrypted packets. To enable encryption in a running cluster,
             restart all members with "send", then with "accept", then with "refuse"
         :param profile: the timing of probes, as `selkie agent --profile`
-        :param failed_after: how long a member may be silent. Use the same value everywhere: the lowest wins
+        :param failed_after: how long a member may be silent before this member considers it failed
+        :param never_impaired: keep this member's keys and rank even if it loses most packets or keeps pausing
         :param join_timeout: how long starting waits for a seed, before the member runs alone
         :param leave_timeout: the maximum time for a graceful leave
         :param leave_on_sigterm: leave before SIGTERM ends the process, unless the program has its own signal handler
@@ -204,6 +206,7 @@ class BaseCluster(DeprecatedCalls):
             "plaintext": choose("plaintext", plaintext, PLAINTEXT),
             "trusted_network": c_flag("trusted_network", trusted_network),
             "failed_after_us": optional_duration("failed_after", failed_after),
+            "never_impaired": c_flag("never_impaired", never_impaired),
             "join_timeout_us": c_duration("join_timeout", join_timeout),
             "message_timeout_us": optional_duration("message_timeout", message_timeout, 5),
             "max_deliveries": c_number("max_deliveries", max_deliveries, 1, 16),

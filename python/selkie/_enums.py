@@ -47,6 +47,7 @@ class ChangeKind(TextEnum):
     MOVED = "moved"  #: not reported to Python programs, which get FAILED, FORGOTTEN and UPDATED
     SERVICES = "services"  #: only its service instances or its maintenance changed
     ACCUSED = "accused"  #: not reported to Python programs: one more member got no answer from a suspect
+    IMPAIRMENT = "impairment"  #: its `is_impaired` changed
 
 
 class Candidacy(TextEnum):

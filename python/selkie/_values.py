@@ -83,6 +83,7 @@ class Member:
     instances: tuple[Instance, ...] = ()  #: the instances of the services that it offers
     maintenance: Optional[str] = None  #: the reason for its maintenance, which may be "", or None if there is none
     certified_name: Optional[str] = None  #: the name in its certificate, such as "db-1" or "*.web", or None without one
+    is_impaired: bool = False  #: it says that it loses packets or keeps pausing, and comes last for keys and elections
 
     @classmethod
     def _from_native(cls, member: Any) -> Member:
@@ -104,6 +105,7 @@ class Member:
             instances=instances_of(member),
             maintenance=None if reason == ffi.NULL else text_of(reason),
             certified_name=optional_text_of(member.certified_name),
+            is_impaired=member.is_impaired != 0,
         )
 
 

@@ -246,6 +246,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     events_notify(node, notification);
     members_notify(node, notification);
     changes_notify(node, notification);
+    impairment_notify(node, notification);
     seeds_notify(node, notification);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_MEMBER_DOWN ||
         notification->kind == SELKIE_NOTIFY_MEMBER_DATA || notification->kind == SELKIE_NOTIFY_REJOIN) {
@@ -262,6 +263,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
 
 static void on_send(void *ctx, const void *identity, const void *bytes, size_t size) {
     rtt_note_sent(ctx, bytes, size);
+    impairment_note_sent(ctx, bytes);
     envelope_send(ctx, identity, bytes, size);
 }
 
@@ -399,6 +401,7 @@ static int create_node(selkie_node **created, const struct options *options) {
     if ((node->keys.count > 0 && !node->keys.locked) || (node->trust != NULL && !node->trust->is_locked)) {
         problem_report(node, PROBLEM_NOT_LOCKED, NULL, NULL);
     }
+    impairment_init(node, options->given.never_impaired);
     leader_init(node);
     propagation_init(node, options->given.propagation_every_us);
     snapshot_init(node);

@@ -17,6 +17,7 @@ int credentials_init(selkie_node *node, const char *text, const char *revocation
     struct credential credential;
     uint32_t line;
     if (text == NULL) {
+        signed_data_set_hooks(node);
         return 0;
     }
     (void)credential_parse(&credential, text, &line);

@@ -16,8 +16,6 @@
 #include "node/messages/messages.h"
 #include "node/transport/pairwise/pairwise.h"
 
-#define PAUSE_MIN SELKIE_MS(200) /* shorter pauses are harmless */
-
 uint64_t deadlines_next(const selkie_node *node) {
     uint64_t due = selkie_schedule_next_due(node->timers);
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
@@ -37,11 +35,12 @@ int selkie_node_wait_ms(const selkie_node *node) {
 
 void deadlines_detect_pause(selkie_node *node) {
     uint64_t since = max_u64(deadlines_next(node), node->last);
-    if (node->last != NEVER && since != NEVER && node->now > since && node->now - since >= PAUSE_MIN) {
+    if (node->last != NEVER && since != NEVER && node->now > since && node->now - since >= PAUSE_MIN_US) {
         char length[40];
         snprintf(length, sizeof length, "%" PRIu64 " ms", (node->now - since) / 1000);
         problem_report(node, PROBLEM_PAUSE, NULL, length);
         node_check(node, selkie_paused(node->engine, node->now - since));
+        impairment_paused(node, node->now - since);
         leader_paused(node, node->now - since);
         kv_paused(node, node->now - since);
     }
@@ -93,6 +92,8 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return duplicate_names_forget;
     case DEADLINE_ENGINE_TIMERS:
         return restart_engine_timers;
+    case DEADLINE_IMPAIRMENT:
+        return impairment_run;
     case DEADLINE_REVOCATIONS:
         return revocations_run;
     case DEADLINE_EVENT_GOSSIP:

@@ -34,6 +34,11 @@ static void print_header(struct text *text, const char *name, const char *suffix
     print(text, "# HELP selkie_%s%s %s\n# TYPE selkie_%s%s %s\n", name, suffix, help, name, suffix, type);
 }
 
+static void print_gauge(struct text *text, const char *name, const char *help, uint64_t value) {
+    print_header(text, name, "", help, "gauge");
+    print(text, "selkie_%s %" PRIu64 "\n", name, value);
+}
+
 static void print_seconds(struct text *text, const char *name, const char *suffix, uint64_t us) {
     print(text, "selkie_%s%s %" PRIu64 ".%06" PRIu64 "\n", name, suffix, us / 1000000, us % 1000000);
 }
@@ -109,12 +114,14 @@ static void print_counters(struct text *text, const struct counter *counters, si
 /* Also prints the services of active members, so that the member list is read only once. */
 static void print_members(struct text *text, const selkie_node *node) {
     uint32_t counts[SELKIE_MEMBER_FAILED + 1] = {0}, service_counts[SELKIE_SERVICE_DRAINING + 1] = {0};
+    uint32_t impaired = 0;
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     while (selkie_node_next(node, &cursor, &member)) {
         struct selkie_cursor service_cursor = {0};
         struct service service;
         counts[member.status]++;
+        impaired += member.is_impaired != 0;
         while (member.status <= SELKIE_MEMBER_SUSPECT && services_next(&member, &service_cursor, &service)) {
             service_counts[services_state(&member, service.flags)]++;
         }
@@ -124,6 +131,9 @@ static void print_members(struct text *text, const selkie_node *node) {
         print(text, "selkie_members{status=\"%s\"} %" PRIu32 "\n",
               selkie_member_status_name((enum selkie_member_status)status), counts[status]);
     }
+    print_gauge(text, "members_impaired", "members that say that they are impaired, including this one", impaired);
+    print_gauge(text, "impaired", "1 while this member steps back, because it loses packets or keeps pausing",
+                node->tags.availability == AVAILABILITY_IMPAIRED);
     print_header(text, "services", "", "services of the members that are alive or suspect", "gauge");
     for (unsigned state = 0; state <= SELKIE_SERVICE_DRAINING; state++) {
         print(text, "selkie_services{state=\"%s\"} %" PRIu32 "\n",
@@ -190,11 +200,6 @@ static void print_kv(struct text *text, const selkie_node *node) {
         print_header(text, gauges[i].name, "", gauges[i].help, "gauge");
         print(text, "selkie_%s %" PRIu64 "\n", gauges[i].name, gauges[i].value);
     }
-}
-
-static void print_gauge(struct text *text, const char *name, const char *help, uint64_t value) {
-    print_header(text, name, "", help, "gauge");
-    print(text, "selkie_%s %" PRIu64 "\n", name, value);
 }
 
 /* A member without a certificate trusts a key, or nothing at all. */

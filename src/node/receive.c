@@ -53,7 +53,7 @@ static void receive_me(selkie_node *node, const struct selkie_inet *from, const 
     struct who_answer answer;
     if (who_read(&answer, payload, size) && !receive_lan_member(node, from, answer.token) &&
         !absent_receive(node, &answer) && !seeds_receive(node, answer.token, &answer.member) &&
-        !reach_receive_answer(node, answer.token, &answer.member)) {
+        !reach_receive_answer(node, answer.token, &answer.member) && !loss_test_receive(node, answer.token)) {
         who_receive_ping_reply(node, answer.token, &answer.member);
     }
 }
@@ -83,6 +83,7 @@ static bool admit(selkie_node *node, const struct selkie_inet *from, struct open
 
 static void dispatch(selkie_node *node, const struct selkie_inet *from, const struct opened *opened) {
     reach_note_datagram(node, from);
+    impairment_note_received(node, opened->payload, opened->size);
     handler_of(opened->payload[0])(node, from, opened->payload, opened->size);
 }
 

@@ -36,20 +36,30 @@ static enum selkie_log_level level_of(enum selkie_node_change change) {
     return is_warning ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO;
 }
 
+static const char *describe_change(enum selkie_node_change change, const struct selkie_node_member *member) {
+    if (change == SELKIE_NODE_IMPAIRMENT) {
+        return member->is_impaired ? "is impaired" : "is no longer impaired";
+    }
+    return selkie_node_change_name(change);
+}
+
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     selkie_thread *thread = thread_of(ctx);
+    member_cache_invalidate(&thread->member_cache);
+    if (member->is_self) { /* programs expect these notifications to be about other members */
+        return;
+    }
     char address[SELKIE_INET_TEXT_SIZE];
     size_t extra = selkie_node_copy_member(NULL, member, NULL, 0);
     struct notification *item =
         format_notification(SELKIE_THREAD_NOTIFY_MEMBER, level_of(change), extra, "%s%s%s %s", member->name,
                             member->name[0] != '\0' ? " at " : "", selkie_inet_format(&member->address, address),
-                            selkie_node_change_name(change));
+                            describe_change(change, member));
     if (item != NULL) {
         (void)selkie_node_copy_member(&item->member, member, item->bytes, extra);
         item->visible.change = change;
         item->visible.member = &item->member;
     }
-    member_cache_invalidate(&thread->member_cache);
     notifications_add(&thread->queue, item);
 }
 

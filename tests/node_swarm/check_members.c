@@ -45,6 +45,16 @@ uint64_t members_hash_list(const struct process *process) {
     return sum;
 }
 
+uint64_t members_hash_impaired(const struct process *process) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    uint64_t sum = 0;
+    while (selkie_node_next(process->node, &cursor, &member)) {
+        sum += member.is_impaired ? hash_bytes(1, &member.address, sizeof member.address) : 0;
+    }
+    return sum;
+}
+
 /* ---- Reported changes ---- */
 
 static bool is_reported_live(const struct reported_member *reported) {
@@ -58,6 +68,7 @@ static bool is_possible(enum selkie_node_change change, const struct reported_me
     case SELKIE_NODE_RESTARTED:
     case SELKIE_NODE_UPDATED:
     case SELKIE_NODE_SERVICES:
+    case SELKIE_NODE_IMPAIRMENT:
     case SELKIE_NODE_SUSPECTED: /* these two may repeat the known status, which does not change the sum */
     case SELKIE_NODE_RECOVERED:
         return is_reported_live(before);
@@ -93,10 +104,14 @@ static void apply_change(struct member_view *view, enum selkie_node_change chang
     if (change == SELKIE_NODE_MOVED) {
         view->reported[network_address(&member->former)].is_listed = false;
     } else if (change != SELKIE_NODE_NAME_TAKEN && change != SELKIE_NODE_ACCUSED) {
-        *reported = (struct reported_member){.is_listed = change != SELKIE_NODE_FORGOTTEN,
-                                             .status = status_after(change, reported->status),
-                                             .generation = selkie_inet_generation(&member->address),
-                                             .data_hash = hash_data(member)};
+        const bool tells_impairment =
+            change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED || change == SELKIE_NODE_IMPAIRMENT;
+        *reported =
+            (struct reported_member){.is_listed = change != SELKIE_NODE_FORGOTTEN,
+                                     .is_impaired = tells_impairment ? member->is_impaired != 0 : reported->is_impaired,
+                                     .status = status_after(change, reported->status),
+                                     .generation = selkie_inet_generation(&member->address),
+                                     .data_hash = hash_data(member)};
     }
 }
 
@@ -112,6 +127,25 @@ static bool disturbs_calm(const struct world *world, enum selkie_node_change cha
     return change == SELKIE_NODE_RESTARTED || !members_is_live(member->status);
 }
 
+/* A stall hides an impairment, so only the counter shows whether it is new. */
+static void check_own_impairment(struct process *process) {
+    struct world *world = process->world;
+    struct selkie_node_stats stats;
+    selkie_node_get_stats(process->node, &stats);
+    const bool is_new = stats.impairments != process->members.impairments;
+    process->members.impairments = stats.impairments;
+    if (is_new) {
+        count_situation(world, MEMBER_IMPAIRED);
+    }
+    if (world->phase == PHASE_CALM ||
+        (world->phase == PHASE_BREAKAGE && breakage_is_healthy(world, process->machine))) {
+        count_check(world, IMPAIRED_ONLY_SICK);
+        if (is_new) {
+            violate(world, IMPAIRED_ONLY_SICK, NO_SUBJECTS, "%s is healthy, and has become impaired", process->name);
+        }
+    }
+}
+
 void members_on_change(struct process *process, enum selkie_node_change change,
                        const struct selkie_node_member *member) {
     struct world *world = process->world;
@@ -121,6 +155,10 @@ void members_on_change(struct process *process, enum selkie_node_change change,
     trace(world, is_about_data ? TOPIC_TAGS : TOPIC_MEMBERS, process, "%s: %s (generation ..%06" PRIu64 ")",
           selkie_node_change_name(change), network_name(world, address),
           selkie_inet_generation(&member->address) % 1000000);
+    if (change == SELKIE_NODE_IMPAIRMENT && member->is_self) {
+        process->members.is_self_impaired = member->is_impaired != 0;
+        return;
+    }
     count_check(world, MEMBERS_SEQUENCE);
     if (!is_possible(change, before)) {
         violate(world, MEMBERS_SEQUENCE, NO_SUBJECTS, "%s is told \"%s\" of %s, which it knew as %s", process->name,
@@ -144,7 +182,11 @@ static const char *find_difference(const struct process *process, unsigned addre
     const struct reported_member *reported = &process->members.reported[address];
     const struct selkie_inet inet = network_inet(process->world, address);
     struct selkie_node_member member;
-    if (!selkie_node_find(process->node, &inet, &member) || member.is_self || !members_is_live(member.status)) {
+    const bool is_live = selkie_node_find(process->node, &inet, &member) && members_is_live(member.status);
+    if (is_live && member.is_self && process->members.is_self_impaired != member.is_impaired) {
+        return "its own impairment changed";
+    }
+    if (!is_live || member.is_self) {
         return is_reported_live(reported) ? "it is no longer live" : NULL;
     }
     if (!is_reported_live(reported)) {
@@ -156,12 +198,16 @@ static const char *find_difference(const struct process *process, unsigned addre
     if (reported->generation != selkie_inet_generation(&member.address)) {
         return "its generation changed";
     }
+    if (reported->is_impaired != member.is_impaired) {
+        return "its impairment changed";
+    }
     return reported->data_hash != hash_data(&member) ? "its name, tags or services changed" : NULL;
 }
 
 void members_check_process(struct process *process) {
     struct world *world = process->world;
     bool can_report = process_is_responsive(process) && world->now_us >= process->machine->allocations_fail_until_us;
+    check_own_impairment(process);
     count_check(world, MEMBERS_ADD_UP);
     for (unsigned address = 0; address < world->network.address_count; address++) {
         uint64_t *since_us = &process->members.reported[address].differs_since_us;
@@ -211,7 +257,8 @@ void members_check_settled(struct world *world) {
         for (unsigned address = 0; address < world->network.address_count; address++) {
             check_address_settled(process, address);
         }
-        if (members_hash_list(process) != first_hash) {
+        if (members_hash_list(process) != first_hash ||
+            members_hash_impaired(process) != members_hash_impaired(first)) {
             report_unsettled(world, MEMBERS_CONVERGE, NO_SUBJECTS, "the member lists of %s and %s differ", first->name,
                              process->name);
         }

@@ -2,10 +2,12 @@
  *
  *   members-sequence  Each change that host.changed reports is possible after those before it.
  *   members-add-up    The reported changes add up to the list of selkie_node_next: the live members with their
- *                     generation, status, name, tags and services. Reports may wait ten seconds for a member's data,
- *                     and for as long as allocations fail.
+ *                     generation, status, name, tags, services and impairment. Reports may wait ten seconds for a
+ *                     member's data, and for as long as allocations fail.
  *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data.
  *                     They have also detected the failure of the members that they do not list.
+ *   impaired-only-sick  No member of a settled cluster becomes impaired, and beside a fault that stays, only the
+ *                     broken machine does.
  *   members-calm      In a settled cluster with credentials, no member goes down: not by the operator's procedures,
  *                     the renewal of sessions, an intruder that is alone, or anything that an outsider replays or
  *                     forges. With three members and up to 40 ms of latency, none is even suspected. */
@@ -15,7 +17,7 @@
 #include "basics.h"
 
 struct reported_member {
-    bool is_listed;
+    bool is_listed, is_impaired;
     enum selkie_member_status status;
     uint64_t generation, data_hash;
     uint64_t differs_since_us; /* from the list; 0: it does not */
@@ -24,12 +26,17 @@ struct reported_member {
 /* The member list of one process, built from host.changed alone. */
 struct member_view {
     struct reported_member reported[ADDRESSES_MAX];
+    bool is_self_impaired;
+    uint64_t impairments; /* the node's counter at the latest sample */
 };
 
 bool members_is_live(enum selkie_member_status status);
 
 /* Returns a hash of the live members of a process's list, with their data. Suspicions and the order do not count. */
 uint64_t members_hash_list(const struct process *process);
+
+/* The same for which members are impaired, which members_hash_list ignores. */
+uint64_t members_hash_impaired(const struct process *process);
 
 void members_on_change(struct process *process, enum selkie_node_change change,
                        const struct selkie_node_member *member);

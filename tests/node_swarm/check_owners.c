@@ -8,7 +8,7 @@
 
 struct ownership {
     const struct process *process;
-    uint64_t list_hash;
+    uint64_t list_hash, impaired_hash;
     struct selkie_inet key_owners[3], job_owners[3]; /* zero where there are fewer */
 };
 
@@ -59,6 +59,32 @@ static uint64_t hash_view(const struct process *process) {
     return members_hash_list(process);
 }
 
+/* ---- Impaired members ---- */
+
+static bool is_available_receiver(const struct world *world, const struct selkie_node_member *member) {
+    return world->network.machine_at[network_address(&member->address)]->plan->role == ROLE_RECEIVER &&
+           !was_ever_unavailable(world, &member->address);
+}
+
+static void check_impaired_come_last(const struct process *process, unsigned char key) {
+    struct selkie_inet owners[SELKIE_NODE_OWNERS_MAX];
+    size_t count = selkie_node_owners(process->node, &key, 1, NULL, owners, COUNT_OF(owners));
+    bool follows_impaired = false;
+    for (size_t i = 0; i < count; i++) {
+        struct selkie_node_member owner;
+        if (!selkie_node_find(process->node, &owners[i], &owner) || !is_available_receiver(process->world, &owner)) {
+            continue;
+        }
+        if (owner.is_impaired) {
+            count_check(process->world, OWNERS_IMPAIRED);
+            follows_impaired = true;
+        } else if (follows_impaired) {
+            violate(process->world, OWNERS_IMPAIRED, NO_SUBJECTS, "%s ranks %s after an impaired member", process->name,
+                    owner.name);
+        }
+    }
+}
+
 /* ---- Stable owners ---- */
 
 /* Returns the number of a member's ID, or -1 if it has none or another weight than 1. */
@@ -94,8 +120,7 @@ static void check_stable(const struct process *process, unsigned char key) {
             continue;
         }
         check_is_latest(process, &owner);
-        if (world->network.machine_at[network_address(&owners[i])]->plan->role != ROLE_RECEIVER ||
-            was_ever_unavailable(world, &owners[i])) {
+        if (!is_available_receiver(world, &owner) || owner.is_impaired) {
             continue; /* these come last */
         }
         int id = plain_id_of(&owner);
@@ -114,7 +139,8 @@ static void check_stable(const struct process *process, unsigned char key) {
 /* ---- Agreement ---- */
 
 static struct ownership find_owners(const struct process *process, unsigned char key) {
-    struct ownership found = {.process = process, .list_hash = hash_view(process)};
+    struct ownership found = {
+        .process = process, .list_hash = hash_view(process), .impaired_hash = members_hash_impaired(process)};
     size_t alive;
     selkie_node_owners(process->node, &key, 1, workload_among(key), found.key_owners, COUNT_OF(found.key_owners));
     size_t count =
@@ -124,7 +150,8 @@ static struct ownership find_owners(const struct process *process, unsigned char
 }
 
 static void check_agreement(struct world *world, const struct ownership *a, const struct ownership *b) {
-    bool same_for_key = memcmp(a->key_owners, b->key_owners, sizeof a->key_owners) == 0;
+    bool same_for_key =
+        a->impaired_hash != b->impaired_hash || memcmp(a->key_owners, b->key_owners, sizeof a->key_owners) == 0;
     bool same_for_job = memcmp(a->job_owners, b->job_owners, sizeof a->job_owners) == 0;
     count_check(world, OWNERS_AGREE);
     if (!same_for_key || !same_for_job) {
@@ -139,6 +166,7 @@ void owners_check(struct world *world) {
     unsigned char key = (unsigned char)draw_number(&world->host_draw);
     FOR_EACH_PROCESS(world, process) {
         found[count] = find_owners(process, key);
+        check_impaired_come_last(process, key);
         if (world->plan->serving.owner_ids > 0) {
             check_stable(process, key % KEY_COUNT);
         }

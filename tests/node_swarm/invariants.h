@@ -44,8 +44,10 @@
     X(MEMBERS_SEQUENCE, "members-sequence", TOPIC_MEMBERS)                                                             \
     X(MEMBERS_ADD_UP, "members-add-up", TOPIC_MEMBERS | TOPIC_TAGS)                                                    \
     X(MEMBERS_CONVERGE, "members-converge", TOPIC_MEMBERS | TOPIC_TAGS | TOPIC_LOG)                                    \
+    X(IMPAIRED_ONLY_SICK, "impaired-only-sick", TOPIC_MEMBERS | TOPIC_LOG)                                             \
     X(OWNERS_AGREE, "owners-agree", TOPIC_MEMBERS | TOPIC_TAGS)                                                        \
     X(OWNERS_STABLE, "owners-stable", TOPIC_MEMBERS | TOPIC_TAGS)                                                      \
+    X(OWNERS_IMPAIRED, "owners-impaired", TOPIC_MEMBERS | TOPIC_TAGS)                                                  \
     X(OWNERS_JOBS, "owners-jobs", TOPIC_MEMBERS | TOPIC_TAGS)                                                          \
     X(KV_INTACT, "kv-intact", TOPIC_KV)                                                                                \
     X(KV_FINAL, "kv-final", TOPIC_KV)                                                                                  \
@@ -117,6 +119,7 @@ enum invariant {
     X(OWNER_SUPERSEDED, "owner-superseded")                                                                            \
     X(EVENT_REPAIRED, "event-repaired")                                                                                \
     X(LIVE_MEMBER_FAILED, "live-member-failed")                                                                        \
+    X(MEMBER_IMPAIRED, "member-impaired")                                                                              \
     X(REPLAY_TO_OTHER_PROCESS, "replay-to-other-process")                                                              \
     X(ALLOCATION_FAILED, "allocation-failed")                                                                          \
     X(DATAGRAM_OVER_MTU, "datagram-over-mtu")                                                                          \

@@ -158,6 +158,13 @@ static int decode_header(const struct selkie_codec *codec, struct selkie_reader 
     return decoded ? 0 : SELKIE_E_DECODE;
 }
 
+bool codec_read_source(const void *payload, size_t size, struct selkie_inet *source) {
+    struct selkie_reader reader = {payload, size, false};
+    struct selkie_header header = {.struct_size = sizeof header};
+    struct selkie_inet destination, peer;
+    return decode_header(NULL, &reader, &header, source, &destination, &peer) == 0;
+}
+
 /* ---- Members ---- */
 
 /* Only a Down member can have left, and only a Suspect member has an accuser. */

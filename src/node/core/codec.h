@@ -14,6 +14,9 @@ const struct selkie_identity_type *codec_identity_type(void);
 
 void codec_fill(struct selkie_codec *codec);
 
+/* Reads the sender of a packet of the engine. Returns false for any other payload. */
+bool codec_read_source(const void *payload, size_t size, struct selkie_inet *source);
+
 /* A bare identity: 12 bytes for IPv4, 24 for IPv6. The reader must know the address family. */
 bool codec_put_identity(struct selkie_writer *writer, const void *identity);
 bool codec_get_identity(struct selkie_reader *reader, void *identity, bool v6);

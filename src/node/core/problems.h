@@ -26,6 +26,7 @@
     X(DEFUNCT, failures, ERROR,                                                                                        \
       "the other members consider this node failed, and it has no higher generation to rejoin with")                   \
     X(PAUSE, pauses, WARNING, "this process did not run for a while")                                                  \
+    X(IMPAIRED, impairments, WARNING, "this member is impaired, and steps back for at least a minute")                 \
     X(STALL, message_stalls, WARNING, "messages are not acknowledged by")                                              \
     X(ELECTION, elections_timed_out, WARNING, "an election timed out")                                                 \
     X(KV_STALL, kv_stalls, ERROR, "the key-value store refuses the writes of other members")                           \

@@ -14,6 +14,12 @@ void node_check(selkie_node *node, int engine_error) {
     }
 }
 
+uint64_t node_failed_after(const selkie_node *node) {
+    struct selkie_config config;
+    selkie_get_config(node->engine, &config);
+    return config.confirmed_down_after_us != 0 ? config.confirmed_down_after_us : config.suspect_to_down_after_us;
+}
+
 void node_random(const selkie_node *node, void *bytes, size_t size) {
     if (node->host.random != NULL) {
         node->host.random(node->host.ctx, bytes, size);

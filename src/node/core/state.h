@@ -14,6 +14,7 @@
 #include "node/credentials/trust.h"
 #include "node/events/events.h"
 #include "node/events/propagation.h"
+#include "node/impairment/impairment.h"
 #include "node/join/leave.h"
 #include "node/join/life_cycle.h"
 #include "node/join/move.h"
@@ -38,6 +39,8 @@
 
 #define NEVER UINT64_MAX
 
+#define PAUSE_MIN_US SELKIE_MS(200) /* shorter pauses of the process are harmless */
+
 /* The node's one-shot timers; deadlines.c has their handlers. The engine's timers are in node->timers. */
 enum deadline {
     DEADLINE_JOIN,          /* retry the seeds */
@@ -51,6 +54,7 @@ enum deadline {
     DEADLINE_NAME,          /* check whether another member still has our name */
     DEADLINE_FORGET,        /* forget members that were replaced */
     DEADLINE_ENGINE_TIMERS, /* restart the engine's timers after it has lost one */
+    DEADLINE_IMPAIRMENT,    /* judge the loss test, and publish whether this node is impaired */
     DEADLINE_REVOCATIONS,   /* spread revocations, or retry storing them */
     DEADLINE_EVENT_GOSSIP,  /* gossip events */
     DEADLINE_EVENT_REPAIR,  /* repair events: compare, or ask a member for events or the clock */
@@ -114,6 +118,7 @@ struct selkie_node {
     struct signing signing;
     struct own_services own_services;
     struct changes changes;
+    struct impairment impairment;
     struct events events;
     struct propagation propagation;
     struct queries queries;
@@ -163,6 +168,9 @@ static inline bool node_accepts_messages(const selkie_node *node) {
 }
 
 void node_random(const selkie_node *node, void *bytes, size_t size);
+
+/* Returns how long another member may be silent. */
+uint64_t node_failed_after(const selkie_node *node);
 
 /* Handles the result of a call to the engine: logs a lack of memory, and recovers from lost timers. */
 void node_check(selkie_node *node, int engine_error);

@@ -142,8 +142,8 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
     kv_hand_over(node);
-    if (has_work_in_flight(node)) {           /* P37.5 */
-        if (!node->messages.is_unavailable) { /* if this fails, the others learn it from the leave update */
+    if (has_work_in_flight(node)) {             /* P37.5 */
+        if (!availability_is_suspended(node)) { /* if this fails, the others learn it from the leave update */
             (void)availability_publish(node, AVAILABILITY_LEAVING);
         }
         node_set_deadline(node, DEADLINE_LEAVE, min_u64(timeout_us / 2, HANDOVER_MAX));

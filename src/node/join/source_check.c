@@ -11,15 +11,6 @@
 
 enum { DATA_ASKS_MAX = 16 };
 
-static bool read_source(const unsigned char *payload, size_t size, struct selkie_inet *source) {
-    struct selkie_reader reader = {payload, size, false};
-    struct selkie_header header = {.struct_size = sizeof header};
-    struct selkie_inet destination, third_party;
-    struct selkie_codec codec;
-    codec_fill(&codec);
-    return codec.decode_header(&codec, &reader, &header, source, &destination, &third_party) == 0;
-}
-
 void source_check_ask_for_new_data(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -63,7 +54,7 @@ bool source_check_admit(selkie_node *node, const struct selkie_inet *origin, con
                         size_t size) {
     struct selkie_inet source;
     struct selkie_member held;
-    if (payload[0] >= SELKIE_MESSAGE_COUNT || !read_source(payload, size, &source)) {
+    if (!codec_read_source(payload, size, &source)) {
         return true;
     }
     const bool is_known = selkie_find(node->engine, &source, &held);

@@ -200,10 +200,7 @@ void leader_notify(selkie_node *node, const struct selkie_notification *notifica
 
 /* P36.25: a leader without a quorum has no lease that would tell it that the others have moved on. */
 void leader_paused(selkie_node *node, uint64_t duration_us) {
-    struct selkie_config config = {.struct_size = sizeof config};
-    selkie_get_config(node->engine, &config);
-    uint64_t failed_after_us =
-        config.confirmed_down_after_us != 0 ? config.confirmed_down_after_us : config.suspect_to_down_after_us;
+    const uint64_t failed_after_us = node_failed_after(node);
     FOR_EACH_ELECTION(node, election) {
         if (election->quorum == 0 && election->campaign.role != ROLE_FOLLOWER && duration_us >= failed_after_us) {
             election_step_down(node, election);

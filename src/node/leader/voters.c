@@ -71,7 +71,7 @@ static enum selkie_candidacy judge_service(const selkie_node *node, const char *
 void eligibility_read_instances(const selkie_node *node, struct election *election) {
     const char *service = election->settings.service;
     election->eligibility.by_service = service[0] != '\0' ? judge_service(node, service) : SELKIE_CANDIDACY_CANDIDATE;
-    if (node->messages.is_unavailable) { /* which is in the member data, too */
+    if (availability_is_suspended(node)) { /* which is in the member data, too */
         election->eligibility.by_service = SELKIE_CANDIDACY_SUSPENDED;
     }
 }

@@ -92,6 +92,11 @@ static uint32_t hash_services(const selkie_node *node, const struct selkie_membe
     return fnv_add(FNV_INIT, services, instance_list_size(services));
 }
 
+static bool is_about_data(enum selkie_node_change change) {
+    return change == SELKIE_NODE_UPDATED || change == SELKIE_NODE_SERVICES || change == SELKIE_NODE_NAME_TAKEN ||
+           change == SELKIE_NODE_IMPAIRMENT;
+}
+
 /* A host tracks the status from the kinds of changes, so an update must not hide a suspicion that is still
  * unreported. */
 static void note_reported(const selkie_node *node, struct reported_member *reported, enum selkie_node_change change,
@@ -99,11 +104,14 @@ static void note_reported(const selkie_node *node, struct reported_member *repor
     struct selkie_node_member described = member_describe(node, member);
     if (change == SELKIE_NODE_FORGOTTEN) {
         reported->status = 0;
-    } else if (change != SELKIE_NODE_UPDATED && change != SELKIE_NODE_SERVICES && change != SELKIE_NODE_NAME_TAKEN) {
+    } else if (!is_about_data(change)) {
         reported->status = 1 + (unsigned)described.status;
     }
     if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
         reported->generation = selkie_inet_generation(&described.address);
+    }
+    if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED || change == SELKIE_NODE_IMPAIRMENT) {
+        reported->is_impaired = described.is_impaired != 0;
     }
     reported->is_inherited = false;
     reported->labels_hash = hash_labels(node, member);
@@ -220,6 +228,9 @@ static void report_data(selkie_node *node, const struct selkie_member *member) {
         queue_with_labels(node, SELKIE_NODE_UPDATED, member);
     } else if (reported->services_hash != hash_services(node, member)) {
         queue_change(node, SELKIE_NODE_SERVICES, member);
+    }
+    if (reported != NULL && reported->is_impaired != member_describe(node, member).is_impaired) { /* P44.9 */
+        queue_change(node, SELKIE_NODE_IMPAIRMENT, member);
     }
 }
 
@@ -440,8 +451,24 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
 
 /* ---- Delivery ---- */
 
+/* P44.9: any change of our data can add or remove the impairment. */
+static void queue_own_impairment(selkie_node *node) {
+    struct changes *changes = &node->changes;
+    const bool is_impaired = node->tags.availability == AVAILABILITY_IMPAIRED;
+    if (is_impaired == changes->is_self_impaired || node->host.changed == NULL || changes->has_gaps ||
+        node_is_leaving(node)) {
+        return;
+    }
+    if (append_change(node, SELKIE_NODE_IMPAIRMENT, &(struct selkie_member){.slot = SELKIE_NO_SLOT}, NULL)) {
+        changes->is_self_impaired = is_impaired;
+    } else {
+        note_gap(node);
+    }
+}
+
 bool changes_deliver(selkie_node *node) {
     struct changes *changes = &node->changes;
+    queue_own_impairment(node);
     if (changes->first == changes->end) {
         return false;
     }

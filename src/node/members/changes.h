@@ -23,6 +23,7 @@ struct reported_member {
     uint32_t labels_hash; /* of its name and tags */
     uint32_t services_hash;
     uint64_t generation;
+    bool is_impaired;
     bool waits_for_data; /* it has joined or restarted, which is reported when its data arrives */
     bool is_inherited;   /* `status` is what the snapshot says: this run has reported nothing about it */
     uint64_t waits_since;
@@ -33,6 +34,7 @@ struct changes {
     size_t first, end; /* of the queued items */
     uint32_t capacity;
     bool has_gaps;            /* changes were dropped for lack of memory */
+    bool is_self_impaired;    /* as the host knows it */
     uint64_t data_arrived_at; /* when awaited data last arrived */
 };
 

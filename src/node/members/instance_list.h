@@ -16,7 +16,7 @@
 enum data_section {
     SECTION_INSTANCES = 1,
     SECTION_ELECTIONS = 2,
-    SECTION_AVAILABILITY = 3, /* messages/peers.h */
+    SECTION_AVAILABILITY = 3, /* availability.h */
     SECTION_KV_LEGACY = 4,    /* of version 0.3; members of 0.4 still take it for a store */
     SECTION_KV = 5,           /* kv/store.h */
     SECTION_SIGNATURE = 6,    /* signed_data.h. It is written last, also after higher kinds */

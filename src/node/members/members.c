@@ -39,6 +39,7 @@ static struct selkie_node_member describe_self(const selkie_node *node) {
                                       .is_self = true,
                                       .since_us = node->since_us};
     set_labels(&self, node->tags.data, node->tags.size);
+    self.is_impaired = node->tags.availability == AVAILABILITY_IMPAIRED && member_is_live(&self);
     self.certified_name = trust_own(node) != NULL ? trust_own(node)->name : NULL;
     return self;
 }
@@ -64,6 +65,7 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
         size_t size;
         const void *data = history_data(node, member, &size);
         set_labels(&described, data, size);
+        described.is_impaired = member->state != SELKIE_DOWN && availability_read(data, size) == AVAILABILITY_IMPAIRED;
     }
     return described;
 }

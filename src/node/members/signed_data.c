@@ -45,9 +45,10 @@ static size_t write_signed_bytes(unsigned char bytes[SIGNED_MAX], const void *id
 }
 
 static void sign_data(void *ctx, const void *identity, uint32_t version, void *bytes, size_t size) {
-    const selkie_node *node = ctx;
+    selkie_node *node = ctx;
     unsigned char *data = bytes, covered[SIGNED_MAX];
     const size_t offset = find_signature_section(data, size);
+    node->signing.version = version;
     if (offset != 0 && trust_own(node) != NULL) {
         selkie_put_u32(&(struct selkie_writer){data + offset, DATA_VERSION_SIZE, false}, version);
         const size_t covered_size = write_signed_bytes(covered, identity, data, size);
@@ -110,18 +111,9 @@ static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *id
     return false;
 }
 
-uint32_t signed_data_own_version(const selkie_node *node) {
-    struct signature_section section;
-    size_t size = 0;
-    const unsigned char *data = selkie_member_data(node->engine, node_self(node), &size);
-    const bool is_signed =
-        data != NULL && read_signature_section(data, size, find_signature_section(data, size), &section);
-    return is_signed ? section.version : 0;
-}
-
 /* P41.9: the engine answers such an item with our current data, and stores nothing. */
 static bool is_our_former_data(const selkie_node *node, const void *identity, uint32_t version) {
-    return node_same_identity(identity, node_self(node)) && version < signed_data_own_version(node);
+    return node_same_identity(identity, node_self(node)) && version < node->signing.version;
 }
 
 static bool check_data(void *ctx, const void *identity, uint32_t version, const void *data, size_t size) {
@@ -164,7 +156,8 @@ static bool check_update(void *ctx, const void *identity) {
 
 void signed_data_set_hooks(selkie_node *node) {
     const struct selkie_data_hooks hooks = {sizeof hooks, node, sign_data, check_data, check_update};
-    node_check(node, selkie_set_data_hooks(node->engine, node->trust != NULL ? &hooks : NULL));
+    const struct selkie_data_hooks without_checks = {sizeof hooks, node, sign_data, NULL, NULL};
+    node_check(node, selkie_set_data_hooks(node->engine, node->trust != NULL ? &hooks : &without_checks));
 }
 
 /* ---- Held data ---- */

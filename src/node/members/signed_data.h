@@ -36,6 +36,7 @@ struct data_signer {
 
 struct signing {
     struct selkie_inet disputed; /* an identity of ours that has data under another certified name */
+    uint32_t version;            /* of our data, also if it is unsigned */
 };
 
 /* ---- Held data ---- */
@@ -43,9 +44,6 @@ struct signing {
 /* Finds the verified signature section in the data of the member at this address, even if it is down, or this node.
  * Returns false if we hold no data, or unsigned data. A revoked member is down, or about to be (P41.9). */
 bool signed_data_find(const selkie_node *node, const struct selkie_inet *address, struct signed_data *found);
-
-/* Returns the version of our data, or 0 if it is not signed. */
-uint32_t signed_data_own_version(const selkie_node *node);
 
 /* Returns the certified name of another member, or NULL. */
 const char *signed_data_certified_name(const selkie_node *node, const struct selkie_member *member);
@@ -70,7 +68,7 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member);
 
 /* ---- The engine's hooks ---- */
 
-/* Gives the engine its hooks, or removes them if this node has no credential. */
+/* Gives the engine its hooks. Without a credential they check nothing. */
 void signed_data_set_hooks(selkie_node *node);
 
 /* Returns true if this generation leaves so many higher ones that a member can always outbid it. */

@@ -143,7 +143,7 @@ static struct data_summary summarize_data(const char *data, size_t size) {
                                  .is_voter = tags_read_candidacy(data, size).can_lead ||
                                              tags_read_section(data, size, SECTION_ELECTIONS).left > 0,
                                  .accepts_messages = tags_accept_messages(data, size),
-                                 .has_availability = tags_read_section(data, size, SECTION_AVAILABILITY).left > 0,
+                                 .availability = (uint8_t)availability_read(data, size),
                                  .has_store = store.left > 0,
                                  .store_flags = store.left > 0 ? store.next[0] : 0};
 }
@@ -178,6 +178,7 @@ bool summary_get_labels(const selkie_node *node, const struct selkie_member *mem
     if (size != summary->data_size) {
         return false;
     }
+    to->is_impaired = member->state != SELKIE_DOWN && summary->availability == AVAILABILITY_IMPAIRED;
     to->name = data + summary->name;
     to->tags = data + summary->tags;
     to->services = summary->services != 0 ? data + summary->services : "";

@@ -52,9 +52,9 @@ struct data_summary {
     uint16_t services;   /* the same; 0: there are none */
     bool is_voter;       /* it can lead, or has a section for named elections */
     bool accepts_messages;
-    bool has_availability; /* the section SECTION_AVAILABILITY */
-    bool has_store;        /* the section SECTION_KV */
-    uint8_t store_flags;   /* its first byte */
+    uint8_t availability; /* an enum availability */
+    bool has_store;       /* the section SECTION_KV */
+    uint8_t store_flags;  /* its first byte */
 };
 
 /* Follows the engine's data of the member. */
@@ -63,7 +63,7 @@ void summary_notify(const selkie_node *node, const struct selkie_notification *n
 /* Returns NULL if the data has to be read: the engine has none, or the member has no name. */
 const struct data_summary *summary_of(const selkie_node *node, uint32_t slot);
 
-/* Sets the name, tags and services. Returns false if the data has to be read. */
+/* Sets the name, tags, services and is_impaired. Returns false if the data has to be read. */
 bool summary_get_labels(const selkie_node *node, const struct selkie_member *member, struct selkie_node_member *to);
 
 /* ---- Round-trip times ---- */
@@ -98,6 +98,7 @@ struct member_slot {
     struct data_signer signer;
     struct event_sender event_sender;
     bool is_replaced; /* see duplicate_names.h */
+    bool is_impaired; /* it is counted in struct impairment */
 };
 
 struct slots {

@@ -155,6 +155,9 @@ static struct data_tail tail_of(const selkie_node *node) {
         tail.sections[kind] = tags_read_section(tags->data, tags->size, (enum data_section)kind);
     }
     tail.sections[SECTION_SIGNATURE].left = 0; /* each version gets a new signature */
+    if (tags->availability == AVAILABILITY_IMPAIRED) {
+        tail.sections[SECTION_AVAILABILITY].left = 0; /* complete_with_impairment adds it */
+    }
     return tail;
 }
 
@@ -246,10 +249,27 @@ static int complete_data(selkie_node *node, struct tags *tags, const struct data
     return 0;
 }
 
+/* P44.7: the program's data may fill all bytes, and no call must fail because this node is impaired. */
+static int complete_with_impairment(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
+    static const unsigned char impaired = AVAILABILITY_IMPAIRED;
+    if (!tags->is_impaired || tail->sections[SECTION_AVAILABILITY].left > 0) {
+        return complete_data(node, tags, tail);
+    }
+    struct tags longer = *tags;
+    struct data_tail longer_tail = *tail;
+    longer_tail.sections[SECTION_AVAILABILITY] = (struct selkie_reader){&impaired, sizeof impaired, false};
+    longer_tail.reserve = 0;
+    const int error = complete_data(node, tags, tail);
+    if (error == 0 && complete_data(node, &longer, &longer_tail) == 0) {
+        *tags = longer;
+    }
+    return error;
+}
+
 /* Completes the data, and passes it to the engine. The engine's copy has the signature, so only we can tell that
  * nothing has changed. */
 static int publish(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
-    int error = complete_data(node, tags, tail);
+    int error = complete_with_impairment(node, tags, tail);
     if (error != 0) {
         return error;
     }
@@ -263,6 +283,7 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
         node->signing.disputed = *node_self(node);
     }
     snprintf(tags->certified_name, sizeof tags->certified_name, "%s", name);
+    tags->availability = availability_read(tags->data, tags->size);
     tags->revision = node->tags.revision + 1;
     node->tags = *tags;
     return 0;
@@ -303,6 +324,7 @@ static bool copy_with_tag(const struct tags *before, const struct data_tail *tai
     tags->size = 0;
     tags->flags = before->flags;
     tags->candidacy = before->candidacy;
+    tags->is_impaired = before->is_impaired;
     bool fits = append(tags, before->data, 1) && append(tags, name, strlen(name) + 1);
     for (const char *tag = labels.tags; *tag != '\0'; tag = next_string(tag)) {
         if (strncmp(tag, key, size) != 0 || tag[size] != '=') {
@@ -366,6 +388,16 @@ int tags_set_section(selkie_node *node, enum data_section kind, const void *byte
     struct data_tail tail = tail_of(node);
     tail.sections[kind] = (struct selkie_reader){(const unsigned char *)bytes, size, false};
     return publish_tail(node, &tail);
+}
+
+int tags_set_impaired(selkie_node *node, bool is_impaired) {
+    struct tags tags;
+    const struct data_tail tail = tail_of(node);
+    if (!copy_with_tag(&node->tags, &tail, &tags, "", NULL)) {
+        return SELKIE_NODE_E_TOO_LARGE;
+    }
+    tags.is_impaired = is_impaired;
+    return publish(node, &tags, &tail);
 }
 
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {

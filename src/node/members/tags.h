@@ -7,6 +7,7 @@
 #define SELKIE_NODE_MEMBERS_TAGS_H
 
 #include "node/credentials/certificate.h"
+#include "node/members/availability.h"
 #include "node/members/instance_list.h"
 #include "node/members/tag_strings.h"
 #include "selkie/bytes.h"
@@ -24,7 +25,9 @@ struct tags {
     char certified_name[CERTIFIED_NAME_MAX + 1]; /* in the data; "": it is unsigned */
     unsigned flags;                              /* what this node can do; fixed when it is created */
     struct candidacy candidacy;
-    uint64_t revision; /* counts the changes of the data */
+    bool is_impaired;               /* see tags_set_impaired */
+    enum availability availability; /* what the data says */
+    uint64_t revision;              /* counts the changes of the data */
 };
 
 /* Parsed member data. The pointers are never NULL: they point into the data, or to an empty string if it is invalid. */
@@ -71,6 +74,10 @@ int tags_set_services(selkie_node *node, const char *list, size_t reserve);
 /* Replaces a section other than SECTION_INSTANCES and SECTION_SIGNATURE. Size 0 removes it. Returns 0, TOO_LARGE or
  * NO_MEMORY. */
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size);
+
+/* While this is set, the data has AVAILABILITY_IMPAIRED, unless it has another value or is full. Returns 0,
+ * TOO_LARGE or NO_MEMORY. */
+int tags_set_impaired(selkie_node *node, bool is_impaired);
 
 /* Replaces the candidacy. Returns 0, TOO_LARGE or NO_MEMORY. */
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term);

@@ -350,7 +350,7 @@ static void take_over_from_stalled(selkie_node *node) {
             outbox_close(node, outbox, SELKIE_NODE_E_RESET);
         }
     }
-    if (node->messages.is_unavailable && node->host.confirms_messages) {
+    if (availability_is_suspended(node) && node->host.confirms_messages) {
         intake_return_own(node);
     }
 }

@@ -556,7 +556,8 @@ static void on_probe_timeout(selkie_node *node, struct outbox *outbox) {
     report_to_throttle(node, outbox, (struct newly_lost){1, flight_at(&outbox->flight, number)->sent_at});
     congestion_on_timeout(&outbox->congestion, node->now);
     retransmit(node, outbox, number);
-    if (stall_wants_data(&outbox->stall)) {
+    /* P34.19: a member that lacks our signed data drops most of our payloads (P40.18). */
+    if (stall_wants_data(&outbox->stall) && trust_own(node) != NULL) {
         data_push_own(node, &outbox->to);
     }
     if (stall_wants_probe(&outbox->stall)) {

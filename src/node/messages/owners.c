@@ -228,7 +228,8 @@ static void describe_candidate(const selkie_node *node, const struct selkie_node
     const struct data_summary *summary = is_other ? summary_of(node, found.slot) : NULL;
     bool takes_messages =
         !filter->is_job && (summary != NULL ? summary->accepts_messages : has_flag(node, member, tags_accept_messages));
-    bool is_ready = filter->is_job || (summary != NULL && !summary->has_availability) || is_available(node, member);
+    bool is_ready =
+        filter->is_job || (summary != NULL ? summary->availability == AVAILABLE : is_available(node, member));
     candidate->address = member->address;
     candidate->tier = (uint8_t)(2 * takes_messages + is_ready); /* P35.5 */
     candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;

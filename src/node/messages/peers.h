@@ -33,7 +33,6 @@ struct messages {
 
     /* To the owners of keys: routes.h. */
     struct routes routes;
-    bool is_unavailable;    /* this node */
     bool is_takeover_due;   /* the keys of a stalled member may have another owner now */
     uint8_t deliveries_max; /* maximum number of owners that receive one message */
 
@@ -69,18 +68,5 @@ struct peer *peers_at(selkie_node *node, uint32_t slot);
 
 /* Returns true if the member accepts messages, or if its member data has not arrived yet. */
 bool peers_take_messages(const selkie_node *node, const struct selkie_inet *address);
-
-/* Whether a member wants to own keys at present: the first byte of a section of its data (P37.6). */
-enum availability {
-    AVAILABLE,
-    AVAILABILITY_STALLED, /* its program does not read, so the next owners take over what it has got */
-    AVAILABILITY_LEAVING  /* it finishes what it has got */
-};
-
-/* The address may be that of this node. A member whose data is not known is available. */
-enum availability availability_of(const selkie_node *node, const struct selkie_inet *address);
-
-/* Returns 0, TOO_LARGE or NO_MEMORY. */
-int availability_publish(selkie_node *node, enum availability availability);
 
 #endif

@@ -37,10 +37,7 @@ void data_push_held(selkie_node *node, const struct selkie_member *member, uint3
 }
 
 void data_push_own(selkie_node *node, const struct selkie_inet *to) {
-    const uint32_t version = signed_data_own_version(node);
     size_t size;
     const void *data = selkie_member_data(node->engine, node_self(node), &size);
-    if (version != 0) {
-        send_data(node, to, node_self(node), version, data, size);
-    }
+    send_data(node, to, node_self(node), node->signing.version, data, size);
 }

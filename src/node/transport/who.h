@@ -1,7 +1,7 @@
 /* Who asks for the identity of the member at an address, and Me is the reply: section 31 of docs/protocol.md.
  *
- * They are used to contact seeds (join/seeds.h), to ask whether an absent member has left (join/absent.h), and for
- * pings. Me echoes a token, which tells these uses apart. */
+ * They are used to contact seeds (join/seeds.h), to ask whether an absent member has left (join/absent.h), for
+ * pings, and for the loss test (impairment/loss_test.h). Me echoes a token, which tells these uses apart. */
 #ifndef SELKIE_NODE_TRANSPORT_WHO_H
 #define SELKIE_NODE_TRANSPORT_WHO_H
 

@@ -1,0 +1,158 @@
+#include "node/impairment/impairment.h"
+
+#include "node/core/state.h"
+#include "node/transport/data_push.h"
+
+#define IMPAIRED_US SELKIE_S(60)
+#define PAUSES_WITHIN_US SELKIE_S(60)
+#define PAUSES_TOLERATED_US SELKIE_S(6)
+#define WITHDRAW_AFTER_US SELKIE_S(3) /* so that all members see how many are impaired */
+#define DISABLED_US SELKIE_S(300)
+#define RETRY_US SELKIE_S(1)
+
+_Static_assert(IMPAIRMENT_PAUSES *PAUSE_MIN_US > PAUSES_TOLERATED_US, "older pauses cannot change the result");
+
+void impairment_init(selkie_node *node, bool is_disabled) {
+    struct selkie_config config;
+    selkie_get_config(node->engine, &config);
+    node->impairment.probe_period_us = config.probe_period_us;
+    node->impairment.failed_after_us = node_failed_after(node);
+    node->impairment.disabled_until = is_disabled ? NEVER : 0;
+}
+
+static bool is_enabled(const selkie_node *node) {
+    return node->now >= node->impairment.disabled_until && !node_is_leaving(node);
+}
+
+static bool is_impaired(const selkie_node *node) {
+    return node->now < node->impairment.ends_at;
+}
+
+static void log_info(const selkie_node *node, const char *line) {
+    if (node->host.log != NULL) {
+        node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
+    }
+}
+
+/* ---- The reasons ---- */
+
+/* P44.6. The engine may be running, so the deadline publishes the state. */
+static void note_reason(selkie_node *node, const char *reason) {
+    if (!is_enabled(node)) {
+        return;
+    }
+    if (!is_impaired(node)) {
+        problem_report(node, PROBLEM_IMPAIRED, NULL, reason);
+        node_lower_deadline(node, DEADLINE_IMPAIRMENT, node->now);
+    }
+    node->impairment.ends_at = node->now + IMPAIRED_US;
+}
+
+/* P44.2: the engine asks helpers when a probe has had no direct ack. */
+void impairment_note_sent(selkie_node *node, const unsigned char *payload) {
+    if (payload[0] == SELKIE_PING_REQ && is_enabled(node)) {
+        loss_test_start(node);
+    }
+}
+
+void impairment_note_received(selkie_node *node, const unsigned char *payload, size_t size) {
+    struct impairment *impairment = &node->impairment;
+    if (impairment->had_two_others && node->now - impairment->heard_at >= impairment->failed_after_us) { /* P44.4 */
+        impairment->outage_until = node->now + impairment->failed_after_us;
+    }
+    impairment->heard_at = node->now;
+    impairment->had_two_others = selkie_active_count(node->engine) >= 2;
+
+    const struct selkie_inet *pinged = loss_test_ping_source(node, payload, size);
+    if (pinged != NULL && node->tags.availability == AVAILABILITY_IMPAIRED) { /* P44.7: gossip may have been lost */
+        data_push_own(node, pinged);
+    }
+}
+
+/* P44.5 */
+void impairment_paused(selkie_node *node, uint64_t duration_us) {
+    struct impairment *impairment = &node->impairment;
+    uint64_t earlier_us = 0;
+    for (unsigned i = 0; i < IMPAIRMENT_PAUSES; i++) {
+        const struct pause *pause = &impairment->pauses[i];
+        earlier_us += node->now - pause->ended_at < PAUSES_WITHIN_US ? pause->duration_us : 0;
+    }
+    if (earlier_us > 0 && earlier_us + duration_us > PAUSES_TOLERATED_US) {
+        note_reason(node, "its process keeps pausing");
+    }
+    impairment->pauses[impairment->next_pause] = (struct pause){node->now, duration_us};
+    impairment->next_pause = (impairment->next_pause + 1) % IMPAIRMENT_PAUSES;
+    loss_test_cancel(node); /* the answers were not read in time */
+}
+
+/* ---- Many impaired members (P44.8) ---- */
+
+static void disable_if_many_are_impaired(selkie_node *node) {
+    struct impairment *impairment = &node->impairment;
+    const uint32_t impaired = impairment->others + (node->tags.availability == AVAILABILITY_IMPAIRED);
+    const uint32_t active = selkie_active_count(node->engine) + 1;
+    if (impaired < 2 || 3 * (uint64_t)impaired <= active || !is_enabled(node)) {
+        return;
+    }
+    log_info(node, "over a third of the members are impaired, so the network is the likely cause: "
+                   "this member does not step back in the next 5 minutes");
+    impairment->disabled_until = node->now + DISABLED_US;
+    impairment->ends_at = min_u64(impairment->ends_at, node->now + WITHDRAW_AFTER_US);
+    node_lower_deadline(node, DEADLINE_IMPAIRMENT, node->now);
+    loss_test_cancel(node);
+}
+
+static void count_member(selkie_node *node, uint32_t slot, bool is_impaired_now) {
+    struct member_slot *state = slots_find(node, slot);
+    if (state != NULL) {
+        node->impairment.others += is_impaired_now;
+        node->impairment.others -= state->is_impaired;
+        state->is_impaired = is_impaired_now;
+    }
+    disable_if_many_are_impaired(node);
+}
+
+void impairment_notify(selkie_node *node, const struct selkie_notification *notification) {
+    const struct selkie_member *member = &notification->member;
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
+        size_t size = 0;
+        const void *data = selkie_member_data(node->engine, member->identity, &size);
+        count_member(node, member->slot, availability_read(data, size) == AVAILABILITY_IMPAIRED);
+    } else if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN || notification->kind == SELKIE_NOTIFY_RENAME) {
+        count_member(node, member->slot, false);
+    } else if (notification->kind == SELKIE_NOTIFY_REJOIN && node->now < node->impairment.outage_until) { /* P44.4 */
+        note_reason(node, "it received nothing for so long that it was considered failed");
+    }
+}
+
+/* ---- Publishing ---- */
+
+static void publish_state(selkie_node *node) {
+    if (tags_set_impaired(node, is_impaired(node)) != 0) {
+        problem_report(node, PROBLEM_MEMORY, NULL, "the member data is outdated");
+        node_lower_deadline(node, DEADLINE_IMPAIRMENT, node->now + RETRY_US);
+        return;
+    }
+    if (!is_impaired(node)) {
+        log_info(node, "this member is no longer impaired");
+    } else if (node->tags.availability == AVAILABLE) {
+        log_info(node, "this member cannot step back, because its name, tags and services fill its member data");
+    }
+    node_check(node, selkie_gossip(node->engine));
+    disable_if_many_are_impaired(node);
+}
+
+void impairment_run(selkie_node *node) {
+    if (node_is_leaving(node)) {
+        return;
+    }
+    if (loss_test_has_failed(node)) {
+        note_reason(node, "most of its pings to several live members got no answer");
+    }
+    if (is_impaired(node) != node->tags.is_impaired) {
+        publish_state(node);
+    }
+    if (is_impaired(node)) {
+        node_lower_deadline(node, DEADLINE_IMPAIRMENT, node->impairment.ends_at);
+    }
+}

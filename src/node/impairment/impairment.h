@@ -1,0 +1,49 @@
+/* A node that loses most packets, was cut off, or keeps pausing says so in its member data, and then comes last for
+ * keys and elections. Section 44 of docs/protocol.md has the rules.
+ *
+ * Only the node's own evidence counts, so all members agree without a vote, and nobody can impair another member.
+ *
+ *                a reason                     many members are impaired
+ *     healthy -------------> impaired -----------------------------------> 5 minutes in which no reason counts
+ *        ^                      |
+ *        +----------------------+
+ *         a minute without a reason
+ */
+#ifndef SELKIE_NODE_IMPAIRMENT_IMPAIRMENT_H
+#define SELKIE_NODE_IMPAIRMENT_IMPAIRMENT_H
+
+#include "node/impairment/loss_test.h"
+
+enum { IMPAIRMENT_PAUSES = 32 };
+
+struct impairment {
+    uint64_t probe_period_us, failed_after_us; /* of the engine */
+    uint64_t ends_at;                          /* this node is impaired until then */
+    uint64_t disabled_until;                   /* no reason counts until then; NEVER with `never_impaired` */
+    uint32_t others;                           /* how many active members are impaired */
+    struct loss_test test;
+    uint64_t heard_at;     /* when the latest datagram arrived */
+    bool had_two_others;   /* that were active then */
+    uint64_t outage_until; /* the news of our failure counts until then, because it follows a silence */
+    struct pause {
+        uint64_t ended_at, duration_us;
+    } pauses[IMPAIRMENT_PAUSES]; /* the latest ones, as a ring */
+    unsigned next_pause;
+};
+
+void impairment_init(selkie_node *node, bool is_disabled);
+
+/* Look at every packet that the engine sends, and at every payload that this node receives. */
+void impairment_note_sent(selkie_node *node, const unsigned char *payload);
+void impairment_note_received(selkie_node *node, const unsigned char *payload, size_t size);
+
+/* This process did not run for so long: at least PAUSE_MIN_US. */
+void impairment_paused(selkie_node *node, uint64_t duration_us);
+
+/* Follows the engine. */
+void impairment_notify(selkie_node *node, const struct selkie_notification *notification);
+
+/* Handles DEADLINE_IMPAIRMENT: judges the test, and publishes the state. */
+void impairment_run(selkie_node *node);
+
+#endif

@@ -1,0 +1,40 @@
+#include "node/members/availability.h"
+
+#include "base/panic.h"
+#include "node/core/state.h"
+
+/* A reason that a later version adds counts as leaving, which only moves keys. */
+enum availability availability_read(const void *data, size_t size) {
+    struct selkie_reader reader = tags_read_section(data, size, SECTION_AVAILABILITY);
+    uint8_t value = AVAILABLE;
+    selkie_get_u8(&reader, &value);
+    return value <= AVAILABILITY_IMPAIRED ? (enum availability)value : AVAILABILITY_LEAVING;
+}
+
+/* P35.11: a member that returns from a failure has its former data until the new data arrives. */
+enum availability availability_of(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    if (selkie_inet_same_address(address, node_self(node))) {
+        return node->tags.availability;
+    }
+    size_t size = 0;
+    const void *data = selkie_find(node->engine, address, &member) ? history_data(node, &member, &size) : NULL;
+    return availability_read(data, size);
+}
+
+bool availability_is_suspended(const selkie_node *node) {
+    return node->tags.availability == AVAILABILITY_STALLED || node->tags.availability == AVAILABILITY_LEAVING;
+}
+
+int availability_publish(selkie_node *node, enum availability availability) {
+    SELKIE_ASSERT(availability != AVAILABILITY_IMPAIRED);
+    const uint8_t value = (uint8_t)availability;
+    if (availability == (availability_is_suspended(node) ? node->tags.availability : AVAILABLE)) {
+        return 0;
+    }
+    int error = tags_set_section(node, SECTION_AVAILABILITY, &value, availability != AVAILABLE ? sizeof value : 0);
+    if (error == 0) {
+        node_check(node, selkie_gossip(node->engine));
+    }
+    return error;
+}

@@ -1,0 +1,332 @@
+/* The rules of section 44 one by one: what counts as a reason, what is published, and what the host is told. */
+#include "trial.h"
+
+#include <string.h>
+
+#include "common/test.h"
+#include "node/core/state.h"
+#include "node/signers.h"
+#include "node/transport/payloads.h"
+
+enum { MEMBERS = 7, SICK = MEMBERS - 1 };
+
+static void start_members(unsigned count) {
+    network.on_message = ignore_message;
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+    assert_int_equal(network.count, count);
+    network_run(&network, SELKIE_S(3));
+}
+
+static void form(unsigned count) {
+    network_init(&network, count, 1);
+    start_members(count);
+}
+
+static void pause_member(unsigned member, uint64_t duration_us) {
+    network.members[member].paused_until = network.now + duration_us;
+    network_run(&network, duration_us + SELKIE_MS(10));
+}
+
+/* No single pause is long enough for a failure. */
+static void impair(unsigned member) {
+    for (unsigned i = 0; i < 3; i++) {
+        network_run(&network, SELKIE_S(1));
+        pause_member(member, SELKIE_MS(2500));
+    }
+    network_run(&network, SELKIE_MS(500));
+}
+
+static struct selkie_node_stats stats_of(unsigned member) {
+    struct selkie_node_stats stats;
+    selkie_node_get_stats(node_of(member), &stats);
+    return stats;
+}
+
+static bool has_metric(unsigned member, const char *line) {
+    static char text[40000];
+    assert_true(selkie_node_metrics(node_of(member), text, sizeof text) < sizeof text);
+    return strstr(text, line) != NULL;
+}
+
+/* ---- Reasons ---- */
+
+/* Rules: P44.5 */
+static void pauses_count_if_several_within_a_minute_exceed_six_seconds(void **state) {
+    (void)state;
+    form(2); /* so that there is no outage */
+    pause_member(1, SELKIE_S(30));
+    assert_false(sees_impaired(1, 1));
+    network_run(&network, SELKIE_S(61));
+    for (unsigned i = 0; i < 6; i++) {
+        pause_member(1, SELKIE_MS(2900));
+        network_run(&network, SELKIE_S(29));
+    }
+    assert_int_equal(stats_of(1).impairments, 0);
+    pause_member(1, SELKIE_S(4));
+    assert_true(sees_impaired(1, 1));
+    assert_int_equal(network_logged(&network, 1, "impaired, and steps back for at least a minute: its process"), 1);
+}
+
+/* Rules: P44.5 */
+static void many_short_pauses_add_up(void **state) {
+    (void)state;
+    form(3);
+    for (unsigned i = 0; i < 40 && !sees_impaired(2, 2); i++) {
+        pause_member(2, SELKIE_MS(420));
+        network_run(&network, SELKIE_MS(500));
+    }
+    assert_true(sees_impaired(2, 2));
+}
+
+static unsigned pings[MEMBERS];
+static uint64_t last_ping_at;
+
+/* The sick member never gets a direct ack or a Me, but hears all else. */
+static bool drop_answers(struct network *where, struct datagram *datagram) {
+    const unsigned kind = datagram->bytes[SELKIE_CLUSTER_PREFIX];
+    if (kind == PAYLOAD_WHO && member_number(&datagram->from) == where->count - 1) {
+        assert_true(where->now - last_ping_at >= SELKIE_MS(190));
+        last_ping_at = where->now;
+        pings[member_number(&datagram->to)]++;
+    }
+    return member_number(&datagram->to) != where->count - 1 || (kind != PAYLOAD_ME && kind != SELKIE_ACK);
+}
+
+static unsigned count_pings(void) {
+    unsigned sum = 0;
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        sum += pings[i];
+    }
+    return sum;
+}
+
+static void lose_answers(void) {
+    memset(pings, 0, sizeof pings);
+    last_ping_at = 0;
+    network.on_datagram = drop_answers;
+}
+
+/* Rules: P44.2, P44.3 */
+static void the_thirteenth_miss_fails_the_test(void **state) {
+    (void)state;
+    form(MEMBERS);
+    lose_answers();
+    RUN_UNTIL(sees_impaired(SICK, SICK), SELKIE_S(20));
+    assert_in_range(count_pings(), 13, 16);
+    assert_int_equal(network_logged(&network, SICK, "most of its pings"), 1);
+}
+
+/* Rules: P44.3 */
+static void one_silent_member_cannot_fail_the_test(void **state) {
+    (void)state;
+    form(3);
+    network_crash(&network, 1);
+    lose_answers();
+    network_run(&network, SELKIE_S(120));
+    assert_int_equal(pings[1], 0);
+    assert_in_range(pings[0], 8, 16);
+    assert_int_equal(stats_of(2).impairments, 0);
+}
+
+/* Rules: P44.1 */
+static void a_member_that_is_never_impaired_does_not_test_itself(void **state) {
+    (void)state;
+    network_init(&network, MEMBERS, 1);
+    network.options.never_impaired = true;
+    start_members(MEMBERS);
+    lose_answers();
+    impair(SICK);
+    pause_member(SICK, SELKIE_S(20));
+    network_run(&network, SELKIE_S(30));
+    assert_int_equal(count_pings(), 0);
+    assert_int_equal(stats_of(SICK).impairments, 0);
+    assert_false(sees_impaired(0, SICK));
+}
+
+/* ---- What is published ---- */
+
+/* Rules: P44.6, P44.7, P44.9, P37.6 */
+static void all_know_of_an_impairment_and_of_its_end_a_minute_later(void **state) {
+    (void)state;
+    form(MEMBERS);
+    const uint32_t key = key_owned_by(SICK);
+    impair(SICK);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        assert_true(sees_impaired(i, SICK) && !owns_key(i, SICK, key));
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_IMPAIRMENT], 1);
+        assert_true(has_metric(i, "\nselkie_members_impaired 1\n"));
+        assert_true(has_metric(i, i == SICK ? "\nselkie_impaired 1\n" : "\nselkie_impaired 0\n"));
+    }
+    network_run(&network, SELKIE_S(59));
+    assert_true(sees_impaired(0, SICK));
+    network_run(&network, SELKIE_S(2));
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        assert_true(!sees_impaired(i, SICK) && owns_key(i, SICK, key));
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_IMPAIRMENT], 2);
+    }
+    assert_int_equal(network_logged(&network, SICK, "no longer impaired"), 1);
+}
+
+/* Rules: P44.7 */
+static void an_impaired_member_keeps_its_jobs_and_the_keys_that_nobody_else_can_own(void **state) {
+    (void)state;
+    network_init(&network, MEMBERS, 1);
+    network.options.runs_jobs = true;
+    network_start_all(&network, "10.0.0.1");
+    assert_int_equal(selkie_node_set_tag(node_of(SICK), "role", "only"), 0);
+    network_run(&network, SELKIE_S(5));
+    struct selkie_inet before[MEMBERS], after[MEMBERS];
+    size_t alive;
+    assert_int_equal(selkie_node_job_owners(node_of(0), "job", 3, NULL, before, MEMBERS, &alive), MEMBERS);
+    const unsigned owner = member_number(&before[0]);
+    impair(owner);
+    impair(SICK);
+    assert_true(sees_impaired(0, owner) && sees_impaired(0, SICK));
+    assert_int_equal(selkie_node_job_owners(node_of(0), "job", 3, NULL, after, MEMBERS, &alive), MEMBERS);
+    assert_memory_equal(before, after, sizeof before);
+    assert_int_equal(selkie_node_owners(node_of(0), "key", 3, "role", after, MEMBERS), 1);
+}
+
+/* Rules: P44.7 */
+static void a_stall_wins_over_an_impairment_and_does_not_end_it(void **state) {
+    (void)state;
+    form(MEMBERS);
+    impair(SICK);
+    assert_int_equal(selkie_node_set_available(node_of(SICK), true), 0);
+    assert_true(sees_impaired(SICK, SICK));
+    assert_int_equal(selkie_node_set_available(node_of(SICK), false), 0);
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(availability_of(node_of(0), &network.members[SICK].address), AVAILABILITY_STALLED);
+    assert_int_equal(selkie_node_set_available(node_of(SICK), true), 0);
+    network_run(&network, SELKIE_S(1));
+    assert_true(sees_impaired(0, SICK));
+    assert_int_equal(network.members[SICK].changes[SELKIE_NODE_IMPAIRMENT], 3);
+}
+
+static int set_tag_of_size(unsigned member, size_t size) {
+    char value[SELKIE_DATA_MAX + 1] = "";
+    memset(value, 'x', size);
+    return selkie_node_set_tag(node_of(member), "fill", value);
+}
+
+static size_t largest_tag(unsigned member) {
+    size_t size = SELKIE_DATA_MAX;
+    while (set_tag_of_size(member, size) == SELKIE_NODE_E_TOO_LARGE) {
+        size--;
+    }
+    return size;
+}
+
+/* Rules: P44.7 */
+static void an_impairment_takes_no_bytes_from_the_program(void **state) {
+    (void)state;
+    form(MEMBERS);
+    const size_t size = largest_tag(0);
+    impair(SICK);
+    assert_int_equal(largest_tag(SICK), size);
+    assert_false(sees_impaired(SICK, SICK));
+    assert_int_equal(set_tag_of_size(SICK, size - 5), 0);
+    assert_true(sees_impaired(SICK, SICK));
+    impair(0);
+    assert_int_equal(network_logged(&network, 0, "cannot step back"), 1);
+}
+
+static bool is_data_dropped;
+
+static bool drop_answers_and_first_data(struct network *where, struct datagram *datagram) {
+    const bool is_data = datagram->bytes[SELKIE_CLUSTER_PREFIX] == SELKIE_MEMBER_DATA;
+    const bool follows_ping = where->now == last_ping_at && member_number(&datagram->from) == SICK;
+    return drop_answers(where, datagram) && !(is_data && (is_data_dropped || !follows_ping));
+}
+
+/* Rules: P44.7 */
+static void the_next_test_repeats_an_update_that_was_lost(void **state) {
+    (void)state;
+    form(MEMBERS);
+    lose_answers();
+    network.on_datagram = drop_answers_and_first_data;
+    is_data_dropped = true;
+    RUN_UNTIL(sees_impaired(SICK, SICK), SELKIE_S(20));
+    network_run(&network, SELKIE_S(5));
+    assert_false(sees_impaired(0, SICK));
+    is_data_dropped = false;
+    RUN_UNTIL(sees_impaired(0, SICK), SELKIE_S(20));
+}
+
+/* Rules: P35.11 */
+static void a_member_that_gave_up_its_keys_does_not_own_them_when_it_returns(void **state) {
+    (void)state;
+    form(MEMBERS);
+    const uint32_t key = key_owned_by(SICK);
+    assert_int_equal(selkie_node_set_available(node_of(SICK), false), 0);
+    network_run(&network, SELKIE_S(1));
+    network.partition = SICK;
+    RUN_UNTIL(network_status(&network, 0, SICK) == SELKIE_MEMBER_FAILED, SELKIE_S(20));
+    network.partition = 0;
+    network.on_datagram = drop_member_data;
+    RUN_UNTIL(network_status(&network, 0, SICK) == SELKIE_MEMBER_ALIVE, SELKIE_S(20));
+    assert_false(owns_key(0, SICK, key));
+}
+
+static void signed_data_carries_an_impairment(void **state) {
+    (void)state;
+    signers_init(4, 1, false);
+    signers_issue(3, 0, "owner");
+    signers_start();
+    impair(3);
+    assert_true(sees_impaired(0, 3));
+}
+
+/* ---- Many impaired members ---- */
+
+/* Rules: P44.8 */
+static void nobody_steps_back_for_five_minutes_after_over_a_third_did(void **state) {
+    (void)state;
+    form(6);
+    impair(0);
+    impair(1);
+    network_run(&network, SELKIE_S(5));
+    assert_true(sees_impaired(5, 0) && sees_impaired(5, 1));
+    impair(2);
+    const uint64_t third_at = network.now;
+    assert_true(sees_impaired(5, 2));
+    network_run(&network, SELKIE_S(4));
+    assert_true(has_metric(5, "\nselkie_members_impaired 0\n"));
+    network_run(&network, SELKIE_S(270));
+    impair(3);
+    assert_false(sees_impaired(3, 3));
+    network_run(&network, third_at + SELKIE_S(300) - network.now);
+    impair(4);
+    assert_true(sees_impaired(5, 4));
+}
+
+/* Rules: P44.8 */
+static void failures_can_make_the_impaired_members_over_a_third(void **state) {
+    (void)state;
+    form(6);
+    impair(0);
+    impair(1);
+    network_crash(&network, 5);
+    RUN_UNTIL(!sees_impaired(2, 0) && !sees_impaired(2, 1), SELKIE_S(20));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        NETWORK_TEST(pauses_count_if_several_within_a_minute_exceed_six_seconds),
+        NETWORK_TEST(many_short_pauses_add_up),
+        NETWORK_TEST(the_thirteenth_miss_fails_the_test),
+        NETWORK_TEST(one_silent_member_cannot_fail_the_test),
+        NETWORK_TEST(a_member_that_is_never_impaired_does_not_test_itself),
+        NETWORK_TEST(all_know_of_an_impairment_and_of_its_end_a_minute_later),
+        NETWORK_TEST(an_impaired_member_keeps_its_jobs_and_the_keys_that_nobody_else_can_own),
+        NETWORK_TEST(a_stall_wins_over_an_impairment_and_does_not_end_it),
+        NETWORK_TEST(an_impairment_takes_no_bytes_from_the_program),
+        NETWORK_TEST(the_next_test_repeats_an_update_that_was_lost),
+        NETWORK_TEST(a_member_that_gave_up_its_keys_does_not_own_them_when_it_returns),
+        NETWORK_TEST(signed_data_carries_an_impairment),
+        NETWORK_TEST(nobody_steps_back_for_five_minutes_after_over_a_third_did),
+        NETWORK_TEST(failures_can_make_the_impaired_members_over_a_third),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
