@@ -59,6 +59,9 @@ static void end_term(selkie_node *node, struct election *election) {
     if ((election->settings.stop_timeout_us != 0 || election->campaign.is_stopping) && has_quorum_setting(election)) {
         election->campaign.release_at = election->campaign.lease_ends;
     }
+    if (node->now >= election->campaign.lease_ends) {
+        turn_note_expired_lease(node, election);
+    }
     eligibility_start_backoff(node, election);
 }
 

@@ -11,6 +11,9 @@
 #define SEED_WAIT_US SELKIE_S(15) /* for seeds that do not answer */
 #define DATA_WAIT_US SELKIE_S(10) /* for the data of a member, which may be the leader */
 
+#define DOUBTFUL_US SELKIE_S(60)     /* after our lease has run out */
+#define DOUBTFUL_WAIT_US SELKIE_S(3) /* fixed, because a growing back-off leaves sick candidates without a leader */
+
 _Static_assert(crypto_shorthash_KEYBYTES == sizeof((struct turn *)0)->key, "a key of SipHash");
 
 struct rank {
@@ -107,6 +110,32 @@ static uint32_t count_candidates_ahead(const selkie_node *node, const struct ele
     return count;
 }
 
+/* ---- Doubtful voters (P44.10) ---- */
+
+void turn_note_expired_lease(selkie_node *node, struct election *election) {
+    election->turn.doubtful_until = node->now + DOUBTFUL_US;
+}
+
+static bool has_other_candidate(const selkie_node *node, const struct election *election) {
+    struct selkie_cursor cursor = {0};
+    struct voter voter;
+    while (voters_next(node, election, &cursor, &voter)) {
+        if (voter.can_stand) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_impaired(const selkie_node *node, const struct selkie_inet *address) {
+    return availability_of(node, address) == AVAILABILITY_IMPAIRED;
+}
+
+static uint64_t wait_of_doubtful(const selkie_node *node, const struct election *election) {
+    const bool is_doubtful = node->now < election->turn.doubtful_until || is_impaired(node, node_self(node));
+    return is_doubtful && has_other_candidate(node, election) ? DOUBTFUL_WAIT_US : 0;
+}
+
 /* ---- The successor (P36.37) ---- */
 
 /* Returns true if another member has this score and can stand. */
@@ -151,7 +180,8 @@ bool turn_has_come(selkie_node *node, struct election *election) {
     if (turn->vacant_since == NEVER) {
         turn->vacant_since = node->now;
     }
-    return node->now - turn->vacant_since >= count_candidates_ahead(node, election) * TURN_US;
+    const uint64_t wait_us = count_candidates_ahead(node, election) * TURN_US + wait_of_doubtful(node, election);
+    return node->now - turn->vacant_since >= wait_us;
 }
 
 /* ---- Handovers ---- */
@@ -161,24 +191,38 @@ bool turn_has_come(selkie_node *node, struct election *election) {
 
 /* ---- Any member ---- */
 
+struct successor {
+    bool is_healthy;
+    struct rank rank;
+};
+
+/* P44.11 */
+static struct successor better_successor(struct successor one, struct successor other) {
+    if (one.is_healthy != other.is_healthy) {
+        return one.is_healthy ? one : other;
+    }
+    return outranks(one.rank, other.rank) ? one : other;
+}
+
 /* Returns the score of the candidate at this address, or of the best one but the leader. 0: there is none. */
 static uint64_t choose_successor(const selkie_node *node, const struct election *election,
                                  const struct leadership *leader, const struct selkie_inet *to) {
-    struct rank best = {0};
+    struct successor best = {0};
     if (!leader->is_self && eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE &&
         (to == NULL || selkie_inet_same_address(to, node_self(node)))) {
-        best = own_rank(node, election);
+        best = (struct successor){!is_impaired(node, node_self(node)), own_rank(node, election)};
     }
     struct selkie_cursor cursor = {0};
     struct voter voter;
     while (voters_next(node, election, &cursor, &voter)) {
         bool is_wanted = to != NULL ? selkie_inet_same_address(to, &voter.address)
                                     : !selkie_inet_same_address(&leader->address, &voter.address);
-        if (is_wanted && voter.can_stand && outranks(rank_of(election, &voter), best)) {
-            best = rank_of(election, &voter);
+        if (is_wanted && voter.can_stand) {
+            const struct successor candidate = {!is_impaired(node, &voter.address), rank_of(election, &voter)};
+            best = better_successor(candidate, best);
         }
     }
-    return best.score;
+    return best.rank.score;
 }
 
 int handover_request(selkie_node *node, struct election *election, const struct selkie_inet *to) {

@@ -15,6 +15,7 @@ struct turn {
     unsigned char key[16];   /* of the scores */
     uint64_t eligible_since; /* NEVER: this node is no voter */
     uint64_t vacant_since;   /* NEVER: there is no vacancy, or this node is not ready for it */
+    uint64_t doubtful_until; /* after our lease has run out */
     struct {
         uint64_t score;
         uint64_t after_term;
@@ -30,6 +31,9 @@ void turn_restart(selkie_node *node, struct election *election);
 
 /* There is no vacancy for this node. The next one starts the order from its beginning. */
 void turn_cancel(struct election *election);
+
+/* Our lease has run out, so other candidates go first for a while. */
+void turn_note_expired_lease(selkie_node *node, struct election *election);
 
 /* Lets the successor that this Release names, if any, go first. */
 void turn_note_successor(selkie_node *node, struct election *election, const struct leader_request *release);
