@@ -21,6 +21,7 @@
 #include "node/join/seeds.h"
 #include "node/keys/keys.h"
 #include "node/leader/leader.h"
+#include "node/members/availability.h"
 #include "node/members/changes.h"
 #include "node/members/duplicate_names.h"
 #include "node/members/members.h"

@@ -117,7 +117,7 @@ void impairment_notify(selkie_node *node, const struct selkie_notification *noti
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
         size_t size = 0;
         const void *data = selkie_member_data(node->engine, member->identity, &size);
-        count_member(node, member->slot, availability_read(data, size) == AVAILABILITY_IMPAIRED);
+        count_member(node, member->slot, tags_read_availability(data, size) == AVAILABILITY_IMPAIRED);
     } else if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN || notification->kind == SELKIE_NOTIFY_RENAME) {
         count_member(node, member->slot, false);
     } else if (notification->kind == SELKIE_NOTIFY_REJOIN && node->now < node->impairment.outage_until) { /* P44.4 */

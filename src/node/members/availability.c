@@ -3,14 +3,6 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-/* A reason that a later version adds counts as leaving, which only moves keys. */
-enum availability availability_read(const void *data, size_t size) {
-    struct selkie_reader reader = tags_read_section(data, size, SECTION_AVAILABILITY);
-    uint8_t value = AVAILABLE;
-    selkie_get_u8(&reader, &value);
-    return value <= AVAILABILITY_IMPAIRED ? (enum availability)value : AVAILABILITY_LEAVING;
-}
-
 /* P35.11: a member that returns from a failure has its former data until the new data arrives. */
 enum availability availability_of(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
@@ -19,7 +11,7 @@ enum availability availability_of(const selkie_node *node, const struct selkie_i
     }
     size_t size = 0;
     const void *data = selkie_find(node->engine, address, &member) ? history_data(node, &member, &size) : NULL;
-    return availability_read(data, size);
+    return tags_read_availability(data, size);
 }
 
 bool availability_is_suspended(const selkie_node *node) {

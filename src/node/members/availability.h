@@ -1,18 +1,8 @@
-/* Whether a member wants to own keys at present: the first byte of a section of its data (P37.6). */
+/* Whether a member wants to own keys at present (P37.6). */
 #ifndef SELKIE_NODE_MEMBERS_AVAILABILITY_H
 #define SELKIE_NODE_MEMBERS_AVAILABILITY_H
 
-#include "selkie/node.h"
-
-enum availability {
-    AVAILABLE,
-    AVAILABILITY_STALLED, /* its program does not read, so the next owners take over what it has got */
-    AVAILABILITY_LEAVING, /* it finishes what it has got */
-    AVAILABILITY_IMPAIRED /* impairment/impairment.h */
-};
-
-/* A member whose data is not known is available. */
-enum availability availability_read(const void *data, size_t size);
+#include "node/members/tags.h"
 
 /* The address may be that of this node. */
 enum availability availability_of(const selkie_node *node, const struct selkie_inet *address);

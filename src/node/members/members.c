@@ -65,7 +65,8 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
         size_t size;
         const void *data = history_data(node, member, &size);
         set_labels(&described, data, size);
-        described.is_impaired = member->state != SELKIE_DOWN && availability_read(data, size) == AVAILABILITY_IMPAIRED;
+        described.is_impaired =
+            member->state != SELKIE_DOWN && tags_read_availability(data, size) == AVAILABILITY_IMPAIRED;
     }
     return described;
 }

@@ -143,7 +143,7 @@ static struct data_summary summarize_data(const char *data, size_t size) {
                                  .is_voter = tags_read_candidacy(data, size).can_lead ||
                                              tags_read_section(data, size, SECTION_ELECTIONS).left > 0,
                                  .accepts_messages = tags_accept_messages(data, size),
-                                 .availability = (uint8_t)availability_read(data, size),
+                                 .availability = (uint8_t)tags_read_availability(data, size),
                                  .has_store = store.left > 0,
                                  .store_flags = store.left > 0 ? store.next[0] : 0};
 }

@@ -112,6 +112,14 @@ struct selkie_reader tags_read_section(const void *data, size_t size, enum data_
     return find_section(read_layout(data, size).sections, kind);
 }
 
+/* A reason that a later version adds counts as leaving, which only moves keys. */
+enum availability tags_read_availability(const void *data, size_t size) {
+    struct selkie_reader reader = tags_read_section(data, size, SECTION_AVAILABILITY);
+    uint8_t value = AVAILABLE;
+    selkie_get_u8(&reader, &value);
+    return value <= AVAILABILITY_IMPAIRED ? (enum availability)value : AVAILABILITY_LEAVING;
+}
+
 bool tags_accept_messages(const void *data, size_t size) {
     return (tags_read(data, size).flags & KNOWS_MESSAGES) != 0;
 }
@@ -283,7 +291,7 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
         node->signing.disputed = *node_self(node);
     }
     snprintf(tags->certified_name, sizeof tags->certified_name, "%s", name);
-    tags->availability = availability_read(tags->data, tags->size);
+    tags->availability = tags_read_availability(tags->data, tags->size);
     tags->revision = node->tags.revision + 1;
     node->tags = *tags;
     return 0;

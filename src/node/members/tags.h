@@ -7,7 +7,6 @@
 #define SELKIE_NODE_MEMBERS_TAGS_H
 
 #include "node/credentials/certificate.h"
-#include "node/members/availability.h"
 #include "node/members/instance_list.h"
 #include "node/members/tag_strings.h"
 #include "selkie/bytes.h"
@@ -17,6 +16,14 @@
 struct candidacy {
     bool can_lead;
     uint64_t term; /* in which it leads; 0: it does not */
+};
+
+/* The first byte of SECTION_AVAILABILITY. */
+enum availability {
+    AVAILABLE,
+    AVAILABILITY_STALLED, /* its program does not read, so the next owners take over what it has got */
+    AVAILABILITY_LEAVING, /* it finishes what it has got */
+    AVAILABILITY_IMPAIRED /* impairment/impairment.h */
 };
 
 struct tags {
@@ -40,6 +47,9 @@ struct labels {
 
 struct labels tags_read(const void *data, size_t size);
 struct candidacy tags_read_candidacy(const void *data, size_t size);
+
+/* A member whose data is not known is available. */
+enum availability tags_read_availability(const void *data, size_t size);
 
 /* Returns the contents of a section. They are empty if the data has no such section. */
 struct selkie_reader tags_read_section(const void *data, size_t size, enum data_section kind);
