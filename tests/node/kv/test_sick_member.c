@@ -89,6 +89,42 @@ static void members_without_files_do_not_overtake_the_sick_member_with_the_only_
     assert_true(!stores_status(0).is_synced && !stores_status(1).is_synced && stores_status(2).is_synced);
 }
 
+static bool drops_data_of_member_0(struct network *network, struct datagram *datagram) {
+    return datagram->size < 500 || !selkie_inet_same_address(&datagram->from, &network->members[0].address);
+}
+
+/* Rules: P39.17, P39.19 */
+static void members_without_files_wait_for_a_member_whose_data_does_not_arrive_if_it_is_a_source(void **state) {
+    (void)state;
+    enum { SOURCE, FILE_ASIDE, NO_STORE, KINDS };
+    char tag[240] = {0};
+    memset(tag, 't', sizeof tag - 1);
+    for (unsigned kind = 0; kind < KINDS; kind++) {
+        stores_init(3, kind == NO_STORE ? 0 : LIMIT);
+        stores.network.on_datagram = drops_data_of_member_0;
+        stores_start(0, 0);
+        assert_int_equal(selkie_node_set_tag(stores_node(0), "a", tag), 0);
+        assert_int_equal(selkie_node_set_tag(stores_node(0), "b", tag), 0);
+        if (kind == FILE_ASIDE) {
+            selkie_node_kv_set_aside(stores_node(0), true);
+        }
+        stores_run(SELKIE_S(16));
+        stores.network.options.kv_size = LIMIT;
+        stores_start(1, 0);
+        stores_start(2, 0);
+        stores_run(SELKIE_S(20));
+        assert_int_equal(kv_peer_of(stores_node(1), node_self(stores_node(0))).kind, KV_PEER_UNKNOWN);
+        if (kind == SOURCE) {
+            stores_run(SELKIE_S(100));
+            assert_false(stores_status(1).is_synced || stores_status(2).is_synced);
+            assert_int_not_equal(stores_logged(1, "large datagrams"), 0);
+            stores_crash(0);
+            stores_run(SELKIE_S(16));
+        }
+        assert_true(stores_status(1).is_synced && stores_status(2).is_synced);
+    }
+}
+
 /* Rules: P39.19 */
 static void a_member_that_comes_and_goes_does_not_restart_the_timeout(void **state) {
     (void)state;
@@ -308,6 +344,8 @@ static void a_link_whose_other_end_is_gone_closes(void **state) {
         stores_set(1, "a", "1");
         kv_link_open(stores_node(1), node_self(stores_node(2)));
         selkie_node_wake(stores_node(1));
+        STORES_UNTIL(stores_link(2, 1) != NULL, SELKIE_S(1));
+        stores_link(2, 1)->is_child = true; /* or that end may finish first, and send a Close */
         STORES_UNTIL(kv_link_has_received(stores_link(1, 2), KV_CHECKED), SELKIE_S(1));
         stores_link(1, 2)->is_child = true; /* as after a restore from a VM snapshot */
         kv_link_free(stores_node(2), stores_link(2, 1));
@@ -344,6 +382,7 @@ int main(void) {
         STORES_TEST(members_with_files_go_on_after_10_s_and_the_sick_oldest_waits),
         STORES_TEST(members_with_files_do_not_wait_for_a_sick_source),
         STORES_TEST(members_without_files_do_not_overtake_the_sick_member_with_the_only_file),
+        STORES_TEST(members_without_files_wait_for_a_member_whose_data_does_not_arrive_if_it_is_a_source),
         STORES_TEST(a_member_that_comes_and_goes_does_not_restart_the_timeout),
         STORES_TEST(a_long_catch_up_from_a_member_that_is_not_synced_is_progress),
         STORES_TEST(a_member_of_version_0_4_is_waited_for_only_if_it_is_older),

@@ -387,6 +387,25 @@ static void the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_o
     assert_int_equal(stores_node(1)->kv->repair.pause_us, HOURS(1));
 }
 
+/* Rules: P39.17, P43.18. Member 0 is the parent of all, and member 1 takes whatever it relays for a replay. */
+static void the_only_writer_of_a_record_is_found_among_many_stalled_members(void **state) {
+    (void)state;
+    enum { FIRST_STALLED = 2, COUNT = 8 };
+    for (unsigned writer = FIRST_STALLED; writer < COUNT; writer++) {
+        certified_form(RIGHTS_OF("store-read", "all", "all", "all", "all", "all", "all", "all"), LIMIT);
+        for (unsigned i = FIRST_STALLED; i < COUNT; i++) {
+            stores_node(i)->kv->limit = 1000;
+        }
+        stores_fill(1, 0, 1, 3000);
+        stores_run(SELKIE_S(2));
+        assert_true(stores_status(writer).is_stalled);
+        stores_node(1)->kv->tombstones.horizon = stores_wall_clock(1) + SELKIE_S(10);
+        stores_set(writer, "k", "1");
+        STORES_UNTIL(strcmp(stores_get(1, "k"), "1") == 0, SELKIE_S(5 * (COUNT - FIRST_STALLED) + 1));
+        assert_int_not_equal(stores_stats(1).kv_replays_refused, 0);
+    }
+}
+
 /* ---- Limits ---- */
 
 /* Rules: P43.7 */
@@ -573,6 +592,7 @@ int main(void) {
         STORES_TEST(a_writer_cannot_hide_a_record_behind_an_equal_hash),
         STORES_TEST(a_link_notices_frames_from_a_lost_past),
         STORES_TEST(the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_on),
+        STORES_TEST(the_only_writer_of_a_record_is_found_among_many_stalled_members),
         STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit),
         STORES_TEST(one_name_cannot_take_the_share_of_all_restricted_writers),
         STORES_TEST(the_hidden_entries_of_former_processes_make_way),
