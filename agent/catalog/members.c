@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 enum { APPEARANCE_MS = 2000 }; /* how long records may normally lag behind the data of their member */
+enum { DISTRUST_MS = 2000 };   /* how long a member's new signature may lag behind a change of this agent's trust */
 
 static const struct catalog_change unreported = {.kind = SELKIE_NODE_UPDATED};
 
@@ -132,13 +133,14 @@ static void update_entry(struct catalog *catalog, struct member_entry *entry, co
     if (data != NULL) {
         set_data(&next.member, data);
         set_status(catalog, &next, data, change.reported != NULL);
+        next.distrusted_until_ms = 0;
     }
     next.member.is_doubted = stays_doubted(catalog, &next);
     compare_records(catalog, &next);
     next.member.instances = merge_instances(catalog, &entry->member, &next.member, is_appearing(catalog, &next));
     index_replace(catalog, entry, &next);
     set_listed(&catalog->watched, &entry->watched_link,
-               next.member.is_failed || (next.lacks_records && !next.is_overdue));
+               next.member.is_failed || next.distrusted_until_ms != 0 || (next.lacks_records && !next.is_overdue));
     if (change.reported != NULL || entry->member.version != before.version) {
         notify(catalog, change, before.name != NULL ? &before : NULL, &entry->member);
     }
@@ -165,7 +167,35 @@ static struct member_entry *find_or_create(const struct catalog *catalog, const 
     return entry;
 }
 
+/* The loss of the shared key or of an authority can overtake a member's new data. The node then reports the member as
+ * failed and forgotten (P41.5). Returns true if that report has to wait, because the member may be back at once. */
+static bool postpone_withdrawal(struct catalog *catalog, const struct selkie_inet *address) {
+    struct member_entry *entry = find_entry(catalog, address);
+    struct selkie_member running;
+    if (entry == NULL || entry->member.is_failed || !records_is_owner_hidden(catalog->options.node, address) ||
+        !selkie_find(selkie_node_engine(catalog->options.node), address, &running) ||
+        memcmp(running.identity, &entry->member.address, sizeof entry->member.address) != 0) {
+        return false;
+    }
+    if (entry->distrusted_until_ms == 0) {
+        entry->distrusted_until_ms = catalog->now_ms + DISTRUST_MS;
+    }
+    set_listed(&catalog->watched, &entry->watched_link, true);
+    return true;
+}
+
+static void finish_withdrawal(struct catalog *catalog, struct member_entry *entry) {
+    struct selkie_node_member data = catalog_describe_member(&entry->member);
+    data.status = SELKIE_MEMBER_FAILED;
+    update_entry(catalog, entry, &data, (struct catalog_change){.reported = &data, .kind = SELKIE_NODE_FAILED});
+    remove_entry(catalog, entry, (struct catalog_change){.reported = &data, .kind = SELKIE_NODE_FORGOTTEN});
+}
+
 void members_follow(struct catalog *catalog, enum selkie_node_change kind, const struct selkie_node_member *reported) {
+    if ((kind == SELKIE_NODE_FAILED || kind == SELKIE_NODE_FORGOTTEN) &&
+        postpone_withdrawal(catalog, &reported->address)) {
+        return;
+    }
     const struct catalog_change change = {.reported = reported, .kind = kind};
     const bool has_moved = kind == SELKIE_NODE_MOVED;
     const bool is_gone = has_moved || kind == SELKIE_NODE_FORGOTTEN || reported->status == SELKIE_MEMBER_LEFT;
@@ -244,7 +274,11 @@ static bool has_left(const selkie_node *node, const struct selkie_inet *address)
 
 void members_review(struct catalog *catalog) {
     LIST_EACH_SAFE (entry, &catalog->watched, struct member_entry, watched_link) {
-        if (entry->lacks_records || entry->member.is_doubted != stays_doubted(catalog, entry)) {
+        if (entry->distrusted_until_ms != 0) {
+            if (catalog->now_ms >= entry->distrusted_until_ms) {
+                finish_withdrawal(catalog, entry);
+            }
+        } else if (entry->lacks_records || entry->member.is_doubted != stays_doubted(catalog, entry)) {
             update_entry(catalog, entry, NULL, unreported);
         } else if (has_left(catalog->options.node, &entry->member.address)) {
             remove_entry(catalog, entry, unreported);

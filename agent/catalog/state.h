@@ -32,7 +32,8 @@ struct member_entry {
     struct catalog_member member; /* its name, tags and services are one allocation */
     struct list_link outdated_link, watched_link;
     uint64_t added_ms;
-    uint64_t since_ms; /* when it failed, or began to lack records */
+    uint64_t since_ms;            /* when it failed, or began to lack records */
+    uint64_t distrusted_until_ms; /* the node has withdrawn it, and we wait for its new data until then; otherwise 0 */
 
     bool announces_records; /* it is another member, live, and has a digest */
     bool lacks_records;     /* it is live, and its records do not match its digest */
