@@ -25,8 +25,15 @@ static unsigned rank_in_entry(const struct own_instance *instance) {
     return ranks[instance->health] + (instance->drain == NULL ? 3 : 0);
 }
 
+/* Readers show no record at an endpoint as better than a marked entry. So such an entry also stands for the instances
+ * whose tags do not fit into it. */
+static bool is_described(const struct own_instance *instance, const struct instance_id *endpoint, bool is_marked) {
+    return (instance->is_in_node || (is_marked && instance->has_record)) &&
+           instance_id_same_endpoint(own_id(instance), endpoint);
+}
+
 /* A shared entry has the tags of all its instances, and the state and weight of the best one. Returns false if the
- * endpoint has no instance. The entry points into `merged`. */
+ * endpoint has no instance in member data. The entry points into `merged`. */
 static bool describe_entry(const struct own_table *table, const struct instance_id *endpoint,
                            struct instance_spec *merged, struct selkie_node_instance *entry) {
     const struct own_instance *best = NULL;
@@ -34,15 +41,17 @@ static bool describe_entry(const struct own_table *table, const struct instance_
     *entry = (struct selkie_node_instance){
         .struct_size = sizeof *entry, .service = endpoint->service, .address = endpoint->address, .tags = merged->tags};
     OWN_INSTANCES_EACH (each, table) {
+        entry->has_record |= each->has_record && is_in_entry(each, endpoint);
+    }
+    OWN_INSTANCES_EACH (each, table) {
         const struct instance_spec *spec = &each->definition.spec;
-        if (!is_in_entry(each, endpoint)) {
+        if (!is_described(each, endpoint, entry->has_record)) {
             continue;
         }
-        if (spec->tags[0] != '\0') {
+        if (each->is_in_node && spec->tags[0] != '\0') {
             (void)instance_spec_set(merged, "tag", spec->tags, &ignored);
         }
         entry->is_strict |= spec->is_strict;
-        entry->has_record |= each->has_record;
         if (best == NULL || rank_in_entry(each) > rank_in_entry(best)) {
             best = each;
             entry->weight = spec->weight != 0 ? spec->weight : 1;
@@ -65,7 +74,7 @@ static int ignore_unknown(int failed) {
 static int drain_entry(const struct own_table *table, const struct instance_id *endpoint, bool is_draining) {
     unsigned count = 0, alike = 0;
     OWN_ROWS_EACH (each, table) {
-        if (each->is_in_node && strcasecmp(own_id(each)->service, endpoint->service) == 0) {
+        if ((each->is_in_node || each->has_record) && strcasecmp(own_id(each)->service, endpoint->service) == 0) {
             count++;
             alike +=
                 each->is_stale && (is_draining ? each->drain != NULL : each->drain == NULL && each->check_count == 0);
@@ -104,9 +113,10 @@ static int update_entry(const struct own_table *table, const struct instance_id 
 }
 
 static int leave_entry(const struct own_table *table, struct own_instance *instance) {
+    const bool was_in_node = instance->is_in_node;
     instance->is_in_node = false;
     const int failed = update_entry(table, own_id(instance), false);
-    instance->is_in_node = failed != 0;
+    instance->is_in_node = was_in_node && failed != 0;
     return failed;
 }
 
@@ -166,27 +176,11 @@ static struct own_instance *find_sharer(const struct own_table *table, const str
     return NULL;
 }
 
-/* Readers apply an entry's state to every record at its endpoint, so a new entry has to stand for all of them. */
-static void set_records_in_node(struct own_table *table, const struct instance_id *endpoint, bool is_in_node) {
-    OWN_INSTANCES_EACH (each, table) {
-        if (each->has_record && !each->is_new && instance_id_same_endpoint(own_id(each), endpoint)) {
-            each->is_in_node = is_in_node;
-        }
-    }
-}
-
 /* An instance that does not fit has only a record. */
 static int publish_entry(struct own_table *table, struct own_instance *instance, bool is_shared, struct error *error) {
     const bool was_in_node = instance->is_in_node;
     instance->is_in_node = true;
-    const bool is_new_entry = !was_in_node && !is_shared;
-    if (is_new_entry && instance->has_record) {
-        set_records_in_node(table, own_id(instance), true);
-    }
-    int failed = update_entry(table, own_id(instance), is_new_entry);
-    if (is_new_entry && failed == SELKIE_NODE_E_TOO_LARGE) {
-        set_records_in_node(table, own_id(instance), false);
-    }
+    int failed = update_entry(table, own_id(instance), !was_in_node && !is_shared);
     if (failed == SELKIE_NODE_E_TOO_LARGE) {
         instance->is_in_node = was_in_node;
         const bool may_stay_out =
@@ -196,7 +190,7 @@ static int publish_entry(struct own_table *table, struct own_instance *instance,
             return record_failed;
         }
         if (record_failed == 0) {
-            failed = was_in_node ? leave_entry(table, instance) : 0;
+            failed = was_in_node || is_shared ? leave_entry(table, instance) : 0;
         }
     }
     return failed != 0 ? explain_entry(table, own_id(instance), failed, error) : 0;
@@ -277,8 +271,12 @@ static bool must_outlast_tag(const struct own_table *table, const struct own_ins
 
 static void withdraw_rows(struct own_table *table, bool includes_replaced) {
     OWN_ROWS_EACH (row, table) {
-        if (row->fate != OWN_KEPT && (includes_replaced || row->fate != OWN_REPLACED) &&
-            !must_outlast_tag(table, row) && (!row->is_in_node || leave_entry(table, row) == 0) && row->has_record) {
+        if (row->fate == OWN_KEPT || (row->fate == OWN_REPLACED && !includes_replaced) ||
+            must_outlast_tag(table, row)) {
+            continue;
+        }
+        const bool affects_entry = row->is_in_node || (row->has_record && find_sharer(table, row) != NULL);
+        if ((!affects_entry || leave_entry(table, row) == 0) && row->has_record) {
             own_records_withdraw(table, row);
         }
     }

@@ -176,6 +176,42 @@ static void an_implied_strict_is_stored_outside_the_definition(void **state) {
     free(text);
 }
 
+static void fill_member_data(void) {
+    char key[8];
+    unsigned count = 0;
+    do {
+        snprintf(key, sizeof key, "%u", count++);
+    } while (selkie_node_set_tag(table.node, key, "0123456789012345678901234567890123456789") == 0);
+    assert_int_equal(selkie_node_set_tag(table.node, "0", "0123456789"), 0);
+}
+
+static const char *entry_state(void) {
+    struct selkie_node_instance entry;
+    commit();
+    assert_true(own_table_find_entry(&table, own_id(own_table_look_up(&table, "a")), &entry));
+    return selkie_service_state_name(entry.state);
+}
+
+/* Readers show no record at an endpoint as better than its entry. */
+static void an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit(void **state) {
+    (void)state;
+    char words[200];
+    put("web:80 id=a");
+    own_table_drain(&table, own_table_look_up(&table, "a"), "");
+    assert_string_equal(entry_state(), "draining");
+    fill_member_data();
+    snprintf(words, sizeof words, "web:80 id=b tag=a%059u tag=b%059u", 0U, 0U);
+    put(words);
+    assert_string_equal(entry_state(), "passing");
+    assert_false(own_table_look_up(&table, "b")->is_in_node);
+    own_table_drain(&table, own_table_look_up(&table, "b"), "");
+    assert_string_equal(entry_state(), "draining");
+    own_table_drain(&table, own_table_look_up(&table, "b"), NULL);
+    assert_string_equal(entry_state(), "passing");
+    own_table_remove(&table, own_table_look_up(&table, "b"));
+    assert_string_equal(entry_state(), "draining");
+}
+
 #define TABLE_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void) {
@@ -186,6 +222,7 @@ int main(void) {
         TABLE_TEST(a_renewal_writes_neither_the_record_nor_the_file),
         TABLE_TEST(only_a_dormant_registration_keeps_its_drain_for_over_an_hour),
         TABLE_TEST(an_implied_strict_is_stored_outside_the_definition),
+        TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
