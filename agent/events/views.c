@@ -9,6 +9,19 @@
 
 /* ---- Services ---- */
 
+/* A dot would end a tag. A host has to be a valid target of an SRV record, as in dns_write_name. */
+static bool is_in_dns(const struct instance_record *record) {
+    enum { LABEL_MAX = 63 };
+    for (const char *rest = record->host; *rest != '\0';) {
+        const size_t label = strcspn(rest, ".");
+        if (label == 0 || label > LABEL_MAX) {
+            return false;
+        }
+        rest += label + (rest[label] == '.');
+    }
+    return strchr(record->service, '.') == NULL;
+}
+
 static json_t *describe_merged(const struct catalog_instance *instance) {
     const struct instance_record *record = &instance->record;
     const struct selkie_node_instance converted = catalog_describe_instance(instance);
@@ -23,7 +36,7 @@ static json_t *describe_merged(const struct catalog_instance *instance) {
         json_put(object, "address", describe_host_and_port(instance->address, record->port));
         json_put(object, "endpoint", json_string(instance_id_format_endpoint(&id, text)));
         json_put(object, "warning", json_boolean(instance->status == RECORD_WARNING));
-        json_put(object, "in_dns", json_boolean(strchr(record->service, '.') == NULL));
+        json_put(object, "in_dns", json_boolean(is_in_dns(record)));
     }
     return object;
 }

@@ -1,4 +1,5 @@
 /* Instance records, and how the catalog merges them with member data. */
+#include "agent/events/views.h"
 #include "common/authority.h"
 #include "reader.h"
 
@@ -182,6 +183,24 @@ static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) 
     assert_string_equal(listed(), "0 passing");
 }
 
+static bool is_in_dns(const char *name, const char *host) {
+    PUBLISH(READER, name, .id = name, .host = host);
+    json_t *shown = view_service(service(name)->instances.items[0]);
+    const bool result = json_is_true(json_object_get(shown, "in_dns"));
+    json_decref(shown);
+    return result;
+}
+
+static void an_instance_is_not_in_dns_if_no_dns_name_can_hold_its_service_or_its_host(void **state) {
+    (void)state;
+    char label[65] = {0};
+    assert_true(is_in_dns("a", "") && is_in_dns("b", "db.example.com.") && is_in_dns("c", "2001:db8::5"));
+    assert_true(is_in_dns("d", memset(label, 'x', 63)));
+    assert_false(is_in_dns("a..b", ""));
+    assert_false(is_in_dns("e", "a..b"));
+    assert_false(is_in_dns("f", memset(label, 'x', 64)));
+}
+
 /* ---- Rights ---- */
 
 static void certify(unsigned member, const char *name, const char *rights, uint64_t serial) {
@@ -223,6 +242,54 @@ static void a_kept_record_ends_when_its_signer_is_revoked(void **state) {
     assert_non_null(member_at(1));
 }
 
+/* The reader loses the shared key while member 1 has no credential. */
+static void lose_key_early(void) {
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    set_up_network();
+    network.options.keys = key;
+    network.options.key_count = 1;
+    certify(READER, "reader", "all", 1);
+    start_named(1, "m1");
+    start_reader(NULL);
+    assert_int_equal(selkie_node_set_credential(node_of(1), authority_line(0)), 0);
+    PUBLISH(1, "pay", .id = "p");
+    RUN_UNTIL(service("pay") != NULL && !service("pay")->instances.items[0]->is_withheld, 20)
+    assert_int_equal(selkie_node_remove_key(node_of(READER), key), 0);
+}
+
+static void expect_pay_for(unsigned duration_ms) {
+    for (unsigned ms = 0; ms < duration_ms; ms += STEP_MS) {
+        run_ms(STEP_MS);
+        assert_true(service("pay") != NULL && !service("pay")->instances.items[0]->is_withheld);
+        assert_false(member_at(1)->is_failed);
+    }
+}
+
+static void a_member_stays_listed_if_the_loss_of_the_key_overtakes_its_signed_data(void **state) {
+    (void)state;
+    lose_key_early();
+    expect_pay_for(200);
+    assert_int_equal(selkie_node_set_credential(node_of(1), authority_credential(0, "m1", "all", 1)), 0);
+    expect_pay_for(10000);
+}
+
+static void count_failures(void *count, const struct catalog_change *change) {
+    *(unsigned *)count += change->reported != NULL && change->kind == SELKIE_NODE_FAILED;
+}
+
+static void a_member_without_a_credential_fails_2_s_after_the_loss_of_the_key(void **state) {
+    (void)state;
+    unsigned failures = 0;
+    struct catalog_observer observer = {.changed = count_failures, .context = &failures};
+    lose_key_early();
+    catalog_observe(catalog, &observer);
+    expect_pay_for(1900);
+    run_ms(700);
+    assert_true(member_at(1) == NULL && service("pay") == NULL);
+    assert_int_equal(failures, 1);
+    catalog_unobserve(catalog, &observer);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_format_of_records_is_stable),
@@ -232,8 +299,11 @@ int main(void) {
         CLUSTER_TEST(only_the_invalid_record_is_ignored),
         CLUSTER_TEST(the_records_of_each_member_are_bounded),
         CLUSTER_TEST(a_peer_cannot_damage_or_replace_the_records_of_others),
+        CLUSTER_TEST(an_instance_is_not_in_dns_if_no_dns_name_can_hold_its_service_or_its_host),
         cmocka_unit_test_teardown(a_kept_record_ends_with_the_right_to_its_service, tear_down),
         cmocka_unit_test_teardown(a_kept_record_ends_when_its_signer_is_revoked, tear_down),
+        cmocka_unit_test_teardown(a_member_stays_listed_if_the_loss_of_the_key_overtakes_its_signed_data, tear_down),
+        cmocka_unit_test_teardown(a_member_without_a_credential_fails_2_s_after_the_loss_of_the_key, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
