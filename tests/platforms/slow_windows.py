@@ -106,7 +106,8 @@ class Cluster(Case):
     def setUp(self):
         super().setUp()
         host = self.network.add_host("10.0.0.1/24")
-        self.agent = self.network.start_member(host, "--join", "lan", "--election", "e quorum=2")
+        # Without a supervisor the agent only votes. As a candidate it could win first, and priority unseats no leader.
+        self.agent = self.network.start_member(host, "--join", "lan", "--election", "e quorum=2 supervised")
 
     def windows(self, program):
         return Peer(self, "windows", "10.0.0.2/24", "wine", PROGRAMS / program)
