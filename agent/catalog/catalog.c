@@ -68,6 +68,7 @@ void catalog_leave(struct catalog *catalog) {
 void catalog_free(struct catalog *catalog) {
     members_free_entries(catalog);
     index_free_lists(catalog);
+    impaired_free(catalog);
     records_free(catalog);
     json_decref(catalog->saved.members);
     json_decref(catalog->saved.doubted);
@@ -91,7 +92,9 @@ void catalog_follow(struct catalog *catalog, enum selkie_node_change kind, const
     }
     gossip_cut_listen(catalog);
     members_follow_self(catalog);
-    members_follow(catalog, kind, member);
+    if (kind != SELKIE_NODE_IMPAIRMENT || !member->is_self) {
+        members_follow(catalog, kind, member);
+    }
     ask_for_tick(catalog);
 }
 

@@ -18,6 +18,8 @@
 #define CATALOG_HELD_TEXT                                                                                              \
     "this member has failed, but so have others and the service has no passing instance left: gossip may be cut"
 
+#define CATALOG_LEFT_OUT_TEXT "out of rotation: its member is impaired"
+
 #define ISOLATED_TEXT "the agent has not joined its cluster, or all other members have failed"
 
 struct catalog;
@@ -70,7 +72,8 @@ struct selkie_node_instance catalog_describe_instance(const struct catalog_insta
 struct catalog_member {
     struct selkie_inet address;
     bool is_self, is_suspect, is_failed;
-    bool is_doubted; /* it has failed recently and together with others, so perhaps only gossip is cut */
+    bool is_doubted;  /* it has failed recently and together with others, so perhaps only gossip is cut */
+    bool is_impaired; /* it is live, and says that it loses packets or keeps pausing */
     bool has_name;
     bool has_duplicate_name; /* another member has its name. For a live member, only live members count */
     const char *name;        /* never empty: a member without a name goes by its address */
@@ -88,7 +91,7 @@ struct catalog_members {
     size_t count;
 };
 
-/* Has the name ("" if it has none), tags, services, address, status and is_self. */
+/* Has the name ("" if it has none), tags, services, address, status, is_self and is_impaired. */
 struct selkie_node_member catalog_describe_member(const struct catalog_member *member);
 
 /* Writes an IP address without port and brackets, and returns `text`. */
@@ -100,7 +103,8 @@ struct catalog_service {
     const char *name;                   /* in lower case */
     struct catalog_instances instances; /* never empty. With those that are withheld, and those of failed members */
     size_t withheld_count;
-    uint64_t version; /* of its instances, their members' fields apart from suspicion, and what is kept */
+    size_t impaired_count; /* the passing instances of impaired members */
+    uint64_t version; /* of its instances, their members' fields apart from suspicion, and what is kept or left out */
 
     /* Whether it keeps the passing instances of doubted members. They differ only for a strict instance with an ID. */
     bool keeps, keeps_in_dns;
@@ -115,6 +119,16 @@ struct catalog_services {
 /* Returns true if the instance counts as passing although its member has failed. */
 bool catalog_is_kept(const struct catalog *catalog, const struct catalog_instance *instance);
 bool catalog_is_kept_in_dns(const struct catalog *catalog, const struct catalog_instance *instance);
+
+/* Returns true if the instance is out of rotation although it passes, because its member is impaired. That depends on
+ * the other instances, so the version of its service covers it, but not that of its member. */
+bool catalog_is_left_out(const struct catalog *catalog, const struct catalog_instance *instance);
+
+/* For a query that selects by more than the service and one tag. Returns false if it would lose more than half of its
+ * answer, and so has to leave out nothing. */
+typedef bool catalog_selector(const void *context, const struct catalog_instance *instance);
+bool catalog_can_leave_out(const struct catalog *catalog, const struct catalog_service *service,
+                           catalog_selector *selects, const void *context);
 
 /* ---- Reading ---- */
 
@@ -191,7 +205,8 @@ struct catalog_instances catalog_next_instances(const struct catalog *catalog, c
 /* ---- Observing ---- */
 
 /* Each report of the node gives one change, even if nothing differs. MOVED gives two: that of the member at its new
- * address, without `reported` and only if something differs, and then the removal of its former self. */
+ * address, without `reported` and only if something differs, and then the removal of its former self.
+ * IMPAIRMENT of this member comes without `reported`, like its other changes. */
 struct catalog_change {
     const struct selkie_node_member *reported; /* NULL: the cause is a record, this member's own data, or time */
     enum selkie_node_change kind;              /* of the report; otherwise UPDATED */

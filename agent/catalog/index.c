@@ -60,6 +60,11 @@ bool catalog_is_kept_in_dns(const struct catalog *catalog, const struct catalog_
     return catalog_is_kept(catalog, instance) && service_of(catalog, instance)->service.keeps_in_dns;
 }
 
+bool catalog_is_left_out(const struct catalog *catalog, const struct catalog_instance *instance) {
+    const struct service_entry *entry = instance->member->is_impaired ? service_of(catalog, instance) : NULL;
+    return entry != NULL && impaired_is_left_out(catalog, entry, instance);
+}
+
 /* ---- Walking in steps ---- */
 
 void catalog_mark_member(struct catalog_bookmark *bookmark, const struct catalog_member *member) {
@@ -136,6 +141,7 @@ static void list_instances(struct catalog *catalog, struct catalog_instances lis
         SELKIE_ASSERT(entry != NULL || sign > 0);
         entry = entry != NULL ? entry : add_service(catalog, instance->record.service);
         gossip_cut_count(entry, instance, sign);
+        impaired_count(catalog, entry, instance, sign);
         count_if(&entry->overdue_count, sign, ((const struct member_entry *)instance->member)->is_overdue);
         count_if(&entry->service.withheld_count, sign, instance->is_withheld);
         if (other != instance || difference >= OTHER_STATE) {
@@ -175,7 +181,7 @@ static enum difference compare_entries(const struct member_entry *one, const str
                                           ? a->maintenance == b->maintenance
                                           : strcmp(a->maintenance, b->maintenance) == 0;
     if (!has_same_maintenance || a->is_failed != b->is_failed || a->is_doubted != b->is_doubted ||
-        one->is_overdue != other->is_overdue) {
+        a->is_impaired != b->is_impaired || one->is_overdue != other->is_overdue) {
         return OTHER_STATE;
     }
     return a->is_suspect != b->is_suspect ? OTHER_SUSPICION : SAME_MEMBER;

@@ -64,6 +64,7 @@ static void set_status(struct catalog *catalog, struct member_entry *next, const
         catalog->readiness.member_failed_ms = max_u64(catalog->readiness.member_failed_ms, next->since_ms);
     }
     member->is_failed = is_failed;
+    member->is_impaired = data->is_impaired != 0 && !is_failed;
     member->is_suspect = data->status == SELKIE_MEMBER_SUSPECT && !member->is_self;
 }
 
@@ -235,7 +236,7 @@ void members_follow_self(struct catalog *catalog) {
         catalog->view.self = &self->member;
     }
     if (memcmp(&self->member.address, &data.address, sizeof data.address) != 0 ||
-        !has_same_data(&self->member, &data)) {
+        !has_same_data(&self->member, &data) || self->member.is_impaired != (data.is_impaired != 0)) {
         struct member_entry *occupant = find_entry(catalog, &data.address);
         if (occupant != NULL && occupant != self) {
             remove_entry(catalog, occupant, unreported);

@@ -30,7 +30,8 @@ struct selkie_node_member catalog_describe_member(const struct catalog_member *m
                                        .services = member->services,
                                        .address = member->address,
                                        .status = member->is_failed ? SELKIE_MEMBER_FAILED : live,
-                                       .is_self = member->is_self};
+                                       .is_self = member->is_self,
+                                       .is_impaired = member->is_impaired};
 }
 
 struct selkie_node_instance catalog_describe_instance(const struct catalog_instance *instance) {

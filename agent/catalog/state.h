@@ -4,6 +4,7 @@
 
 #include "agent/catalog/catalog.h"
 #include "agent/catalog/sorted.h"
+#include "base/hash_table.h"
 #include "selkie/credential.h"
 
 struct known_record {
@@ -48,6 +49,7 @@ struct service_entry {
     size_t own_count, alive_count, doubted_count; /* of the passing instances, by the state of their members */
     size_t strict_count, strict_in_dns_count;
     size_t overdue_count;
+    size_t spare_count; /* the passing instances that can replace those of impaired members */
     char name[];
 };
 
@@ -69,6 +71,9 @@ struct catalog {
 
     struct sorted records; /* struct member_records */
     struct list stale;     /* those that have records which are not in the store */
+
+    struct hash_table tag_groups; /* see impaired.c */
+    uint64_t tag_visit;
 
     struct gossip_cut {
         struct {
@@ -175,6 +180,14 @@ bool gossip_cut_note_failure(struct catalog *catalog, const struct catalog_membe
 void gossip_cut_count(struct service_entry *entry, const struct catalog_instance *instance, int sign);
 void gossip_cut_decide(struct catalog *catalog, struct service_entry *entry);
 void gossip_cut_listen(struct catalog *catalog);
+
+/* ---- impaired.c ---- */
+
+void impaired_count(struct catalog *catalog, struct service_entry *entry, const struct catalog_instance *instance,
+                    int sign);
+bool impaired_is_left_out(const struct catalog *catalog, const struct service_entry *entry,
+                          const struct catalog_instance *instance);
+void impaired_free(struct catalog *catalog);
 
 /* ---- index.c ---- */
 

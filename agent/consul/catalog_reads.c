@@ -65,6 +65,27 @@ static bool selects_instance(const struct consul_catalog_read *read, const struc
     return !instance->is_withheld && selects_member(read, instance->member);
 }
 
+/* For the parameter `passing`, a warning is not enough. */
+static bool has_passing_checks(const struct catalog_instance *instance) {
+    return instance->health == INSTANCE_PASSING && instance->status == RECORD_PASSING;
+}
+
+static bool is_in_answer(const void *context, const struct catalog_instance *instance) {
+    const struct consul_catalog_read *read = context;
+    return selects_instance(read, instance) &&
+           (has_passing_checks(instance) || !consul_parameters_have_flag(&read->parameters, "passing"));
+}
+
+static bool needs_impaired(const struct consul_catalog_read *read) {
+    const bool has_checks = read->route == CONSUL_HEALTH_SERVICE || read->route == CONSUL_HEALTH_CHECKS;
+    const struct catalog_service *service = has_checks ? catalog_find_service(read->catalog, read->name) : NULL;
+    return service != NULL && !catalog_can_leave_out(read->catalog, service, is_in_answer, read);
+}
+
+static bool is_left_out(const struct listing *listing, const struct catalog_instance *instance) {
+    return !listing->cursor->needs_impaired && catalog_is_left_out(listing->read->catalog, instance);
+}
+
 /* ---- Walking through the catalog ---- */
 
 /* Both write the next items that the request selects, and return false at the end of the list. */
@@ -147,6 +168,8 @@ static void list_service_checks(const struct listing *listing, const struct cata
     }
     if (record->is_draining) {
         list_check(listing, instance->member, record, consul_drain_check(id, record->id, record->drain_reason));
+    } else if (is_left_out(listing, instance)) {
+        list_check(listing, instance->member, record, consul_impaired_check(id, record->id));
     }
 }
 
@@ -260,8 +283,8 @@ static bool step_catalog_services(const struct listing *listing) {
 
 static void list_health_entry(const struct listing *listing, const struct catalog_instance *instance) {
     const bool is_kept = catalog_is_kept(listing->read->catalog, instance);
-    const bool is_passing = instance->health == INSTANCE_PASSING && instance->status == RECORD_PASSING &&
-                            (!instance->member->is_failed || is_kept);
+    const bool is_passing =
+        has_passing_checks(instance) && (!instance->member->is_failed || is_kept) && !is_left_out(listing, instance);
     if (is_passing || !consul_parameters_have_flag(&listing->read->parameters, "passing")) {
         answer_separate(listing->answer);
         write_node(listing, "{\"Node\":", instance->member);
@@ -335,6 +358,7 @@ bool consul_catalog_step(const struct consul_catalog_read *read, struct consul_c
                is_array = !is_object && read->route != CONSUL_CATALOG_NODE;
     if (cursor->part == CONSUL_AT_START) {
         cursor->part = CONSUL_IN_MEMBERS;
+        cursor->needs_impaired = needs_impaired(read);
         answer_raw(answer, is_object ? "{" : is_array ? "[" : "");
     }
     if (step_route(&listing)) {
@@ -353,12 +377,14 @@ const char *consul_catalog_unavailable(const struct consul_catalog_read *read) {
     return catalog_unavailable(read->catalog, is_for_service(read) ? read->name : NULL);
 }
 
-/* A duplicate name can come to mean another member, which has not changed itself. */
+/* A duplicate name can come to mean another member, which has not changed itself. And other members decide whether the
+ * instances of an impaired member are left out. */
 static uint64_t version_of_node(const struct catalog_view *view, const struct catalog_member *member) {
     if (member == NULL) {
         return 0;
     }
-    return member->has_duplicate_name ? view->version : max_u64(member->version, view->members_version);
+    return member->has_duplicate_name || member->is_impaired ? view->version
+                                                             : max_u64(member->version, view->members_version);
 }
 
 uint64_t consul_catalog_version(const struct consul_catalog_read *read) {

@@ -33,6 +33,7 @@ struct consul_catalog_read {
 struct consul_catalog_cursor {
     enum { CONSUL_AT_START, CONSUL_IN_MEMBERS, CONSUL_IN_INSTANCES } part;
     struct catalog_bookmark bookmark;
+    bool needs_impaired; /* its filters select too few other instances to leave out those of impaired members */
 };
 
 /* Returns why the read gets status 503, or NULL. */

@@ -197,3 +197,9 @@ struct consul_check consul_drain_check(char id[CONSUL_DRAIN_ID_SIZE], const char
     return (struct consul_check){
         .id = id, .name = "Service Maintenance Mode", .status = "critical", .type = "maintenance", .notes = reason};
 }
+
+struct consul_check consul_impaired_check(char id[CONSUL_DRAIN_ID_SIZE], const char *service_id) {
+    struct consul_check check = consul_drain_check(id, service_id, CATALOG_LEFT_OUT_TEXT);
+    check.name = "Impaired Member";
+    return check;
+}

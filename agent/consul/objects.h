@@ -49,4 +49,8 @@ enum { CONSUL_DRAIN_ID_SIZE = sizeof "_service_maintenance:" + RECORD_ID_MAX };
 struct consul_check consul_maintenance_check(const char *reason);
 struct consul_check consul_drain_check(char id[CONSUL_DRAIN_ID_SIZE], const char *service_id, const char *reason);
 
+/* For an instance that is left out. It has the ID of a drain, which also the clients that accept an instance with any
+ * passing check respect. */
+struct consul_check consul_impaired_check(char id[CONSUL_DRAIN_ID_SIZE], const char *service_id);
+
 #endif

@@ -295,6 +295,7 @@ static void answer_selected_hosts(struct task *task, struct directory_entry *ent
         task->answer.is_cut = task->answer.is_cut || list->found.is_partial;
         return;
     }
+    list->type = task->question->type;
     hosts_list(list, directory, entry, task->name.tag);
     (void)answer_hosts(task);
     drop_other_family(task);

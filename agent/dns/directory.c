@@ -110,26 +110,31 @@ static void list_names(struct directory *directory, struct member_names *names) 
     }
 }
 
-/* The name of an instance's own address resolves in every state, because a client may hold an older SRV record. */
-static void list_instance(struct directory *directory, struct member_names *names,
-                          const struct catalog_instance *instance) {
-    char key[DNS_NAME_SIZE];
+bool directory_describe_instance(const struct catalog_instance *instance, struct listing *listing) {
     uint8_t encoded[DNS_NAME_SIZE];
-    struct listing like = {.names = names,
-                           .address = instance->endpoint,
-                           .weight = instance->record.weight,
-                           .has_own_address = instance->record.host[0] != '\0'};
-    if (!like.has_own_address) {
-        memcpy(like.address.ip, names->member->address.ip, sizeof like.address.ip);
-    } else if (!selkie_inet_is_unspecified(&like.address)) {
-        names_by_address(&like.address, key);
-        (void)add_listing(directory, key, &like);
-    } else if (dns_write_name(encoded, instance->address) > 0) {
-        like.has_host_name = true;
-    } else {
+    *listing = (struct listing){.names = instance->member->names,
+                                .instance = instance,
+                                .address = instance->endpoint,
+                                .weight = instance->record.weight,
+                                .has_own_address = instance->record.host[0] != '\0'};
+    if (!listing->has_own_address) {
+        memcpy(listing->address.ip, instance->member->address.ip, sizeof listing->address.ip);
+    }
+    listing->has_host_name = listing->has_own_address && selkie_inet_is_unspecified(&listing->address);
+    return !listing->has_host_name || dns_write_name(encoded, instance->address) > 0;
+}
+
+/* The name of an instance's own address resolves in every state, because a client may hold an older SRV record. */
+static void list_instance(struct directory *directory, const struct catalog_instance *instance) {
+    char key[DNS_NAME_SIZE];
+    struct listing like;
+    if (!directory_describe_instance(instance, &like)) {
         return;
     }
-    like.instance = instance;
+    if (like.has_own_address && !like.has_host_name) {
+        names_by_address(&like.address, key);
+        add_listing(directory, key, &like)->instance = NULL;
+    }
     names_by_service(instance->record.service, key);
     (void)add_listing(directory, key, &like);
 }
@@ -178,7 +183,7 @@ static void list_member(struct directory *directory, const struct catalog_member
     names->host = NULL;
     list_names(directory, names);
     for (size_t i = 0; i < member->instances.count; i++) {
-        list_instance(directory, names, member->instances.items[i]);
+        list_instance(directory, member->instances.items[i]);
     }
     mark_shared_addresses(names);
     /* A copy, because shrinking would leave a gap in the heap for each member. */

@@ -56,6 +56,9 @@ void directory_free(struct directory *directory);
 /* Returns NULL if nothing has this key. Valid until the catalog changes. */
 struct directory_entry *directory_find(const struct directory *directory, const char *key);
 
+/* Fills in what a listing says about the instance itself. Returns false if DNS cannot express its host name. */
+bool directory_describe_instance(const struct catalog_instance *instance, struct listing *listing);
+
 /* Returns the leader's instance of a service, or the member itself if `service` is "". Returns NULL if there is no such
  * member, or it has failed, or its member data has not exactly one instance. Valid until the catalog changes. */
 const struct listing *directory_find_leader(const struct directory *directory, const struct selkie_inet *address,

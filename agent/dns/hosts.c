@@ -1,5 +1,6 @@
 #include "agent/dns/hosts.h"
 
+#include "agent/dns/message.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -174,6 +175,47 @@ static enum instance_health find_eligible_health(const struct host_list *list, c
     return best;
 }
 
+static const struct catalog_service *find_service(const struct directory *directory,
+                                                  const struct directory_entry *entry) {
+    const struct listing *first = entry->listings.items[0];
+    return first->instance != NULL ? catalog_find_service(directory->catalog, first->instance->record.service) : NULL;
+}
+
+struct query {
+    const struct host_list *list;
+    const struct directory *directory;
+    const char *tag;
+    bool accepts_alias;
+};
+
+static bool has_record_for(const struct listing *listing, const struct query *query) {
+    const uint16_t type = query->list->type;
+    if (type == DNS_SRV) {
+        return selkie_inet_port(&listing->address) != 0;
+    }
+    return listing->has_host_name ? query->accepts_alias
+                                  : type != (selkie_inet_is_v4(&listing->address) ? DNS_AAAA : DNS_A);
+}
+
+static bool answers_query(const void *context, const struct catalog_instance *instance) {
+    const struct query *query = context;
+    struct listing listing;
+    return (query->tag[0] == '\0' || match_tag(&instance->record, query->tag) == TAG_PRESENT) &&
+           directory_describe_instance(instance, &listing) && has_record_for(&listing, query) &&
+           is_reachable(query->list, query->directory, &listing);
+}
+
+/* The instances that would take the load can be useless to this client: on loopback, or of the other IP version.
+ * Host names are useless too if any instance has an IP address, so the rule has to hold with and without them. */
+static bool can_leave_out(const struct host_list *list, const struct directory *directory,
+                          const struct directory_entry *entry, const char *tag) {
+    const struct catalog_service *service = find_service(directory, entry);
+    const struct query with_aliases = {list, directory, tag, true}, without_aliases = {list, directory, tag, false};
+    return service != NULL && service->impaired_count > 0 &&
+           catalog_can_leave_out(directory->catalog, service, answers_query, &with_aliases) &&
+           catalog_can_leave_out(directory->catalog, service, answers_query, &without_aliases);
+}
+
 static void set_distances(struct host_list *list) {
     for (size_t i = 0; i < list->count; i++) {
         struct member_names *names = list->hosts[i].listing->names;
@@ -223,6 +265,7 @@ void hosts_keep(struct host_list *list, size_t count) {
 void hosts_list(struct host_list *list, const struct directory *directory, const struct directory_entry *entry,
                 const char *tag) {
     const enum instance_health eligible = find_eligible_health(list, directory, entry);
+    const bool leaves_out = can_leave_out(list, directory, entry, tag);
     struct host_findings *found = &list->found;
     clear_list(list);
     for (size_t i = 0; i < entry->listings.count && list->count < HOSTS_MAX; i++) {
@@ -236,7 +279,7 @@ void hosts_list(struct host_list *list, const struct directory *directory, const
             found->has_unchecked |= !has_failed(listing) && health_of(listing) == INSTANCE_STARTING;
         } else if (match == TAG_BELOW) {
             found->has_answer = true;
-        } else {
+        } else if (!leaves_out || !catalog_is_left_out(directory->catalog, listing->instance)) {
             add_host(list, listing);
             found->has_kept |= has_failed(listing);
         }
@@ -267,10 +310,9 @@ struct selection {
     struct host hosts[];
 };
 
-/* It also changes when the catalog begins or ceases to keep instances, which changes no listing. */
+/* It also changes when the catalog begins or ceases to keep or leave out instances, which changes no listing. */
 static uint64_t find_service_version(const struct directory *directory, const struct directory_entry *entry) {
-    const struct listing *first = entry->listings.items[0];
-    return catalog_find_service(directory->catalog, first->instance->record.service)->version;
+    return find_service(directory, entry)->version;
 }
 
 static bool is_valid(const struct selection *selection, uint64_t version, uint64_t now_ms) {

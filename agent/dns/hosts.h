@@ -30,6 +30,7 @@ struct host_list {
     /* Set these before each call. */
     uint64_t now_ms;
     bool is_client_local; /* the client runs on this machine */
+    uint16_t type;        /* of the query */
 
     struct host hosts[HOSTS_MAX];
     size_t count;
@@ -43,6 +44,8 @@ struct host_list {
  * The whole service decides which instances are eligible, whatever the tag: the passing instances; if there are none, the
  * unchecked instances; if there are none either, the failing instances, because their checks may be wrong. If any
  * instance is strict, only passing instances are eligible.
+ *
+ * Passing instances that the catalog leaves out are not listed, unless they are most of what this query can use.
  *
  * Those rules are about live members. The instances of failed members that the catalog keeps are listed as well. The
  * names of those members then resolve too, because they are the targets of SRV records. */

@@ -163,7 +163,7 @@ class Table(Case):
         self.check("has a record that has not arrived", reader, "web")
 
     def test_every_cell_of_the_table_holds(self):
-        self.unchecked = dict(TABLE)
+        self.unchecked = {state: row for state, row in TABLE.items() if "impaired" not in state}  # test_impaired.py
         self.check_live_members()
         self.check_suspect_member()
         self.check_failed_members()

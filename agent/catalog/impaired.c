@@ -1,0 +1,108 @@
+/* Which instances of impaired members are left out. A service is a group of instances, and so are those of its instances
+ * that share a tag. An impaired instance is left out if in each of its groups at least as many others can take the
+ * load. So no group shrinks by more than half, and a service whose machines are all impaired does not change.
+ *
+ * Only the groups are counted. The verdict on an instance follows from them when it is read, so a change never visits
+ * the instances of other members. */
+#include "agent/catalog/state.h"
+#include "base/fnv.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+/* It exists while it counts an instance. Its hash stands for its service and its tag. */
+struct tag_group {
+    struct hash_link link;
+    size_t impaired_count, spare_count;
+    uint64_t visit; /* an instance can have a tag twice */
+};
+
+static bool is_impaired(const struct catalog_instance *instance) {
+    return instance->health == INSTANCE_PASSING && instance->member->is_impaired;
+}
+
+/* A suspect member may have crashed, and some readers do not show an instance whose record is missing. */
+static bool is_spare(const struct catalog_instance *instance) {
+    const struct catalog_member *member = instance->member;
+    return instance->health == INSTANCE_PASSING && !instance->is_withheld && !member->is_impaired &&
+           !member->is_suspect && !member->is_failed;
+}
+
+static uint64_t hash_tag(const struct service_entry *entry, const char *tag) {
+    uint64_t hash = fnv64_add(FNV64_INIT, entry->name, strlen(entry->name) + 1);
+    for (; *tag != '\0'; tag++) {
+        const char lower = (char)tolower((unsigned char)*tag);
+        hash = fnv64_add(hash, &lower, 1);
+    }
+    return hash;
+}
+
+static struct tag_group *find_group(const struct catalog *catalog, uint64_t hash) {
+    return CONTAINER_OF(hash_table_find(&catalog->tag_groups, hash), struct tag_group, link);
+}
+
+static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct catalog_instance *instance, int sign) {
+    struct tag_group *group = find_group(catalog, hash);
+    if (group == NULL && sign > 0) {
+        group = memory_zeroed(1, sizeof *group);
+        hash_table_add(&catalog->tag_groups, &group->link, hash, NULL);
+    }
+    if (group == NULL || group->visit == catalog->tag_visit) {
+        return;
+    }
+    group->visit = catalog->tag_visit;
+    count_if(&group->impaired_count, sign, is_impaired(instance));
+    count_if(&group->spare_count, sign, is_spare(instance));
+    if (group->impaired_count + group->spare_count == 0) {
+        hash_table_remove(&catalog->tag_groups, &group->link, NULL);
+        free(group);
+    }
+}
+
+void impaired_count(struct catalog *catalog, struct service_entry *entry, const struct catalog_instance *instance,
+                    int sign) {
+    if (!is_impaired(instance) && !is_spare(instance)) {
+        return;
+    }
+    count_if(&entry->service.impaired_count, sign, is_impaired(instance));
+    count_if(&entry->spare_count, sign, is_spare(instance));
+    catalog->tag_visit++;
+    for (size_t i = 0; i < instance->record.tag_count; i++) {
+        count_in_tag(catalog, hash_tag(entry, instance->record.tags[i]), instance, sign);
+    }
+    if (entry->service.impaired_count > 0) { /* a suspicion changes no version otherwise */
+        entry->service.version = next_version(catalog);
+    }
+}
+
+bool impaired_is_left_out(const struct catalog *catalog, const struct service_entry *entry,
+                          const struct catalog_instance *instance) {
+    bool is_left_out = is_impaired(instance) && entry->service.impaired_count <= entry->spare_count;
+    for (size_t i = 0; i < instance->record.tag_count && is_left_out; i++) {
+        const struct tag_group *group = find_group(catalog, hash_tag(entry, instance->record.tags[i]));
+        is_left_out = group != NULL && group->impaired_count <= group->spare_count;
+    }
+    return is_left_out;
+}
+
+/* It stops early, so in a large service it visits few instances, unless few are selected. */
+bool catalog_can_leave_out(const struct catalog *catalog, const struct catalog_service *service,
+                           catalog_selector *selects, const void *context) {
+    size_t left_out_count = 0, spare_count = 0;
+    for (size_t i = 0; i < service->instances.count && spare_count < service->impaired_count; i++) {
+        const struct catalog_instance *instance = service->instances.items[i];
+        if ((is_spare(instance) || is_impaired(instance)) && selects(context, instance)) {
+            spare_count += is_spare(instance);
+            left_out_count += impaired_is_left_out(catalog, (const struct service_entry *)service, instance);
+        }
+    }
+    return left_out_count <= spare_count;
+}
+
+void impaired_free(struct catalog *catalog) {
+    for (struct hash_link *link = hash_table_next(&catalog->tag_groups, NULL), *next; link != NULL; link = next) {
+        next = hash_table_next(&catalog->tag_groups, link);
+        free(CONTAINER_OF(link, struct tag_group, link));
+    }
+    hash_table_free(&catalog->tag_groups, NULL);
+}

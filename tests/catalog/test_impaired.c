@@ -1,0 +1,246 @@
+/* Members of a simulated cluster become impaired by pausing. What do the catalog and the Consul API leave out? */
+#include "agent/consul/catalog_reads.h"
+#include "reader.h"
+
+enum { PAUSE_MS = 4000 };
+
+#define TAGS(...)                                                                                                      \
+    .tags = (const char *const[]){__VA_ARGS__}, .tag_count = sizeof((const char *[]){__VA_ARGS__}) / sizeof(char *)
+
+/* It lasts for almost a minute. With more than two of the eight members, they would blame the network. */
+static void impair(unsigned one, unsigned other) {
+    for (int i = 0; i < 2; i++) {
+        network.members[one].paused_until = network.members[other].paused_until = network.now + SELKIE_MS(PAUSE_MS);
+        network_run(&network, SELKIE_MS(PAUSE_MS));
+        run_ms(3000);
+    }
+    RUN_UNTIL(member_at(one)->is_impaired && member_at(other)->is_impaired, 5)
+}
+
+/* Returns the numbers of the members, such as "2 3". */
+static const char *list_left_out(const char *name) {
+    static char text[2 * MEMBERS + 1];
+    size_t length = 0;
+    for (unsigned member = 0; member < MEMBERS; member++) {
+        const struct catalog_instances list = member_at(member)->instances;
+        for (size_t i = 0; i < list.count; i++) {
+            if (strcmp(list.items[i]->record.service, name) == 0 && catalog_is_left_out(catalog, list.items[i])) {
+                assert_int_equal(list.items[i]->health, INSTANCE_PASSING);
+                length += (size_t)snprintf(text + length, sizeof text - length, " %u", member);
+            }
+        }
+    }
+    return length > 0 ? text + 1 : "";
+}
+
+static size_t count_in_answer(enum consul_catalog_route route, const char *name, const char *query, const char *what) {
+    struct consul_catalog_read read = {route, name, consul_parameters_parse(query), catalog, .datacenter = "dc1"};
+    struct consul_catalog_cursor cursor = {0};
+    struct consul_answer answer;
+    size_t count = 0;
+    answer_init(&answer, "");
+    while (consul_catalog_step(&read, &cursor, &answer)) {
+    }
+    answer_bytes(&answer, "", 1);
+    for (const char *at = answer.bytes; (at = strstr(at, what)) != NULL; at++) {
+        count++;
+    }
+    free(answer.bytes);
+    consul_parameters_free(&read.parameters);
+    return count;
+}
+
+static size_t count_web(const char *query) {
+    return count_in_answer(CONSUL_HEALTH_SERVICE, "web", query, "\"Service\":{");
+}
+
+static uint64_t version_of(enum consul_catalog_route route, const char *name) {
+    return consul_catalog_version(&(struct consul_catalog_read){.route = route, .name = name, .catalog = catalog});
+}
+
+static void an_impaired_member_is_left_out_for_a_minute_where_others_can_replace_it(void **state) {
+    (void)state;
+    OFFER(2, "web");
+    OFFER(3, "web");
+    OFFER(2, "db");
+    impair(2, 2);
+    for (unsigned second = 0; second < 50; second++) {
+        assert_string_equal(list_left_out("web"), "2");
+        assert_string_equal(list_left_out("db"), "");
+        run_ms(1000);
+    }
+    RUN_UNTIL(*list_left_out("web") == '\0', 12)
+    assert_false(member_at(2)->is_impaired);
+}
+
+static void nothing_changes_for_a_service_whose_machines_are_all_impaired(void **state) {
+    (void)state;
+    OFFER(2, "web");
+    OFFER(3, "web");
+    impair(2, 3);
+    assert_int_equal(count_web("passing"), 2);
+    assert_int_equal(count_in_answer(CONSUL_HEALTH_STATE, "critical", "", "\"CheckID\""), 0);
+    OFFER(4, "web");
+    assert_int_equal(count_web("passing"), 3);
+    OFFER(5, "web");
+    assert_string_equal(list_left_out("web"), "2 3");
+    assert_int_equal(count_web("passing"), 2);
+}
+
+static void an_impaired_agent_gives_the_same_answer_as_the_others(void **state) {
+    (void)state;
+    OFFER(READER, "web");
+    OFFER(2, "web");
+    impair(READER, READER);
+    assert_string_equal(list_left_out("web"), "0");
+    RUN_UNTIL(!view->self->is_impaired, 60)
+    assert_string_equal(list_left_out("web"), "");
+}
+
+static void every_route_with_checks_has_a_critical_one_exactly_while_it_is_left_out(void **state) {
+    static const struct {
+        enum consul_catalog_route route;
+        const char *name;
+    } reads[] = {{CONSUL_HEALTH_SERVICE, "web"},
+                 {CONSUL_HEALTH_CHECKS, "web"},
+                 {CONSUL_HEALTH_NODE, "m2"},
+                 {CONSUL_HEALTH_STATE, "any"}};
+    (void)state;
+    OFFER(2, "web");
+    impair(2, 2);
+    for (unsigned step = 0; step < 4; step++) {
+        uint64_t versions[4];
+        for (size_t i = 0; i < 4; i++) {
+            versions[i] = version_of(reads[i].route, reads[i].name);
+        }
+        OFFER(3, "web", .health = step % 2 == 0 ? SELKIE_HEALTH_PASSING : SELKIE_HEALTH_FAILING);
+        for (size_t i = 0; i < 4; i++) {
+            assert_int_not_equal(version_of(reads[i].route, reads[i].name), versions[i]);
+            assert_int_equal(count_in_answer(reads[i].route, reads[i].name, "",
+                                             "\"Name\":\"Impaired Member\",\"Status\":\"critical\""),
+                             step % 2 == 0);
+        }
+        assert_int_equal(count_web("passing"), 1);
+        assert_int_equal(count_in_answer(CONSUL_CATALOG_SERVICE, "web", "", "\"ServiceID\""), 2);
+    }
+}
+
+static void an_instance_returns_as_soon_as_its_replacement_is_suspect(void **state) {
+    (void)state;
+    OFFER(2, "web");
+    OFFER(3, "web");
+    impair(2, 2);
+    const uint64_t version = service("web")->version;
+    network.members[3].paused_until = UINT64_MAX;
+    RUN_UNTIL(member_at(3)->is_suspect, 10)
+    assert_string_equal(list_left_out("web"), "");
+    assert_true(service("web")->version > version);
+    RUN_UNTIL(member_at(3)->is_failed, 10)
+    assert_int_equal(count_web("passing"), 1);
+}
+
+static void an_instance_whose_record_is_missing_replaces_none(void **state) {
+    (void)state;
+    OFFER(2, "web");
+    assert_int_equal(selkie_node_set_record_digest(node_of(3), 1), 0);
+    OFFER(3, "web", .has_record = true);
+    impair(2, 2);
+    assert_int_equal(count_web("passing"), 1);
+    assert_string_equal(list_left_out("web"), "");
+    PUBLISH(3, "web", .id = "a");
+    assert_string_equal(list_left_out("web"), "2");
+}
+
+static void a_repeated_tag_counts_once(void **state) {
+    (void)state;
+    PUBLISH(2, "web", .id = "a", TAGS("v1"));
+    PUBLISH(3, "web", .id = "a", TAGS("v1"));
+    PUBLISH(4, "web", .id = "a", TAGS("v1", "V1"));
+    PUBLISH(5, "web", .id = "a");
+    impair(2, 3);
+    assert_string_equal(list_left_out("web"), "");
+    PUBLISH(4, "web", .id = "a");
+    PUBLISH(5, "web", .id = "a", TAGS("v1"));
+    PUBLISH(6, "web", .id = "a", TAGS("v1"));
+    assert_string_equal(list_left_out("web"), "2 3");
+}
+
+static void a_query_with_further_filters_loses_at_most_half(void **state) {
+    static const struct record_check warning = {"disk", "disk", "ttl", RECORD_WARNING};
+    (void)state;
+    assert_int_equal(selkie_node_set_tag(node_of(2), "zone", "a"), 0);
+    PUBLISH(2, "web", .id = "a", TAGS("v1", "blue"));
+    PUBLISH(3, "web", .id = "a", TAGS("v1"));
+    PUBLISH(4, "web", .id = "a", TAGS("blue"), .checks = &warning, .check_count = 1);
+    impair(2, 2);
+    assert_string_equal(list_left_out("web"), "2");
+    assert_int_equal(count_in_answer(CONSUL_HEALTH_SERVICE, "web", "passing&tag=v1", "\"Node\":\"m2\""), 0);
+    assert_int_equal(count_in_answer(CONSUL_HEALTH_SERVICE, "web", "tag=blue", "critical"), 1);
+    assert_int_equal(count_web("passing&tag=blue"), 1);
+    assert_int_equal(count_web("passing&tag=v1&tag=blue"), 1);
+    assert_int_equal(count_web("passing&node-meta=zone:a"), 1);
+    assert_int_equal(count_in_answer(CONSUL_HEALTH_CHECKS, "web", "node-meta=zone:a", "critical"), 0);
+}
+
+static void a_gossip_cut_never_shrinks_an_answer_that_leaves_an_instance_out(void **state) {
+    (void)state;
+    for (unsigned i = 2; i <= 4; i++) {
+        OFFER(i, "web");
+    }
+    impair(2, 2);
+    for (unsigned ms = 0; ms < 100000; ms += STEP_MS) {
+        network.partition = ms < 60000;
+        run_ms(STEP_MS);
+        assert_in_range(count_web("passing"), ms == 59000 ? 3 : 2, 3);
+    }
+}
+
+static void an_impaired_agent_that_is_cut_off_serves_its_own_instance(void **state) {
+    (void)state;
+    OFFER(READER, "web");
+    OFFER(2, "web");
+    OFFER(3, "web");
+    impair(READER, READER);
+    network.partition = 1;
+    for (unsigned ms = 0; view->readiness != CATALOG_CUT_OFF; ms += STEP_MS) {
+        assert_in_range(ms, 0, 120000);
+        assert_in_range(count_web("passing"), 1, 3);
+        run_ms(STEP_MS);
+    }
+    impair(READER, READER);
+    assert_string_equal(list_left_out("web"), "");
+    assert_int_equal(count_web("passing"), 1);
+}
+
+static void a_failure_or_a_restart_ends_the_impairment(void **state) {
+    (void)state;
+    OFFER(2, "web");
+    OFFER(3, "web");
+    OFFER(4, "web");
+    impair(2, 2);
+    crash(2);
+    assert_false(member_at(2)->is_impaired);
+    assert_int_equal(service("web")->impaired_count, 0);
+    impair(3, 3);
+    network_crash(&network, 3);
+    start_named(3, "m3");
+    OFFER(3, "web");
+    assert_int_equal(count_web("passing"), 2);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(an_impaired_member_is_left_out_for_a_minute_where_others_can_replace_it),
+        CLUSTER_TEST(nothing_changes_for_a_service_whose_machines_are_all_impaired),
+        CLUSTER_TEST(an_impaired_agent_gives_the_same_answer_as_the_others),
+        CLUSTER_TEST(every_route_with_checks_has_a_critical_one_exactly_while_it_is_left_out),
+        CLUSTER_TEST(an_instance_returns_as_soon_as_its_replacement_is_suspect),
+        CLUSTER_TEST(an_instance_whose_record_is_missing_replaces_none),
+        CLUSTER_TEST(a_repeated_tag_counts_once),
+        CLUSTER_TEST(a_query_with_further_filters_loses_at_most_half),
+        CLUSTER_TEST(a_gossip_cut_never_shrinks_an_answer_that_leaves_an_instance_out),
+        CLUSTER_TEST(an_impaired_agent_that_is_cut_off_serves_its_own_instance),
+        CLUSTER_TEST(a_failure_or_a_restart_ends_the_impairment),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
