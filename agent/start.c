@@ -87,6 +87,7 @@ static bool start_node(struct agent *agent, const char *bind, struct error *erro
                                        .replay_events = options->replay,
                                        .failed_after_us = options->failed_after_us,
                                        .max_datagram_size = options->max_datagram_size,
+                                       .never_impaired = options->never_impaired,
                                        .runs_jobs = true,
                                        .kv_size = options->kv.is_on ? options->kv.size : 0,
                                        .propagation_every_us = options->propagation_every_us};

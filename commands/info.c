@@ -176,7 +176,7 @@ static void print_table(const json_t *agent) {
     add_credential(&table, json_object_get(agent, "credential"));
     add(&table, "members", counts);
     add(&table, "view", json_text_of(agent, "view"));
-    add(&table, "impaired", json_integer_value(json_object_get(agent, "impairment")) > 0 ? "yes" : "no");
+    add(&table, "impaired", json_flag_of(agent, "impaired") ? "yes" : "no");
     if (json_is_number(json_object_get(agent, "failed_after_s"))) {
         double failed_after_s = json_number_value(json_object_get(agent, "failed_after_s"));
         add(&table, "failed-after", human_duration(time, failed_after_s * 1e6));
@@ -208,7 +208,7 @@ const struct command info_command = {
     .main = client_main,
     .description =
         "Shows the state of the local agent, with its handlers and seeds. Agents that show the same view have the\n"
-        "same member list. An impaired agent is missing acks from several members, so it waits longer before it\n"
-        "suspects a member.\n",
+        "same member list. An impaired agent has lost most of its packets, was cut off or kept pausing in the last\n"
+        "minute, so other members take over its services and keys. Its log has the reason.\n",
     .options = &(struct client_options){.json = false},
     .run = show_info};

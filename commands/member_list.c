@@ -105,3 +105,10 @@ const char *member_credential(const json_t *member, char text[CREDENTIAL_TEXT_SI
              json_flag_of(member, "trusts_key") ? ", trusts the key" : "");
     return text;
 }
+
+const char *member_impairment(const json_t *event) {
+    if (strcmp(json_text_of(event, "kind"), "member-impairment") != 0) {
+        return "";
+    }
+    return json_flag_of(json_object_get(event, "member"), "impaired") ? ": impaired" : ": no longer impaired";
+}

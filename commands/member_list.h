@@ -27,6 +27,9 @@ const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]);
 /* The same for any time of the API. */
 const char *time_since(const char *time_text, char text[SINCE_TEXT_SIZE]);
 
+/* Returns ": impaired" or ": no longer impaired" for an event of that kind, and otherwise "". */
+const char *member_impairment(const json_t *event);
+
 /* ---- Queries ---- */
 
 enum { QUERY_NAMES_MAX = 800 /* bytes of member names that fit into a query */ };

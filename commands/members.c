@@ -134,16 +134,17 @@ static const char *format_maintenance(const json_t *member) {
 
 /* The columns that appear only if a member has something to show there. */
 struct optional_columns {
-    bool version, services, maintenance, credential;
+    bool version, services, maintenance, impaired, credential;
 };
 
 static struct optional_columns choose_columns(const json_t *members) {
-    struct optional_columns columns = {false, false, false, false};
+    struct optional_columns columns = {0};
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member) {
         columns.version |= json_object_get(member, "version") != NULL;
         columns.services |= json_array_size(json_object_get(member, "services")) > 0;
+        columns.impaired |= json_flag_of(member, "impaired");
         columns.credential |= json_object_get(member, "certified_name") != NULL;
         columns.maintenance |= *format_maintenance(member) != '\0';
     }
@@ -157,7 +158,7 @@ static int rank(const json_t *member) {
     while (order[i] != NULL && strcmp(order[i], json_text_of(member, "status")) != 0) {
         i++;
     }
-    return i;
+    return 2 * i + !json_flag_of(member, "impaired");
 }
 
 static int compare(const void *a, const void *b) {
@@ -187,6 +188,9 @@ static void add_member(struct table *table, const json_t *member, struct optiona
     if (optional.maintenance) {
         table_add(table, format_maintenance(member));
     }
+    if (optional.impaired) {
+        table_add(table, json_flag_of(member, "impaired") ? "yes" : "");
+    }
     if (optional.credential) {
         char credential[CREDENTIAL_TEXT_SIZE];
         table_add(table, member_credential(member, credential));
@@ -199,8 +203,8 @@ static void print_table(const json_t *members) {
     static const char *const titles[FIXED_COLUMNS] = {"NAME", "ADDRESS", "STATUS", "SINCE", "RTT", "TAGS"};
     struct table table;
     struct optional_columns optional = choose_columns(members);
-    unsigned columns =
-        (unsigned)(FIXED_COLUMNS + optional.version + optional.services + optional.maintenance + optional.credential);
+    unsigned columns = (unsigned)(FIXED_COLUMNS + optional.version + optional.services + optional.maintenance +
+                                  optional.impaired + optional.credential);
     size_t count = json_array_size(members);
     json_t **sorted = member_list_sort(members, compare);
     table_begin(&table, columns, columns);
@@ -215,6 +219,9 @@ static void print_table(const json_t *members) {
     }
     if (optional.maintenance) {
         table_add(&table, "MAINTENANCE");
+    }
+    if (optional.impaired) {
+        table_add(&table, "IMPAIRED");
     }
     if (optional.credential) {
         table_add(&table, "CREDENTIAL");

@@ -3,6 +3,7 @@
 #include "cli/standard_streams.h"
 #include "commands/client.h"
 #include "commands/commands.h"
+#include "commands/member_list.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,6 +46,7 @@ static void print_line(const json_t *line) {
         }
         printable_print(" ", json_text_of(member, "name"));
         printable_print(" ", json_text_of(member, "address"));
+        printf("%s", member_impairment(line));
         printable_print(", signed by ", json_text_of(line, "certified_name"));
     }
     printf("\n");

@@ -1,4 +1,5 @@
 /* `selkie services`: the services of all members. */
+#include "agent/catalog/catalog.h"
 #include "agent/instances/filter.h"
 #include "cli/memory.h"
 #include "cli/table.h"
@@ -245,6 +246,7 @@ static char *format_reason(const json_t *service) {
     if (*json_text_of(service, "reason") == '\0') {
         append_checks(&text, service);
     }
+    memory_append(&text, "; ", json_flag_of(service, "left_out") ? CATALOG_LEFT_OUT_TEXT : "");
     memory_append(&text, "; ", json_is_false(json_object_get(service, "in_dns")) ? "not in DNS" : "");
     if (json_object_get(service, "cause") != NULL) {
         append_loss(&text, service);

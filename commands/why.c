@@ -37,6 +37,9 @@ static void print_answer(const json_t *answer) {
     json_array_foreach(json_object_get(answer, "members"), i, item) {
         print_member("", json_text_of(item, "name"), json_text_of(item, "address"));
         printf(" %s since %s", json_text_of(item, "status"), member_since(item, since));
+        if (json_flag_of(item, "impaired")) {
+            printf(", impaired (its own log has the reason)");
+        }
         if (json_object_get(item, "certified_name") != NULL) {
             printable_print(", credential ", member_credential(item, credential));
         }
@@ -46,6 +49,7 @@ static void print_answer(const json_t *answer) {
         const json_t *member = json_object_get(item, "member");
         printf("%s%s %s", i == 0 ? "\n" : "", json_text_of(item, "time"), json_text_of(item, "kind"));
         printable_print(" ", json_text_of(member, "address"));
+        printf("%s", member_impairment(item));
         print_accusers(member, names);
     }
 }

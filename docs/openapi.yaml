@@ -841,12 +841,13 @@ components:
     Member:
       allOf: [{$ref: '#/components/schemas/MemberId'}]
       type: object
-      required: [status, tags, services, maintenance, self, rtt_s, suspected_by, confirmed_by, generation]
+      required: [status, tags, services, maintenance, impaired, self, rtt_s, suspected_by, confirmed_by, generation]
       properties:
         status: {$ref: '#/components/schemas/Status'}
         tags: {$ref: '#/components/schemas/Strings'}
         services: {type: array, items: {$ref: '#/components/schemas/Service'}}
         maintenance: {type: [string, 'null']}
+        impaired: {type: boolean}
         self: {type: boolean}
         rtt_s: {type: [number, 'null']}
         certified_name: {type: string}
@@ -875,10 +876,11 @@ components:
         endpoint: {type: string}
         warning: {type: boolean}
         in_dns: {type: boolean}
+        left_out: {type: boolean}
     Instance:
       allOf: [{$ref: '#/components/schemas/Service'}]
       type: object
-      required: [member, member_address, self, maintenance, origin, reason]
+      required: [member, member_address, self, maintenance, origin, reason, left_out]
       properties:
         member: {type: string}
         member_address: {type: string}
@@ -1029,8 +1031,8 @@ components:
     Agent:
       allOf: [{$ref: '#/components/schemas/MemberId'}]
       type: object
-      required: [tags, bound, cluster, encrypted, members, isolated, snapshot, kv, view, impairment, failed_after_s,
-        propagation, uptime_s, version, http, http_addresses, dns, seeds]
+      required: [tags, bound, cluster, encrypted, members, isolated, snapshot, kv, view, impaired, impairment,
+        failed_after_s, propagation, uptime_s, version, http, http_addresses, dns, seeds]
       properties:
         tags: {$ref: '#/components/schemas/Strings'}
         bound: {type: string}
@@ -1042,6 +1044,7 @@ components:
         snapshot: {oneOf: [{$ref: '#/components/schemas/Snapshot'}, {type: 'null'}]}
         kv: {oneOf: [{$ref: '#/components/schemas/Store'}, {type: 'null'}]}
         view: {type: string}
+        impaired: {type: boolean}
         impairment: {type: integer}
         failed_after_s: {type: number}
         propagation: {$ref: '#/components/schemas/Propagation'}

@@ -192,6 +192,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "snapshot", describe_snapshot(agent));
     json_put(object, "kv", kv_describe_status(&agent->kv));
     json_put(object, "view", json_string(view));
+    json_put(object, "impaired", json_boolean(self.is_impaired != 0));
     json_put(object, "impairment", json_count(selkie_awareness(engine)));
     json_put(object, "uptime_s", json_seconds((uv_now(&agent->loop) - agent->context.start_ms) * 1000));
     json_put(object, "failed_after_s", json_seconds(failed_after_us(engine)));

@@ -34,8 +34,9 @@ static bool has_records(const struct catalog_member *member) {
 static json_t *describe_now(const struct agent *agent, const struct selkie_node_member *member) {
     json_t *object = describe_member(member);
     const struct catalog_member *known = catalog_find_member(agent->catalog, &member->address);
-    if (known != NULL && has_records(known)) { /* otherwise member data has them all, in the order of their addresses */
-        json_put(object, "services", view_member_services(known));
+    /* Otherwise member data says everything, in the order of the addresses. */
+    if (known != NULL && (known->is_impaired || has_records(known))) {
+        json_put(object, "services", view_member_services(agent->catalog, known));
     }
     accusers_describe(find_accusers(agent, member), object);
     json_put(object, "since", describe_time(agent->member.node, member->since_us));

@@ -303,7 +303,7 @@ static bool add_filter(struct monitor *monitor, const char *text, struct error *
 
 static bool want_all(struct monitor *monitor, struct error *error) {
     monitor->log_level = SELKIE_LOG_INFO;
-    return handler_list_add(&monitor->events, "*,service,leader:*=-", error);
+    return handler_list_add(&monitor->events, "*,member-impairment,service,leader:*=-", error);
 }
 
 static struct monitor *new_monitor(struct agent *agent, struct http_request *request, bool is_stream) {

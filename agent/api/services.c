@@ -56,7 +56,7 @@ static void add_own_fields(json_t *object, const struct agent *agent, const stru
 }
 
 static void add_service(json_t *list, const struct service_listing *listing, const struct catalog_instance *instance) {
-    json_t *object = view_service(instance);
+    json_t *object = view_service(listing->agent->catalog, instance);
     if (object == NULL || !service_filter_matches(&listing->filter, object)) {
         json_decref(object);
         return;

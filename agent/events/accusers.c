@@ -64,7 +64,7 @@ void accusers_follow(struct accused_list *list, enum selkie_node_change change,
     if (change == SELKIE_NODE_ACCUSED) {
         add(list, member);
     } else if (member->status != SELKIE_MEMBER_FAILED && change != SELKIE_NODE_UPDATED &&
-               change != SELKIE_NODE_SERVICES) {
+               change != SELKIE_NODE_SERVICES && change != SELKIE_NODE_IMPAIRMENT) {
         drop(list, find(list, &member->address));
     }
     if (change == SELKIE_NODE_FORGOTTEN) {

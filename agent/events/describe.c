@@ -92,6 +92,7 @@ json_t *describe_member(const struct selkie_node_member *member) {
     json_put(object, "tags", describe_tags(member->tags));
     json_put(object, "services", describe_services(member));
     json_put(object, "maintenance", describe_maintenance(member));
+    json_put(object, "impaired", json_boolean(member->is_impaired != 0));
     json_put(object, "self", json_boolean(member->is_self));
     json_put(object, "rtt_s", member->round_trip_us > 0 ? json_seconds(member->round_trip_us) : json_null());
     json_put(object, "suspected_by", member->has_accuser ? describe_address(&member->accuser) : json_null());

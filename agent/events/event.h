@@ -21,6 +21,7 @@ struct agent_leader {
     X(UPDATED, "member-update", "member-update")                                                                       \
     X(SUSPECTED, "member-suspect", NULL)                                                                               \
     X(RECOVERED, "member-recover", NULL)                                                                               \
+    X(IMPAIRMENT, "member-impairment", NULL)                                                                           \
     X(LEFT, "member-left", "member-leave")                                                                             \
     X(FAILED, "member-failed", "member-failed")                                                                        \
     X(FORGOTTEN, "member-forgotten", "member-reap")                                                                    \

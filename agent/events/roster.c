@@ -204,6 +204,9 @@ static void deliver_present(const struct roster *roster, enum selkie_node_change
         deliver_member(roster, kind, &member);
     }
     deliver_instances(roster, &member, NULL, present);
+    if (present->is_impaired) {
+        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, &member);
+    }
 }
 
 /* Consumers that key by name remove this name. If other members have it, the latest of them is delivered again. */
@@ -254,6 +257,9 @@ static void deliver_live(const struct roster *roster, enum selkie_node_change ki
     if (kind == SELKIE_NODE_SUSPECTED || kind == SELKIE_NODE_RECOVERED) {
         deliver_member(roster, kind, member);
     }
+    if (after->is_impaired != (before != NULL && before->is_impaired)) {
+        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, member);
+    }
 }
 
 static struct selkie_node_member with_data_of(struct selkie_node_member member, const struct catalog_member *known) {
@@ -269,6 +275,7 @@ static struct selkie_node_member describe_unreported(const struct roster *roster
     const bool is_current = selkie_node_find(roster->node, &known->address, &found) &&
                             found.status <= SELKIE_MEMBER_SUSPECT &&
                             memcmp(&found.address, &known->address, sizeof found.address) == 0;
+    found.is_impaired = known->is_impaired;
     return is_current ? with_data_of(found, known) : catalog_describe_member(known);
 }
 
@@ -279,7 +286,8 @@ static const struct catalog_member *if_live(const struct catalog_member *member)
 void roster_follow(const struct roster *roster, const struct catalog_change *change) {
     const struct catalog_member *before = if_live(change->before), *after = if_live(change->after);
     const struct catalog_member *known = after != NULL ? after : before;
-    if (change->kind == SELKIE_NODE_ACCUSED || change->kind == SELKIE_NODE_NAME_TAKEN) {
+    if (change->kind == SELKIE_NODE_ACCUSED || change->kind == SELKIE_NODE_NAME_TAKEN ||
+        (change->kind == SELKIE_NODE_IMPAIRMENT && after == NULL)) {
         return;
     }
     if (after == NULL && (change->reported == NULL || change->kind == SELKIE_NODE_MOVED)) {

@@ -22,7 +22,7 @@ static bool is_in_dns(const struct instance_record *record) {
     return strchr(record->service, '.') == NULL;
 }
 
-static json_t *describe_merged(const struct catalog_instance *instance) {
+static json_t *describe_merged(const struct catalog *catalog, const struct catalog_instance *instance) {
     const struct instance_record *record = &instance->record;
     const struct selkie_node_instance converted = catalog_describe_instance(instance);
     char text[INSTANCE_ID_SIZE];
@@ -30,6 +30,7 @@ static json_t *describe_merged(const struct catalog_instance *instance) {
     for (size_t i = 0; i < record->tag_count; i++) {
         json_append(json_object_get(object, "tags"), json_text(record->tags[i]));
     }
+    json_put(object, "left_out", json_boolean(catalog_is_left_out(catalog, instance)));
     if (instance->has_record) {
         const struct instance_id id = record_identity(record);
         json_put(object, "id", json_text(record->id));
@@ -59,12 +60,12 @@ static void describe_record(json_t *object, const struct instance_record *record
     json_put(object, "drain_reason", record->is_draining ? json_text(record->drain_reason) : json_null());
 }
 
-json_t *view_service(const struct catalog_instance *instance) {
+json_t *view_service(const struct catalog *catalog, const struct catalog_instance *instance) {
     const struct catalog_member *member = instance->member;
     if (member->is_failed) {
         return NULL;
     }
-    json_t *object = describe_merged(instance);
+    json_t *object = describe_merged(catalog, instance);
     if (instance->has_record) {
         describe_record(object, &instance->record);
     }
@@ -77,10 +78,10 @@ json_t *view_service(const struct catalog_instance *instance) {
     return object;
 }
 
-json_t *view_member_services(const struct catalog_member *member) {
+json_t *view_member_services(const struct catalog *catalog, const struct catalog_member *member) {
     json_t *services = json_array();
     for (size_t i = 0; i < member->instances.count; i++) {
-        json_append(services, describe_merged(member->instances.items[i]));
+        json_append(services, describe_merged(catalog, member->instances.items[i]));
     }
     return services;
 }
@@ -121,7 +122,8 @@ static void put_tags_label(json_t *labels, const struct instance_record *record)
 static json_t *describe_labels(const struct catalog *catalog, const struct catalog_instance *instance) {
     const struct catalog_member *member = instance->member;
     const struct instance_record *record = &instance->record;
-    const char *state = instance_health_name(instance->health), *key;
+    const char *state = catalog_is_left_out(catalog, instance) ? "impaired" : instance_health_name(instance->health),
+               *key;
     json_t *labels = json_object(), *member_tags = describe_tags(member->tags), *value;
     put_label(labels, "service", "", record->service);
     put_label(labels, "id", "", record->id);

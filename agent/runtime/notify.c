@@ -17,10 +17,11 @@ static void log_change(const struct agent *agent, enum selkie_node_change change
                        const struct selkie_node_member *member) {
     char address[SELKIE_INET_TEXT_SIZE], accuser[SELKIE_INET_TEXT_SIZE];
     bool is_accused = change == SELKIE_NODE_SUSPECTED && member->has_accuser;
+    const char *impairment = member->is_impaired != 0 ? "impaired" : "no longer impaired";
     log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s %s%s%s", member->name,
                     member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
-                    selkie_node_change_name(change), is_accused ? " by " : "",
-                    is_accused ? selkie_inet_format(&member->accuser, accuser) : "");
+                    change == SELKIE_NODE_IMPAIRMENT ? impairment : selkie_node_change_name(change),
+                    is_accused ? " by " : "", is_accused ? selkie_inet_format(&member->accuser, accuser) : "");
 }
 
 static void log_service(const struct agent *agent, const struct agent_event *event) {

@@ -227,9 +227,9 @@ bool handler_find_other_election(const char *text, const struct election_setting
 /* ---- Matching ---- */
 
 /* `*` excludes service and leader events, so that handlers and monitors written for version 0.1 get no unknown
- * types. For the same reason, `service` excludes service-starting. */
+ * types. For the same reason, `*` excludes member-impairment, and `service` excludes service-starting. */
 static bool has_kind(const struct item *item, const struct agent_event *event) {
-    if (strcmp(event->kind, "service-starting") == 0) {
+    if (strcmp(event->kind, "service-starting") == 0 || strcmp(event->kind, "member-impairment") == 0) {
         return is_text(item->kind, item->kind_length, event->kind);
     }
     const char *all = event->is_about_leader ? "leader" : "*";

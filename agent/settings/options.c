@@ -289,6 +289,9 @@ static const struct setting member_settings[] = {
      "the suffix .revocations)",
      TEXT(revocations_file, ON_RESTART)},
     {"replay", NULL, "also receive recent events that were sent before this member joined", SWITCH(replay, ON_RESTART)},
+    {"never-impaired", NULL,
+     "keep this member in DNS and keep its keys, even if it loses most packets, was cut off or keeps pausing",
+     SWITCH(never_impaired, ON_RESTART)},
     {"socket", "PATH", "the control socket, which the other commands connect to (" SOCKET_OF_SYSTEM " for root)",
      TEXT(socket, ON_RESTART)},
     {"client-socket", "SOCKET",
@@ -383,8 +386,9 @@ static const struct setting handler_settings[] = {
     {"on", "EVENT=PROGRAM",
      "run a handler on an event. Event types: member-join, member-update, member-left, member-failed, member-suspect, "
      "member-recover, member-forgotten, event and query, or * for all of these; service-passing, service-failing, "
-     "service-draining and service-removed, or service for all four; service-starting; and leader:ELECTION. Filter by "
-     "name with event:NAME, query:NAME or service-failing:NAME, and by tag with member-join:KEY=VALUE. "
+     "service-draining and service-removed, or service for all four; service-starting; member-impairment; and "
+     "leader:ELECTION. Filter by name with event:NAME, query:NAME or service-failing:NAME, and by tag with "
+     "member-join:KEY=VALUE. "
      "kv:PREFIX runs it on changes of the key-value store. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_handler, ON_RELOAD)},
     {"handler-timeout", "TIME", "stop a handler that runs for longer than this (1m; no limit with --serf-handlers)",

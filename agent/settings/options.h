@@ -54,6 +54,7 @@ struct agent_options {
     uint64_t propagation_every_us; /* 0: never */
     enum selkie_plaintext plaintext;
     bool replay;
+    bool never_impaired;
     bool lead;
     uint32_t quorum; /* votes that a leader needs; 0: none */
     struct election_settings elections;

@@ -185,7 +185,7 @@ static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) 
 
 static bool is_in_dns(const char *name, const char *host) {
     PUBLISH(READER, name, .id = name, .host = host);
-    json_t *shown = view_service(service(name)->instances.items[0]);
+    json_t *shown = view_service(catalog, service(name)->instances.items[0]);
     const bool result = json_is_true(json_object_get(shown, "in_dns"));
     json_decref(shown);
     return result;

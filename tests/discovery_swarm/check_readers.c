@@ -110,7 +110,7 @@ static bool check_services(struct process *process, enum service service) {
     bool has_usable = false;
     for (size_t i = 0; i < list.count; i++) {
         const struct catalog_instance *instance = list.items[i];
-        json_t *item = view_service(instance);
+        json_t *item = view_service(process->guest->catalog, instance);
         const char *field = has_text(item, "state", "failing") ? "health" : "state";
         const bool is_shown = has_text(item, field, instance_health_name(instance->health)) &&
                               json_integer_value(json_object_get(item, "port")) == instance->record.port;

@@ -39,7 +39,7 @@ function updateMember(update) {
   });
   member.words = [member.name, member.address, `state=${member.status}`, ...member.pairs, ...member.serviceLabels,
     ...(member.services || []).map(({name}) => `service=${name}`), ...inMaintenance(member) ? ['maintenance'] : [],
-    ...credentialLabels(member)].map((word) => word.toLowerCase());
+    ...member.impaired ? ['impaired'] : [], ...credentialLabels(member)].map((word) => word.toLowerCase());
   member.rank = sortKey(nameOf(member));
   members.set(member.address, member);
 }
@@ -80,10 +80,11 @@ function applyMemberEvent({kind, member, time}) {
   scheduleViewPoll(viewPollInterval() / 5);
 }
 
-/* The member of an event has only its member data, so the instances of one with records wait for the next refresh. */
+/* The member of an event has only its member data, so instances that have records or are left out wait for the next
+ * refresh. */
 function keepRecords(update) {
   const {services = []} = members.get(update.address) || {};
-  return services.some(({endpoint}) => endpoint) ? {...update, services} : update;
+  return services.some(({endpoint, left_out: isLeftOut}) => endpoint || isLeftOut) ? {...update, services} : update;
 }
 
 function updateServices({address, services, maintenance}) {

@@ -4,7 +4,7 @@
 const BASE = location.origin + location.pathname;
 const STREAM_TIMEOUT_MS = 25000;    /* the agent sends a heartbeat every 10 s */
 const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'service-removed', 'leader:*',
-  'log:warning'];
+  'member-impairment', 'log:warning'];
 let clockOffset = 0;               /* the agent's clock minus the browser's, in milliseconds */
 
 /* The Date header has a resolution of one second, so ignore small offsets. */

@@ -4,6 +4,7 @@ const memberEvents = {
   'member-join': ['alive', 'joined'], 'member-update': ['none', 'updated'], 'member-left': ['left', 'left'],
   'member-failed': ['failed', 'failed'], 'member-suspect': ['suspect', 'became suspect'],
   'member-recover': ['alive', 'recovered'], 'member-forgotten': ['none', 'forgotten'],
+  'member-impaired': ['suspect', 'became impaired'], 'member-impairment': ['alive', 'stopped being impaired'],
 };
 const serviceEvents = {
   'service-passing': ['alive', 'healthy'], 'service-failing': ['failed', 'failing'],
@@ -15,7 +16,8 @@ const serviceEvents = {
 function groupEvents() {
   const incidents = [], latest = new Map();
   for (const event of events) {
-    const {id, kind, member, service} = event, time = localTime(event.time);
+    const {id, member, service} = event, time = localTime(event.time);
+    const kind = event.kind === 'member-impairment' && member.impaired ? 'member-impaired' : event.kind;
     const topic = service ? `${kind} ${service.name}` : kind, last = latest.get(topic);
     const subject = service ? instanceKey({...service, member}) : member && member.address;
     if (last && time - last.time < 5000 && !last.subjects.has(subject)) {

@@ -72,8 +72,10 @@ function makeDot(member) {
 }
 
 function drawDot(dot, member) {
-  const title = sanitize(`${nameOf(member)}: ${member.status}${inMaintenance(member) ? ', in maintenance' : ''}`);
-  setClass(dot, `state ${member.status === 'alive' && inMaintenance(member) ? 'draining' : member.status}`);
+  const notes = `${inMaintenance(member) ? ', in maintenance' : ''}${member.impaired ? ', impaired' : ''}`;
+  const title = sanitize(`${nameOf(member)}: ${member.status}${notes}`);
+  const state = member.impaired ? 'suspect' : member.status;
+  setClass(dot, `state ${state === 'alive' && inMaintenance(member) ? 'draining' : state}`);
   if (dot.title !== title) dot.title = title;
   setText(dot, members.size <= 40 ? nameOf(member) : '');
 }

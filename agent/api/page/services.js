@@ -10,6 +10,7 @@ const conditions = {
   unreachable: {state: 'failed', count: 'on a failed member', plural: 'on failed members'},
   lost: {state: 'failed', count: 'lost'},
   failing: {state: 'failed', count: 'failing'},
+  impaired: {state: 'suspect', count: 'on an impaired member', plural: 'on impaired members'},
   starting: {state: 'left', count: 'starting'},
   draining: {state: 'draining', count: 'draining'},
   passing: {state: 'alive'},
@@ -40,14 +41,18 @@ function listLostInstances(shown) {
     .filter((instance) => !keys.has(instanceKey(instance)));
 }
 
+function conditionOf(member, instance) {
+  if (member.status === 'failed') return 'unreachable';
+  return member.impaired && instance.left_out ? 'impaired' : instanceState(instance);
+}
+
 /* The instances of failed members stop counting when the agent has forgotten the loss of their service. */
 function listInstances(present) {
   const lostNames = new Set(lostInstances.map(({name}) => name.toLowerCase()));
   const isCurrent = ({member, name}) =>
     member.status !== 'failed' || lostNames.has(name.toLowerCase()) || member.since > refreshedAt;
   const shown = present.flatMap((member) => (member.services || []).map((instance) =>
-    ({...instance, member, condition: member.status === 'failed' ? 'unreachable' : instanceState(instance)})))
-    .filter(isCurrent);
+    ({...instance, member, condition: conditionOf(member, instance)}))).filter(isCurrent);
   return [...shown, ...listLostInstances(shown)];
 }
 
@@ -143,6 +148,7 @@ function instanceDetails({member, name, id, endpoint, port, tags, warning, in_dn
 function explainProblem(instance) {
   const {member, condition} = instance;
   if (condition === 'unreachable') return ['member failed', ''];
+  if (condition === 'impaired') return ['out of rotation', 'its member is impaired'];
   if (condition === 'lost') return ['lost', lossCauses[instance.cause] || instance.cause];
   if (condition === 'draining' && inMaintenance(member)) return ['in maintenance', member.maintenance];
   return [condition, condition === 'failing' && reasonOf(instance) || ''];

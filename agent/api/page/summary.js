@@ -16,8 +16,9 @@ function diagnoseAll(present, services) {
   if (connection) return [connection];
   if (agent.credential && agent.credential.revoked) return [diagnoseOwnRevocation()];
   const problems = [network, diagnoseUnavailable(services), diagnoseLeaders(), !network && first(memberDiagnoses),
-    diagnoseLostInstances(services), diagnoseFailingInstances(services), diagnoseFailedJobs(), diagnoseOverdueJobs(),
-    diagnoseQuorums(), ...diagnoseStore(), ...diagnoseCredentials(), diagnoseAgent()].filter(Boolean);
+    diagnoseImpaired(present), diagnoseLostInstances(services), diagnoseFailingInstances(services),
+    diagnoseFailedJobs(), diagnoseOverdueJobs(), diagnoseQuorums(), ...diagnoseStore(), ...diagnoseCredentials(),
+    diagnoseAgent()].filter(Boolean);
   return [...problems.length ? problems : [diagnoseHealthy(present)], diagnoseMaintenance(present),
     diagnoseSharedKey(present), diagnoseRevokedMembers()].filter(Boolean);
 }
@@ -168,9 +169,16 @@ function diagnoseMaintenance(present) {
     ...single && subset[0].maintenance ? [': ', freeText(subset[0].maintenance)] : [], '.');
 }
 
+function diagnoseImpaired(present) {
+  const subset = present.filter(({impaired}) => impaired);
+  if (subset.length === 0) return null;
+  return diagnosis('suspect', `impaired ${namesOf(subset)}`, ...capitalize(describeMembers(subset)),
+    subset.length === 1 ? ' is' : ' are', ' impaired by packet loss, an outage or pauses in the last minute.');
+}
+
 function diagnoseAgent() {
-  if (!agent.impairment) return null;
-  return diagnosis('suspect', 'impaired', 'This agent is missing acks, so it may suspect healthy members.');
+  if (!agent.impairment || agent.impaired) return null;
+  return diagnosis('suspect', 'missing acks', 'This agent is missing acks, so it may suspect healthy members.');
 }
 
 function diagnoseHealthy(present) {

@@ -74,6 +74,6 @@ function drawRow(row, member) {
     setClass(row.cells[i], text ? '' : 'empty');
   });
   setText(row.cells[0].lastChild, [...inMaintenance(member) ? ['in maintenance'] : [],
-    ...credentialLabels(member)].join(', '));
+    ...member.impaired ? ['impaired'] : [], ...credentialLabels(member)].join(', '));
   setClass(row.cells[1].firstChild, `state ${member.status}`);
 }
