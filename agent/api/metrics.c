@@ -54,7 +54,8 @@ static void print_label(FILE *out, const char *before, const char *text) {
  * are collected member by member, so that a scrape can pause in between. */
 
 struct cluster_metrics {
-    json_t *passing; /* the number of passing instances per service, whose name is in lower case */
+    json_t *passing;  /* the number of passing instances per service, whose name is in lower case */
+    json_t *impaired; /* the names of those members, by address */
     uint32_t members_hash;
 };
 
@@ -72,6 +73,10 @@ static void cluster_metrics_add(struct cluster_metrics *metrics, const struct ag
     if (member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT) {
         metrics->members_hash += hash_address(&member->address);
     }
+    if (member->is_impaired != 0) {
+        char address[SELKIE_INET_TEXT_SIZE];
+        json_put(metrics->impaired, selkie_inet_format(&member->address, address), json_text(member->name));
+    }
     if (known != NULL) {
         view_count_passing(metrics->passing, known);
     }
@@ -88,6 +93,18 @@ static void print_counts(FILE *out, const char *name, const char *help, json_t *
     }
 }
 
+/* A machine that loses most of its packets cannot be scraped, so the other agents have to name it. */
+static void print_impaired(FILE *out, json_t *impaired) {
+    const char *address;
+    json_t *name;
+    print_header(out, "member_impaired", "gauge", "1 for each member that is impaired");
+    json_object_foreach(impaired, address, name) {
+        print_label(out, "selkie_member_impaired{name", json_string_value(name));
+        print_label(out, ",address", address);
+        fputs("} 1\n", out);
+    }
+}
+
 static void cluster_metrics_print(FILE *out, const struct agent *agent, struct cluster_metrics *metrics) {
     json_t *lost = lost_count(&agent->lost), *unused;
     const char *service;
@@ -101,6 +118,7 @@ static void cluster_metrics_print(FILE *out, const struct agent *agent, struct c
     print_counts(out, "service_lost_instances", "the lost instances of each service in the cluster", metrics->passing,
                  lost);
     json_decref(lost);
+    print_impaired(out, metrics->impaired);
     print_header(out, "members_hash", "gauge",
                  "a hash of the addresses of the live members, equal on agents that agree");
     fprintf(out, "selkie_members_hash %" PRIu32 "\n", metrics->members_hash);
@@ -110,6 +128,7 @@ static void cluster_metrics_print(FILE *out, const struct agent *agent, struct c
 
 static void cluster_metrics_free(struct cluster_metrics *metrics) {
     json_decref(metrics->passing);
+    json_decref(metrics->impaired);
 }
 
 /* ---- Named elections ---- */
@@ -485,6 +504,7 @@ void get_metrics(struct agent *agent, struct http_request *request) {
     (void)catalog_update(agent->catalog);
     scrape->agent = agent;
     scrape->cluster.passing = json_object();
+    scrape->cluster.impaired = json_object();
     scrape->omits_alive = agent->options.metrics_omit_alive;
     http_respond_in_slices(request, "text/plain; version=0.0.4; charset=utf-8",
                            (struct http_producer){.step = continue_scrape, .release = free_scrape, .context = scrape});

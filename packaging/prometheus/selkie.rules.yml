@@ -190,13 +190,17 @@ groups:
           summary: propagation latency is above 2.5 seconds for more than 20% of samples
           description: Machines or the network are overloaded. Check `selkie rtt` and the load on the machines.
 
+      # Any agent can report it, because a machine that loses most of its packets cannot be scraped. Such a member also
+      # fails now and then, and is not impaired meanwhile. One outage impairs a member for only a minute.
       - alert: SelkieAgentImpaired
-        expr: selkie_awareness > 0
+        expr: max by (job, name, address) (max_over_time(selkie_member_impaired[3m])) == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'the agent on {{ $labels.instance }} keeps missing acks from several members'
-          description: The agent's own machine or network is probably overloaded.
+          summary: '{{ $labels.name }} ({{ $labels.address }}) is impaired'
+          description: >-
+            Its machine loses most of its packets, or its agent keeps pausing, so other members take over its services
+            and keys. The log of that agent has the reason.
 
       - alert: SelkieHandlersFail
         expr: increase(selkie_handlers_failed_total[15m]) > 0

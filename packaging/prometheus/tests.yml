@@ -285,8 +285,7 @@ tests:
       - {series: 'selkie_seed_silent_seconds{seed="host1", instance="bad"}', values: 0+60x30}
       - {series: 'selkie_seed_silent_seconds{seed="host2", instance="good"}', values: 0x30}
       - {series: 'selkie_members_flapped_total{instance="bad"}', values: 0+1x30}
-      - {series: 'selkie_awareness{instance="bad"}', values: 2x30}
-      - {series: 'selkie_awareness{instance="good"}', values: 0x30}
+      - {series: 'selkie_member_impaired{name="bad", instance="good"}', values: 1x30}
       - {series: 'selkie_handlers_failed_total{instance="bad"}', values: 0x10 1x20}
       - {series: 'selkie_handlers_failed_total{instance="good"}', values: 7x30}
       - {series: 'selkie_handler_events_dropped_total{instance="bad"}', values: 0x10 1x20}
@@ -308,6 +307,28 @@ tests:
           - {labels: '{alertname="SelkieHandlersTooSlow"}', value: 1}
           - {labels: '{alertname="SelkieSnapshotFails"}', value: 1}
           - {labels: '{alertname="SelkieForeignPackets"}', value: 1}
+
+  - name: the others name an impaired member, also if it fails now and then; one outage is fine
+    interval: 1m
+    input_series:
+      - series: 'selkie_member_impaired{job="selkie", instance="a", name="web-1", address="10.0.0.1:7946"}'
+        values: 1 1 stale 1 1 1 stale _ 1 1 stale 1 1
+      - series: 'selkie_member_impaired{job="selkie", instance="b", name="web-1", address="10.0.0.1:7946"}'
+        values: 1 stale _ _ 1 stale _ _ _ _ _ 1 1
+      - series: 'selkie_member_impaired{job="selkie", instance="a", name="web-2", address="10.0.0.2:7946"}'
+        values: 1 1 stale
+    alert_rule_test:
+      - {alertname: SelkieAgentImpaired, eval_time: 9m}
+      - alertname: SelkieAgentImpaired
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: selkie, name: web-1, address: '10.0.0.1:7946'}
+            exp_annotations:
+              summary: web-1 (10.0.0.1:7946) is impaired
+              description: >-
+                Its machine loses most of its packets, or its agent keeps pausing, so other members take over its
+                services and keys. The log of that agent has the reason.
+      - {alertname: SelkieAgentImpaired, eval_time: 16m}
 
   - name: the store is nearly full, not synced, stalled, or without its file; a recent start is fine
     interval: 1m

@@ -1,0 +1,116 @@
+"""An agent that keeps pausing becomes impaired: what the readers, commands and handlers of all agents then show."""
+
+import json
+import signal
+import time
+import unittest
+
+import _agents
+import _consul_api
+import _dns
+import _jobs
+import test_readers
+from _agents import request, until
+from test_readers import TABLE, count_in_dns, observe
+
+PAUSE_S = 4
+
+
+def pause(*agents):
+    for agent in agents:
+        agent.signal(signal.SIGSTOP)
+    time.sleep(PAUSE_S)  # the fault itself
+    for agent in agents:
+        agent.signal(signal.SIGCONT)
+    for agent in agents:
+        request(agent, "GET", "agent")  # so that the next pause is another one
+
+
+def list_impaired(agent):
+    return [member["name"] for member in request(agent, "GET", "members")[1]["members"] if member["impaired"]]
+
+
+def list_passing(answer):
+    return [entry["Node"]["Node"] for entry in answer.json]
+
+
+class Impaired(unittest.TestCase):
+    maxDiff = None
+
+    def start(self, name, *flags, **options):
+        return self.agents.start("--name", name, *_jobs.PATIENT, *test_readers.SERVES, *flags, **options)
+
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.calls = self.agents.folder / "calls"
+        script = self.agents.folder / "handler"
+        script.write_text(f'echo "$1 $SELKIE_EVENT $SELKIE_MEMBER_NAME" >>{self.calls}\n')
+        handlers = "--on", f"*,service=sh {script} old", "--on", f"member-impairment=sh {script} new"
+        self.reader = self.start("reader", "--never-impaired", *handlers)
+        services = "--service", "web:80,alone:81,db:82", "--election", "db quorum=1 service=db"
+        self.sick = self.start("sick", *services, join=self.reader)
+        self.exempt = self.start("exempt", "--never-impaired", "--service", "web:83,db:84", join=self.reader)
+
+    def check_table(self):
+        needed = {**TABLE["is on an impaired member, and needed"], "`selkie owner`": "yes"}
+        until(lambda: observe(self.reader, "alone") == needed, self.reader)
+        row, both = TABLE["is on an impaired member, and left out"], observe(self.reader, "web")
+        for reader in "`selkie services`", "targets", "Consul API":  # the members are sorted by name
+            self.assertEqual(both[reader], f"passing,{row[reader]}", reader)
+        self.assertEqual(both["last event"], row["last event"])
+        self.assertEqual(self.reader.run("wait", "--service", "web", "--instances", "2", "--timeout", "10s")[0], 0)
+        for key in "abcdefgh":
+            self.assertIn("exempt", self.reader.run("owner", "--service", "web", key)[1])
+
+    def check_commands(self, agent):
+        self.assertRegex(agent.run("members")[1], r"IMPAIRED\n(.*\n)*sick .* yes\n")
+        self.assertRegex(agent.run("why", "sick")[1], r"(?s)^sick .*, impaired .*member-impairment \S+: impaired")
+        self.assertRegex(agent.run("monitor", "--last", "1000")[1], r"member-impairment sick \S+: impaired\n")
+        self.assertRegex(agent.text(), r"sick \S+ impaired\n")
+        self.assertRegex(agent.run("info")[1], rf"\nimpaired +{'yes' if agent is self.sick else 'no'}\n")
+        marked = [line.split()[:3] for line in agent.run("services")[1].splitlines() if "member is impaired" in line]
+        self.assertEqual(marked, [["db", "passing", "sick"], ["web", "passing", "sick"]])
+        member = json.loads(agent.run("members", "--json", "--name", "sick")[1])["members"][0]
+        self.assertEqual([one["name"] for one in member["services"] if one["left_out"]], ["db", "web"])
+        metrics = agent.run("stats", "--prometheus")[1]
+        self.assertIn(f'\nselkie_member_impaired{{name="sick",address="{self.sick.address}"}} 1\n', metrics)
+        self.assertEqual(metrics.count("\nselkie_member_impaired{"), 1)
+        self.assertIn('\nselkie_service_passing_instances{service="web"} 2\n', metrics)
+
+    def check_return(self):
+        """A change of another member ends the reads about the impaired one."""
+        before = _consul_api.ask(self.reader, "health/node/sick")
+        waiting = _consul_api.send(self.reader, f"health/node/sick?index={before.index}")
+        _consul_api.until_waiting(self.reader, 1)
+        self.assertEqual(self.exempt.run("drain", "web")[0], 0)
+        for answer, expected in (before, ["db", "web"]), (_consul_api.receive(waiting), ["db"]):
+            self.assertEqual([one["ServiceName"] for one in answer.json if one["Status"] == "critical"], expected)
+        self.assertEqual(list_passing(_consul_api.ask(self.reader, "health/service/web?passing")), ["sick"])
+
+    def count_ports(self, agent, name):
+        return _dns.ask(agent.json("info")["dns"][0], name, _dns.SRV)[1]
+
+    def test_a_member_that_keeps_pausing_leaves_the_rotation_where_others_replace_it(self):
+        reader, path = self.reader, "health/service/web?passing"
+        before = until(lambda: (got := _consul_api.ask(reader, path)).status == 200 and len(got.json) == 2 and got)
+        until(lambda: self.calls.exists() and self.calls.read_text().count("service-passing") == 5, reader)
+        waiting = _consul_api.send(reader, f"{path}&index={before.index}")
+        for _ in range(2):
+            pause(self.sick, self.exempt)
+        for agent in self.agents.all:
+            until(lambda: list_impaired(agent) == ["sick"], agent)
+        self.assertEqual(list_passing(_consul_api.receive(waiting)), ["exempt"])
+        for agent in self.agents.all:
+            until(lambda: set(agent.members().values()) == {"alive"}, agent)
+            until(lambda: self.count_ports(agent, "web.service.selkie") == 1, agent)
+            self.assertEqual(count_in_dns(agent, "alone"), 1)
+            self.check_commands(agent)
+        until(lambda: self.count_ports(reader, "db.leader.selkie") == 1, reader)
+        self.check_table()
+        until(lambda: "new member-impairment sick" in self.calls.read_text(), reader)
+        self.assertNotRegex(self.calls.read_text(), "old (member-(impairment|update)|service-(failing|removed))")
+        self.check_return()
+
+
+if __name__ == "__main__":
+    unittest.main()
