@@ -31,6 +31,42 @@ static bool is_ready(const struct process *process) {
     return catalog_view(process->guest->catalog)->readiness == CATALOG_READY;
 }
 
+/* ---- Impaired members ---- */
+
+/* Every instance has the tag "". */
+static bool has_tag(const struct catalog_instance *instance, const char *tag) {
+    bool has = tag[0] == '\0';
+    for (size_t i = 0; i < instance->record.tag_count; i++) {
+        has |= strcmp(instance->record.tags[i], tag) == 0;
+    }
+    return has;
+}
+
+static bool are_most_impaired(struct catalog_instances list, const char *tag) {
+    size_t impaired = 0, passing = 0;
+    for (size_t i = 0; i < list.count; i++) {
+        const struct catalog_member *member = list.items[i]->member;
+        if (list.items[i]->health == INSTANCE_PASSING && !member->is_failed && has_tag(list.items[i], tag)) {
+            impaired += member->is_impaired;
+            passing += member->is_impaired || (!member->is_suspect && !list.items[i]->is_withheld);
+        }
+    }
+    return 2 * impaired > passing;
+}
+
+static bool must_leave_out(const struct process *process, struct catalog_instances list,
+                           const struct catalog_instance *instance) {
+    if (!instance->member->is_impaired || instance->health != INSTANCE_PASSING) {
+        return false;
+    }
+    enum counter verdict = are_most_impaired(list, "") ? SAW_NEEDED : SAW_LEFT_OUT;
+    for (size_t i = 0; i < instance->record.tag_count && verdict == SAW_LEFT_OUT; i++) {
+        verdict = are_most_impaired(list, instance->record.tags[i]) ? SAW_NEEDED_BY_TAG : verdict;
+    }
+    count(process->world, verdict);
+    return verdict == SAW_LEFT_OUT;
+}
+
 /* ---- Events and metrics ---- */
 
 /* A member stays itself when it moves. */
@@ -113,10 +149,11 @@ static bool check_services(struct process *process, enum service service) {
         json_t *item = view_service(process->guest->catalog, instance);
         const char *field = has_text(item, "state", "failing") ? "health" : "state";
         const bool is_shown = has_text(item, field, instance_health_name(instance->health)) &&
-                              json_integer_value(json_object_get(item, "port")) == instance->record.port;
+                              json_integer_value(json_object_get(item, "port")) == instance->record.port &&
+                              json_flag_of(item, "left_out") == must_leave_out(process, list, instance);
         expect_agreement(process, instance->member->is_failed ? item == NULL : is_shown, "selkie services",
                          instance->record.id);
-        has_usable |= has_text(item, "state", "passing");
+        has_usable |= has_text(item, "state", "passing") && !json_flag_of(item, "left_out");
         json_decref(item);
     }
     return !has_usable && is_ready(process);
@@ -134,6 +171,7 @@ static bool check_targets(struct process *process, enum service service) {
         json_t *item = view_target(process->guest->catalog, instance);
         const json_t *labels = json_object_get(item, "labels");
         const char *state = is_lost(process, instance) ? "lost" : instance_health_name(instance->health);
+        state = must_leave_out(process, list, instance) ? "impaired" : state;
         const bool is_left_out = instance->is_withheld || service == BACKUP;
         expect_agreement(process, is_left_out ? item == NULL : has_text(labels, "__meta_selkie_state", state),
                          "the targets", instance->record.id);
@@ -163,7 +201,8 @@ static uint64_t expect_consul_entries(const struct process *process, enum servic
     uint64_t sum = 0;
     for (size_t i = 0; i < list.count; i++) {
         const struct catalog_instance *instance = list.items[i];
-        const bool is_usable = instance->health == INSTANCE_PASSING && !is_lost(process, instance);
+        const bool is_usable = instance->health == INSTANCE_PASSING && !is_lost(process, instance) &&
+                               !must_leave_out(process, list, instance);
         if (instance->is_withheld) {
             count(process->world, SAW_WITHHELD);
         } else {
@@ -230,14 +269,15 @@ struct record_set {
     uint64_t addresses, endpoints[MACHINES_MAX];
 };
 
-static struct record_set expect_records(const struct process *process, enum service service) {
+static struct record_set expect_records(const struct process *process, enum service service, const char *tag) {
     const struct catalog_instances list = instances_of(process, service);
     const enum instance_health served = find_served_health(list, service);
     struct record_set set = {0};
     for (size_t i = 0; i < list.count; i++) {
         const struct catalog_instance *instance = list.items[i];
         const uint16_t port = instance->record.port;
-        if (!is_dns_candidate(process, instance) || instance->health > served) {
+        if (!is_dns_candidate(process, instance) || instance->health > served || !has_tag(instance, tag) ||
+            must_leave_out(process, list, instance)) {
             continue;
         }
         if (instance->member->is_failed || instance->health != INSTANCE_PASSING) {
@@ -265,21 +305,22 @@ static struct record_set parse_records(const char *text, bool is_ipv6) {
     return set;
 }
 
-static bool check_dns(struct process *process, enum service service) {
+static bool check_dns_tag(struct process *process, enum service service, const char *tag) {
     static struct dns_reply reply;
     static char text[DIG_TEXT_SIZE];
     const bool is_ipv6 = process->world->plan->is_ipv6;
     const enum catalog_readiness readiness = catalog_view(process->guest->catalog)->readiness;
     char name[DNS_NAME_SIZE];
     uint8_t query[DIG_QUESTION_SIZE];
-    snprintf(name, sizeof name, "%s.service." DNS_DEFAULT_DOMAIN, service_names[service]);
+    snprintf(name, sizeof name, "%s%s%s.service." DNS_DEFAULT_DOMAIN, tag, tag[0] != '\0' ? "." : "",
+             service_names[service]);
     const size_t size = dig_ask(query, name, service != BACKUP ? DNS_SRV : is_ipv6 ? DNS_AAAA : DNS_A, 0);
     process->guest->responder.hosts.now_ms = process_monotonic_clock(process) / 1000;
     dns_answer(&process->guest->responder, &(struct dns_client){.uses_tcp = true}, query, size, &reply);
     expect_agreement(process, dig_read(text, reply.bytes, reply.size), "a damaged DNS answer", name);
 
     const bool is_silent = readiness == CATALOG_JOINING || readiness == CATALOG_REVOKED;
-    const struct record_set expected = is_silent ? (struct record_set){0} : expect_records(process, service);
+    const struct record_set expected = is_silent ? (struct record_set){0} : expect_records(process, service, tag);
     const struct record_set actual = parse_records(text, is_ipv6);
     expect_agreement(process, memcmp(&expected, &actual, sizeof actual) == 0, "DNS", name);
     if (instances_of(process, service).count == 0) {
@@ -288,6 +329,13 @@ static bool check_dns(struct process *process, enum service service) {
         expect_agreement(process, reply.result == (knows ? DNS_WAS_MISSING : DNS_WAS_NOT_READY), "DNS", "readiness");
     }
     return reply.result != DNS_WAS_ANSWERED && reply.result != DNS_WAS_NOT_READY;
+}
+
+static bool check_dns(struct process *process, enum service service) {
+    if (service == WEB || service == API) {
+        (void)check_dns_tag(process, service, "v1");
+    }
+    return check_dns_tag(process, service, "");
 }
 
 const char *readers_check_service(struct process *process, enum service service) {

@@ -1,5 +1,6 @@
 /* readers-agree  DNS, the sum of the events, `selkie services`, the metrics, the targets and the Consul API show each
  *                instance of an agent's catalog as the table in docs/discovery.md says, and show no other instance.
+ *                What they leave out of impaired members is computed here, from all instances of the service.
  *                While the catalog is not ready, none of them claims that a service does not exist. */
 #ifndef DISCOVERY_SWARM_CHECK_READERS_H
 #define DISCOVERY_SWARM_CHECK_READERS_H

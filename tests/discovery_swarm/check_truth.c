@@ -2,6 +2,7 @@
 #include "check_truth.h"
 
 #include "agent.h"
+#include "agent/base/own_member.h"
 #include "check_readers.h"
 #include "operator.h"
 
@@ -65,7 +66,7 @@ static bool has_usable_instance(const struct process *reader, enum service servi
     const struct catalog_instances list = instances_of(reader, service);
     for (size_t i = 0; i < list.count; i++) {
         if (list.items[i]->health == INSTANCE_PASSING && !list.items[i]->member->is_failed &&
-            !list.items[i]->is_withheld) {
+            !list.items[i]->is_withheld && !catalog_is_left_out(reader->guest->catalog, list.items[i])) {
             return true;
         }
     }
@@ -167,6 +168,7 @@ static bool is_as_intended(const struct catalog_instance *instance, const struct
     return !instance->member->is_failed && !instance->is_withheld && instance->record.weight == intent->variant + 1 &&
            instance->record.port == slot_port(slot, owner->machine->index, intent->variant) &&
            instance->health == operator_expected_health(site_of(owner), slot) &&
+           instance->member->is_impaired == (own_member(owner->node).is_impaired != 0) &&
            (!shows_check || instance->status == intent->reported);
 }
 

@@ -3,7 +3,8 @@
  *   no-false-emptiness  A successful answer never lacks a service that has passed for 30 s on a healthy member with a
  *                       working path to this agent. Without a store, only instances in member data count.
  *   hurts-only-itself   While one machine or one path stays broken, also across a restart of all, the other agents
- *                       accept changes. Within 30 s they serve the catalog, with exactly each other's instances.
+ *                       accept changes. Within 30 s they serve the catalog, with exactly each other's instances and
+ *                       impairments.
  *   catalog-converges   After the faults, the same holds for all agents, and they list no other member as live.
  *   instance-rights     An agent lists no instance that its member's credential does not allow, once the agent has
  *                       data that the member has signed with that credential. */

@@ -46,6 +46,7 @@ static uint64_t hash_definitions(const struct process *process) {
 }
 
 void watchers_init(struct process *process) {
+    static struct consul_parameter filters[] = {{"passing", ""}, {"tag", "v1"}};
     struct world *world = process->world;
     struct draw *draw = &world->guest->draw;
     struct watcher *watcher = &process->guest->watcher;
@@ -59,6 +60,7 @@ void watchers_init(struct process *process) {
         read->name = "any";
     } else if (read->route != CONSUL_CATALOG_SERVICES && read->route != CONSUL_CATALOG_NODES) {
         read->name = service_names[slots[draw_below(draw, SLOT_COUNT)].service];
+        read->parameters = (struct consul_parameters){.items = filters, .count = draw_below(draw, 3)};
     }
 }
 

@@ -209,6 +209,28 @@ static void demote_machine(struct process *process) {
     }
 }
 
+/* ---- Impairment ---- */
+
+#define PAUSE_US SELKIE_MS(4000)
+#define SECOND_PAUSE_AFTER_US SELKIE_MS(4500)
+
+static void pause_process(struct world *world, const struct action *action) {
+    struct process *process = action->process;
+    (void)inject_pause(
+        &(struct fault){world, &world->guest->draw, process->machine, process, world->now_us + PAUSE_US});
+}
+
+/* The faults of the node swarm rarely impair a member early enough for the operator to change much meanwhile. */
+static void pause_twice(struct process *process) {
+    struct world *world = process->world;
+    const struct action action = {.run = pause_process, .process = process};
+    if (world->now_us + SECOND_PAUSE_AFTER_US + PAUSE_US < world->plan->faults_until_us) {
+        count(world, DID_STUTTER);
+        world_schedule(world, world->now_us, action);
+        world_schedule(world, world->now_us + SECOND_PAUSE_AFTER_US, action);
+    }
+}
+
 /* ---- The schedule ---- */
 
 static unsigned draw_slot(const struct process *process) {
@@ -256,6 +278,9 @@ static void continue_operations(struct world *world, const struct action *action
                        (struct action){.run = crash_after_change, .process = process});
     } else if (draw_chance(draw, 15)) {
         demote_machine(process);
+    } else if (draw_chance(draw, world->guest->stutter_percent)) {
+        world->guest->stutter_percent /= 4; /* many impaired members would blame the network */
+        pause_twice(process);
     }
 }
 
@@ -287,5 +312,6 @@ void operator_plan_sites(struct world *world) {
         plan_site(world, &world->guest->sites[i], slot_percent);
     }
     world->guest->operate_every_us = SELKIE_MS(DRAW_ONE_OF(draw, 400, 1500, 1500, 5000));
+    world->guest->stutter_percent = DRAW_ONE_OF(draw, 0, 40);
     world_schedule(world, SELKIE_S(1), (struct action){.run = continue_operations});
 }

@@ -54,6 +54,9 @@ struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned var
     if (kind->id != NULL) {
         length += snprintf(words + length, sizeof words - (size_t)length, " id=%s meta=v=%u", kind->id, variant);
     }
+    if (variant > 0 && (kind->service == WEB || kind->service == API)) {
+        length += snprintf(words + length, sizeof words - (size_t)length, " tag=v%u", variant);
+    }
     for (unsigned i = 0; kind->service == BULK && i < BULK_TAGS; i++) {
         length += snprintf(words + length, sizeof words - (size_t)length, " tag=t%059u", slot * BULK_TAGS + i);
     }

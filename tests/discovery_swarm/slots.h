@@ -1,4 +1,5 @@
-/* The instances that the operator can register on a machine. Each has a slot, and a variant that sets its weight. */
+/* The instances that the operator can register on a machine. Each has a slot, and a variant that sets its weight,
+ * and for some a tag. */
 #ifndef DISCOVERY_SWARM_SLOTS_H
 #define DISCOVERY_SWARM_SLOTS_H
 

@@ -39,6 +39,7 @@ struct guest_world {
     struct draw draw;
     struct site sites[MACHINES_MAX];
     uint64_t operate_every_us;
+    unsigned stutter_percent; /* of the operations */
     struct dns_settings dns;
     bool has_liar;  /* two would be more than one broken machine */
     bool is_judged; /* no deadline of the breakage is open */
@@ -67,6 +68,7 @@ struct guest_process {
     X(DID_CHECK, "operation", "check-result", ALWAYS)                                                                  \
     X(DID_MAINTENANCE, "operation", "maintenance", ALWAYS)                                                             \
     X(DID_CRASH, "operation", "crash-after-change", ALWAYS)                                                            \
+    X(DID_STUTTER, "operation", "two-pauses", ALWAYS)                                                                  \
     X(DID_DEMOTE, "operation", "remove-right", WITH_CREDENTIALS)                                                       \
     X(DID_LIE, "operation", "wrong-digest", WITH_CREDENTIALS)                                                          \
     X(SAW_REFUSAL, "situation", "change-refused", ALWAYS)                                                              \
@@ -75,6 +77,9 @@ struct guest_process {
     X(SAW_UNAVAILABLE, "situation", "catalog-unavailable", ALWAYS)                                                     \
     X(SAW_WITHHELD, "situation", "record-missing", ALWAYS)                                                             \
     X(SAW_KEPT, "situation", "kept-in-gossip-cut", ALWAYS)                                                             \
+    X(SAW_LEFT_OUT, "situation", "impaired-left-out", ALWAYS)                                                          \
+    X(SAW_NEEDED, "situation", "impaired-needed", ALWAYS)                                                              \
+    X(SAW_NEEDED_BY_TAG, "situation", "impaired-needed-by-tag", ALWAYS)                                                \
     X(SAW_FALLBACK, "situation", "dns-fallback", ALWAYS)                                                               \
     X(SAW_REDEFINITION, "situation", "only-definition-changed", ALWAYS)                                                \
     X(EXCUSE_OWN_STORE_FULL, "exception", "own-store-full", NEVER)                                                     \
