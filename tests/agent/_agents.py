@@ -173,6 +173,18 @@ class Agents:
         return agent
 
 
+def pause_twice(*agents):
+    """That impairs an agent for a minute."""
+    for _ in range(2):
+        for agent in agents:
+            agent.signal(signal.SIGSTOP)
+        time.sleep(4)  # the fault itself
+        for agent in agents:
+            agent.signal(signal.SIGCONT)
+        for agent in agents:
+            request(agent, "GET", "agent")  # so that the next pause is another one
+
+
 def until(condition, *agents):
     """Wait until it is true, and return what it returned."""
     deadline, pause = time.monotonic() + DEADLINE, 0.02

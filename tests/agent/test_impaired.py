@@ -1,8 +1,6 @@
 """An agent that keeps pausing becomes impaired: what the readers, commands and handlers of all agents then show."""
 
 import json
-import signal
-import time
 import unittest
 
 import _agents
@@ -13,21 +11,13 @@ import test_readers
 from _agents import request, until
 from test_readers import TABLE, count_in_dns, observe
 
-PAUSE_S = 4
-
-
-def pause(*agents):
-    for agent in agents:
-        agent.signal(signal.SIGSTOP)
-    time.sleep(PAUSE_S)  # the fault itself
-    for agent in agents:
-        agent.signal(signal.SIGCONT)
-    for agent in agents:
-        request(agent, "GET", "agent")  # so that the next pause is another one
-
 
 def list_impaired(agent):
     return [member["name"] for member in request(agent, "GET", "members")[1]["members"] if member["impaired"]]
+
+
+def count_ports(agent, name):
+    return _dns.ask(agent.json("info")["dns"][0], name, _dns.SRV)[1]
 
 
 def list_passing(answer):
@@ -87,29 +77,44 @@ class Impaired(unittest.TestCase):
             self.assertEqual([one["ServiceName"] for one in answer.json if one["Status"] == "critical"], expected)
         self.assertEqual(list_passing(_consul_api.ask(self.reader, "health/service/web?passing")), ["sick"])
 
-    def count_ports(self, agent, name):
-        return _dns.ask(agent.json("info")["dns"][0], name, _dns.SRV)[1]
-
     def test_a_member_that_keeps_pausing_leaves_the_rotation_where_others_replace_it(self):
         reader, path = self.reader, "health/service/web?passing"
         before = until(lambda: (got := _consul_api.ask(reader, path)).status == 200 and len(got.json) == 2 and got)
         until(lambda: self.calls.exists() and self.calls.read_text().count("service-passing") == 5, reader)
         waiting = _consul_api.send(reader, f"{path}&index={before.index}")
-        for _ in range(2):
-            pause(self.sick, self.exempt)
+        _agents.pause_twice(self.sick, self.exempt)
         for agent in self.agents.all:
             until(lambda: list_impaired(agent) == ["sick"], agent)
         self.assertEqual(list_passing(_consul_api.receive(waiting)), ["exempt"])
         for agent in self.agents.all:
             until(lambda: set(agent.members().values()) == {"alive"}, agent)
-            until(lambda: self.count_ports(agent, "web.service.selkie") == 1, agent)
+            until(lambda: count_ports(agent, "web.service.selkie") == 1, agent)
             self.assertEqual(count_in_dns(agent, "alone"), 1)
             self.check_commands(agent)
-        until(lambda: self.count_ports(reader, "db.leader.selkie") == 1, reader)
+        until(lambda: count_ports(reader, "db.leader.selkie") == 1, reader)
         self.check_table()
         until(lambda: "new member-impairment sick" in self.calls.read_text(), reader)
         self.assertNotRegex(self.calls.read_text(), "old (member-(impairment|update)|service-(failing|removed))")
         self.check_return()
+
+
+class AllMachines(unittest.TestCase):
+    def test_pauses_of_all_machines_leave_at_least_half_in_rotation_and_soon_all(self):
+        agents = self.enterContext(_agents.Agents())
+        flags = *_jobs.PATIENT, *test_readers.SERVES
+        first = agents.start(*flags, "--service", "web:80")
+        for port in 81, 82, 83:
+            agents.start(*flags, "--service", f"web:{port}", join=first)
+        until(lambda: all(count_ports(agent, "web.service.selkie") == 4 for agent in agents.all), *agents.all)
+        _agents.pause_twice(*agents.all)
+
+        def is_over():
+            counts = [count_ports(agent, "web.service.selkie") for agent in agents.all]
+            self.assertGreaterEqual(min(counts), 2)
+            blames_network = any("the network is the likely cause" in agent.text() for agent in agents.all)
+            return blames_network and min(counts) == 4 and not any(map(list_impaired, agents.all))
+
+        until(is_over, *agents.all)
 
 
 if __name__ == "__main__":

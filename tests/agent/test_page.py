@@ -184,6 +184,24 @@ class InBrowser(unittest.TestCase):
         self.assertNotIn("weight=0", agent.run("members")[1])
         self.assertEqual(browser.errors, [])
 
+    def test_the_ui_shows_an_impaired_member(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        flags = "--service", "web:80", *_jobs.PATIENT
+        first = agents.start("--name", "web-1", "--http", "127.0.0.1:0", "--never-impaired", *flags)
+        second = agents.start("--name", "web-2", *flags, join=first)
+        browser.open(f"http://{first.json('info')['http']}/")
+        browser.wait_for_text("web: 2 of 2", selector="#services")
+        _agents.pause_twice(second)
+        browser.wait_for_text("web-2 is impaired")
+        browser.wait_for_text("web-2 became impaired", selector="#events")
+        browser.wait_for_text("impaired", selector="#table")
+        browser.wait_for_text("web: 1 of 2", "out of rotation", selector="#services")
+        browser.check_widths("impaired")
+        first.run("drain", "web")
+        until(lambda: "out of rotation" not in browser.text("#services"), first)
+        self.assertEqual(browser.errors, [])
+
     def test_the_ui_shows_the_problems_of_the_store(self):
         agents = self.enterContext(_agents.Agents())
         browser = self.enterContext(_browser.Browser())

@@ -62,6 +62,18 @@ class Routes(Traefik):
     def test_blocking_queries_follow_tags_health_and_maintenance(self):
         self.follow_instances("watch=true", "refreshinterval=1h")
 
+    def test_an_impaired_machine_gets_no_requests_while_another_can_take_them(self):
+        self.add_instance("a", 9001)
+        self.third.serve("b", 9002)
+        self.third.register(ID="b", Name="web", Port=9002, Tags=TAGS)
+        self.follow_catalog("watch=true", "refreshinterval=1h")
+        self.expect({"a", "b"}, self.answers)
+        _lab._agents.pause_twice(self.there.agent)
+        self.expect(["b"], lambda: self.here.passing("web"))
+        self.expect({"b"}, self.answers)
+        self.third.put("agent/service/maintenance/b?enable=true")
+        self.expect({"a"}, self.answers)
+
     def test_routes_in_the_store_are_followed(self):
         url = "kv/traefik/http/services/s/loadbalancer/servers/0/url"
         self.there.serve("one", 9001)
