@@ -30,6 +30,11 @@
       (const selkie_node *node, const void *key, size_t size, const char *among, struct selkie_inet *owners,           \
        size_t capacity),                                                                                               \
       (node, key, size, among, owners, capacity))                                                                      \
+    X(size_t, job_owners,                                                                                              \
+      (const selkie_node *node, const void *job, size_t size, const char *among, struct selkie_inet *owners,           \
+       size_t capacity, size_t *alive),                                                                                \
+      (node, job, size, among, owners, capacity, alive))                                                               \
+    X(int, set_available, (selkie_node * node, bool is_available), (node, is_available))                               \
     X(int, request,                                                                                                    \
       (selkie_node * node, const struct selkie_inet *to, const struct selkie_node_message *request,                    \
        uint64_t timeout_us, uint64_t *id),                                                                             \

@@ -9,7 +9,7 @@
 
 enum version { PREVIOUS, CURRENT };
 
-enum { VERSIONS_MEMBERS_MAX = 8 };
+enum { VERSIONS_MEMBERS_MAX = 16 };
 
 extern struct network network;
 extern uint64_t seed;
