@@ -382,6 +382,34 @@ static void an_idle_program_that_hangs_gives_up_its_keys_and_leadership(void **s
     stop_pair(pair);
 }
 
+static int pause_node(selkie_node *node, void *ctx) {
+    (void)node, (void)ctx;
+    return poll(NULL, 0, 2000);
+}
+
+static bool lists_as_impaired(selkie_thread *observer, selkie_thread *member) {
+    const struct selkie_inet address = inet_of(member);
+    const struct selkie_members *members = selkie_thread_members(observer);
+    const struct selkie_node_member *found = selkie_members_find(members, &address);
+    const bool is_impaired = found != NULL && found->is_impaired;
+    selkie_members_free(members);
+    return is_impaired;
+}
+
+static void a_node_that_keeps_pausing_is_impaired_and_gives_up_its_keys(void **state) {
+    (void)state;
+    struct pair pair = start_joined_pair(options_with(NULL));
+    int key = key_of_second(pair);
+    for (uint64_t begin = selkie_clock_us(); !lists_as_impaired(pair.second, pair.second); poll(NULL, 0, 100)) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+        assert_int_equal(selkie_thread_call(pair.second, pause_node, NULL), 0);
+    }
+    await_change(pair.first, SELKIE_NODE_IMPAIRMENT);
+    assert_true(lists_as_impaired(pair.first, pair.second));
+    assert_true(selkie_thread_owns(pair.first, &key, sizeof key, NULL) || lists_as_impaired(pair.first, pair.first));
+    stop_pair(pair);
+}
+
 /* ---- Elections ---- */
 
 static struct selkie_node_election await_election(selkie_thread *thread, bool is_self, bool must_stop) {
@@ -473,6 +501,7 @@ int main(void) {
         cmocka_unit_test(stopping_tells_that_a_message_was_not_delivered),
         cmocka_unit_test(a_program_that_reads_no_messages_is_logged_and_keeps_its_keys),
         cmocka_unit_test(an_idle_program_that_hangs_gives_up_its_keys_and_leadership),
+        cmocka_unit_test(a_node_that_keeps_pausing_is_impaired_and_gives_up_its_keys),
         cmocka_unit_test(a_leader_hands_over_after_its_program_has_confirmed),
         cmocka_unit_test(elections_are_listed_by_name_also_for_a_smaller_struct),
         cmocka_unit_test(the_copy_of_the_leaders_instance_outlives_the_node),

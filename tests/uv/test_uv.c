@@ -501,6 +501,36 @@ static void the_options_take_a_key_file_and_seeds(void **state) {
     unlink(path);
 }
 
+static bool has_seen_impairment(const struct member *member) {
+    return member->changes[SELKIE_NODE_IMPAIRMENT] > 0;
+}
+
+static void a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out(void **state) {
+    struct member sick, exempt;
+    struct selkie_node_options node = {.struct_size = sizeof node, .host = &host, .never_impaired = true};
+    struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "127.0.0.1:0", .node = &node};
+    uv_loop_t loop;
+    (void)state;
+    uv_loop_init(&loop);
+    start(&sick, &loop);
+    prepare(&exempt, &loop);
+    assert_int_equal(selkie_uv_start(&exempt.handle, &options), 0);
+    assert_int_equal(selkie_node_join(exempt.handle.node, seed), 0);
+    until(knows_another, &exempt, &loop);
+    for (unsigned i = 0; i < 2; i++) {
+        uv_sleep(4500); /* a pause counts from the time at which the node wanted to wake */
+        uv_run(&loop, UV_RUN_NOWAIT);
+    }
+    until(has_seen_impairment, &exempt, &loop);
+    struct selkie_cursor cursor = {0};
+    for (struct selkie_node_member found; selkie_node_next(exempt.handle.node, &cursor, &found);) {
+        assert_int_equal(found.is_impaired != 0, !found.is_self);
+    }
+    end(&sick, &loop);
+    end(&exempt, &loop);
+    end_loop(&loop);
+}
+
 static void a_handle_closes_without_a_node(void **state) {
     struct member member;
     uv_loop_t loop;
@@ -525,6 +555,7 @@ int main(void) {
         cmocka_unit_test(only_the_thread_of_the_loop_uses_the_allocator),
         cmocka_unit_test(a_snapshot_that_cannot_be_written_is_logged_and_counted),
         cmocka_unit_test(the_options_take_a_key_file_and_seeds),
+        cmocka_unit_test(a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out),
         cmocka_unit_test(a_handle_closes_without_a_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

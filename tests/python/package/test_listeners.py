@@ -1,6 +1,7 @@
 """Loops over the notifications: several at a time, slow ones, and those that hang."""
 
 import asyncio
+import os
 import time
 from unittest import mock
 
@@ -158,6 +159,15 @@ class Stalls(Case):
             self.assertLess(time.monotonic(), end)
             time.sleep(0.01)
         await until(lambda: not first.owns(key))
+
+    async def test_a_process_that_keeps_pausing_is_impaired_unless_it_opts_out(self):
+        first, second = await self.start_two(never_impaired=True)
+        change = asyncio.create_task(next_of(second, selkie.Change, lambda each: each.member.is_impaired))
+        script = f"for _ in 1 2; do kill -STOP {os.getpid()}; sleep 4.5; kill -CONT {os.getpid()}; sleep 0.5; done"
+        await (await asyncio.create_subprocess_exec("sh", "-c", script)).wait()
+        self.assertEqual((await asyncio.wait_for(change, SECONDS)).member.name, "first")
+        self.assertEqual([member.name for member in second.members if member.is_impaired], ["first"])
+        await until(lambda: not any(first.owns(f"{number}") for number in range(50)))
 
 
 if __name__ == "__main__":
