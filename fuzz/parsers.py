@@ -88,7 +88,6 @@ WHOLE_FILES = {
 PARTLY = {
     "src/node/members/slots.c": "",
     "src/node/members/signed_data.c": "verify_data",
-    "src/node/join/source_check.c": "",
     "src/node/events/events.c": "is_valid",
     "src/node/queries/builtin/inspect.c": "format_rtt rtt_query_answer format_member_hash view_query_answer",
     "src/node/queries/builtin/key_query.c": "prepare_install prepare_use prepare_remove key_change_apply",
@@ -106,7 +105,6 @@ PARTLY = {
     "receive_link_record receive_open link_of_frame",
     "src/node/messages/link_channel.c": "",
     "src/node/messages/inbox.c": "begin_message finish_message receive_receipt",
-    "src/node/messages/peers.c": "",
     "src/node/messages/outbox.c": "",
     "src/node/transport/notice.c": "",
     "src/node/transport/pairwise/gate.c": "gate_open introduction_verify",
@@ -186,6 +184,7 @@ EXEMPT = {
     "agent/checks/curl.c": "headers that named_check.c has accepted, and the status that curl prints",
     "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",
     "agent/consul/registration.c:is_default_check_id": "IDs that named_check.c has accepted",
+    "agent/events/views.c": "hosts that record.c has parsed",
     "agent/api/jobs.c": "bodies that respond.c and record.c parse",
     "agent/jobs/job_store.c": "values that jansson and record.c parse",
     "agent/discovery/lost.c:has_member_left": "a key that format_key has built",

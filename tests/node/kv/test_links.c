@@ -36,8 +36,9 @@ static void members_form_a_tree_that_survives_its_root(void **state) {
 static bool refuse_store_traffic(struct network *network, struct datagram *datagram) {
     const unsigned char *payload = datagram->bytes + SELKIE_CLUSTER_PREFIX;
     if (selkie_inet_same_address(&datagram->to, &network->members[0].address)) {
-        assert_true(payload[0] != PAYLOAD_KV_DIGEST && payload[0] != PAYLOAD_KV_CONFIRMATION &&
-                    payload[0] != PAYLOAD_SEGMENT);
+        assert_true(payload[0] != PAYLOAD_KV_CONFIRMATION && payload[0] != PAYLOAD_SEGMENT);
+        /* It has no data, so members that are not synced yet ask whether it is a source. */
+        assert_true(payload[0] != PAYLOAD_KV_DIGEST || !stores_status(1).is_synced || !stores_status(2).is_synced);
     }
     return true;
 }
@@ -66,7 +67,7 @@ static void a_member_whose_parent_is_silent_or_full_bypasses_it(void **state) {
     stores_start(1, 0);
     stores_start(2, 0);
     while (stores_parent(2) != 0) {
-        stores_run(SELKIE_MS(1));
+        stores_run(stores.network.delay_us / 2); /* so that the cut comes before the answer */
     }
     stores_cut(0, 2);
     stores_run(SELKIE_MS(2300));

@@ -16,6 +16,7 @@ static uint32_t key;
 /* Member 1 is slow. */
 static void form(unsigned members, const char *owners) {
     ledger_init(members);
+    ledger.network.options.never_impaired = true; /* an owner takes its keys back as soon as it returns */
     ledger_start();
     key = ledger_key(owners);
     ledger.processes[1].is_slow = true;

@@ -12,6 +12,7 @@ static uint32_t key;
 static void form(unsigned members, const char *owners, uint32_t max_deliveries) {
     exchange_init(members);
     ledger.network.options.max_deliveries = max_deliveries;
+    ledger.network.options.never_impaired = true; /* an owner takes its keys back as soon as it returns */
     ledger_start();
     key = ledger_key(owners);
     exchange.processes[1].is_slow = true;
