@@ -257,8 +257,8 @@ static const struct setting cluster_settings[] = {
      "the timing profile: lan, wan for high-latency networks, or local for members on one machine (lan)",
      CHOICE(profile, profile_names, ON_RESTART)},
     {"failed-after", "TIME",
-     "how long a member may be silent before it is considered failed; use the same value on all members, because the "
-     "lowest value wins (5s; 10s with the wan profile)",
+     "how long a member may be silent before this agent considers it failed; use the same value on all members, so "
+     "that they agree (5s; 10s with the wan profile)",
      DURATION(failed_after_us, PROFILE_MIN_PROBE_PERIOD, SELKIE_NODE_FAILED_AFTER_MAX, ON_RESTART)},
     {"max-datagram-size", "BYTES",
      "the largest UDP payload that this member sends, 500 to 1400; lower it on all members if the network drops large "

@@ -11,9 +11,6 @@ uint32_t accuser_hash(const selkie *engine, const void *suspect, const void *acc
 void note_accuser(selkie *engine, uint32_t number, uint32_t hash, const void *accuser);
 bool has_accused(const selkie *engine, uint32_t number, uint32_t hash);
 
-/* Returns true if the last of all confirmations has a known accuser. */
-bool is_confirmed_by_name(const selkie *engine, uint32_t number);
-
 /* Returns the running suspicion of this member at its incarnation, or SUSPICION_NONE. */
 uint32_t suspicion_of(const selkie *engine, const struct selkie_member *member);
 

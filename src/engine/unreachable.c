@@ -17,6 +17,12 @@ static uint32_t age(const selkie *engine, const struct suspicion *suspicion) {
     return (uint16_t)(engine->gossips - suspicion->since);
 }
 
+/* Returns the age from which a refusal is proof. A member that reported the failure may have a fast clock, so its word
+ * saves only one periodic gossip. */
+static uint32_t age_of_proof(const selkie *engine, const struct suspicion *suspicion) {
+    return gossips_of_restart(engine) - (suspicion->is_reported ? 1 : 0);
+}
+
 /* Returns NULL if it is not tracked. */
 static struct suspicion *find(const selkie *engine, uint32_t slot) {
     struct selkie_member member;
@@ -42,7 +48,10 @@ void unreachable_reported(selkie *engine, uint32_t slot) {
     if (suspicion) {
         suspicion->is_reported = true;
     }
-    check(engine, slot);
+    /* A machine refuses only a few packets of one sender, so we save them until a refusal is proof. */
+    if (!suspicion || !suspicion->is_refused || age(engine, suspicion) >= age_of_proof(engine, suspicion)) {
+        check(engine, slot);
+    }
 }
 
 void unreachable_refused(selkie *engine, uint32_t slot) {
@@ -50,9 +59,9 @@ void unreachable_refused(selkie *engine, uint32_t slot) {
     if (!suspicion) {
         return;
     }
-    bool first = !suspicion->is_refused, late = age(engine, suspicion) >= gossips_of_restart(engine);
+    bool first = !suspicion->is_refused;
     suspicion->is_refused = true;
-    suspicion->is_unreachable = suspicion->is_unreachable || suspicion->is_reported || late;
+    suspicion->is_unreachable = suspicion->is_unreachable || age(engine, suspicion) >= age_of_proof(engine, suspicion);
     if (first && !suspicion->is_unreachable) {
         check(engine, slot); /* the refusal may be forged: a live member refutes long before another one is proof */
     }
@@ -63,6 +72,9 @@ void unreachable_refused(selkie *engine, uint32_t slot) {
 static bool is_due(const selkie *engine, const struct suspicion *suspicion) {
     enum { LATER = 2 };
     uint32_t passed = age(engine, suspicion), wait = gossips_of_restart(engine);
+    if (suspicion->is_reported && passed == age_of_proof(engine, suspicion)) {
+        return true;
+    }
     return suspicion->is_refused ? passed % wait == 0 : passed == wait + LATER;
 }
 

@@ -290,27 +290,30 @@ static void an_accuser_names_itself(void **state) {
     assert_int_equal(count_lines_with(f, "(B1@0 suspect by A1)"), 1);
 }
 
-/* Rules: P7.34 */
-static void a_report_ends_a_confirmed_suspicion_at_once(void **state) {
+/* Rules: P7.16 */
+static void a_report_of_failure_ends_no_suspicion_before_our_own_time(void **state) {
     struct fixture *f = *state;
-    setup_cluster(f);
-    learn(f, ACCUSED_BY_FOUR);
-    learn(f, "B1@0 down");
-    assert_true(is_down(f, "B1"));
-}
-
-/* Rules: P7.34, P7.16 */
-static void a_report_does_not_end_any_other_suspicion(void **state) {
-    struct fixture *f = *state;
-    static const char *const known[] = {"B1@0 suspect by C1, B1@0 suspect by D1, B1@0 suspect by E1",
-                                        ACCUSED_BY_FOUR ", B1@0 suspect by B1", "B1@0 alive"};
+    static const char *const known[] = {ACCUSED_BY_FOUR, "B1@0 suspect by C1", "B1@0 alive"};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
         setup_cluster(f);
         learn(f, known[i]);
         learn(f, "B1@0 down");
         learn(f, "B1@0 down"); /* from a second member */
         assert_false(is_down(f, "B1"));
+        assert_true(ends(f));
     }
+}
+
+/* Rules: P7.16 */
+static void a_report_of_failure_after_a_missed_restart_only_begins_a_suspicion(void **state) {
+    struct fixture *f = *state;
+    setup_cluster(f);
+    learn(f, "B2@0 down");
+    assert_false(is_down(f, "B2"));
+    assert_int_equal(count_lines_with(f, "to B2"), 1);
+    learn(f, "B1@0 down"); /* the former identity */
+    assert_int_equal(count_lines_with(f, "to B2"), 1);
+    assert_true(ends(f));
 }
 
 /* ---- news ---- */
@@ -350,8 +353,8 @@ int main(void) {
         test_of_one(a_helper_that_got_an_answer_or_heard_the_member_since_confirms_nothing),
         test_of_one(a_helper_forgets_that_there_was_no_answer_after_three_cycles),
         test_of_one(an_accuser_names_itself),
-        test_of_one(a_report_ends_a_confirmed_suspicion_at_once),
-        test_of_one(a_report_does_not_end_any_other_suspicion),
+        test_of_one(a_report_of_failure_ends_no_suspicion_before_our_own_time),
+        test_of_one(a_report_of_failure_after_a_missed_restart_only_begins_a_suspicion),
         test_of_one(news_is_gossiped_at_once_in_the_place_of_the_next_periodic_gossip),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

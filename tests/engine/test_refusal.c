@@ -110,16 +110,34 @@ static void refusals_prove_nothing_about_a_suspect_that_was_heard(void **state) 
 }
 
 /* Rules: P6.20 */
-static void a_refusal_after_a_report_of_failure_is_proof(void **state) {
+static void a_report_of_failure_shortens_the_restart_time_by_one_gossip(void **state) {
     struct fixture *f = *state;
     setup_quick(f);
     hear(f, "gossip from C1@0 (B1@0 down)");
-    assert_false(is_down(f, "B1"));
+    for (unsigned i = 0; i < 4; i++) {
+        refuse(f, "B1");
+        assert_false(is_down(f, "B1"));
+        fire(f, TIMER_PERIODIC_GOSSIP);
+    }
     refuse(f, "B1");
     assert_true(is_down(f, "B1"));
 }
 
 /* ---- checks ---- */
+
+/* Rules: P6.22, P7.16 */
+static void a_reported_suspect_that_was_refused_is_checked_when_that_is_proof(void **state) {
+    struct fixture *f = *state;
+    setup_quick(f);
+    refuse(f, "B1");
+    forget(f);
+    learn(f, "B1@0 down");
+    assert_int_equal(count_lines_with(f, "to B1"), 0);
+    assert_int_equal(checks_during(f, 3), 0);
+    assert_int_equal(checks_during(f, 1), 1);
+    learn(f, "B1@0 down");
+    assert_int_equal(count_lines_with(f, "to B1"), 2);
+}
 
 /* Rules: P6.21 */
 static void a_suspect_of_others_is_checked_at_once(void **state) {
@@ -167,7 +185,8 @@ int main(void) {
         test_of_one(a_second_refusal_within_a_second_is_no_proof),
         test_of_one(proof_needs_all_confirmations),
         test_of_one(refusals_prove_nothing_about_a_suspect_that_was_heard),
-        test_of_one(a_refusal_after_a_report_of_failure_is_proof),
+        test_of_one(a_report_of_failure_shortens_the_restart_time_by_one_gossip),
+        test_of_one(a_reported_suspect_that_was_refused_is_checked_when_that_is_proof),
         test_of_one(a_suspect_of_others_is_checked_at_once),
         test_of_one(a_suspect_that_refused_is_checked_each_second),
         test_of_one(a_suspect_of_others_is_checked_once_more_later),

@@ -14,12 +14,18 @@ void check_new_suspect(struct model *model, const struct id *id) {
     }
 }
 
+static bool would_be_proof(const struct model *model, const struct suspicion *suspicion) {
+    return model->gossips - suspicion->since + suspicion->reported >= restart_gossips(model);
+}
+
 void check_reported_suspect(struct model *model, const struct record *record) {
     struct suspicion *suspicion = running_suspicion(model, record);
     if (suspicion) {
         suspicion->reported = true;
     }
-    expect_warning(model, &record->is.id);
+    if (!suspicion || !suspicion->refused || would_be_proof(model, suspicion)) {
+        expect_warning(model, &record->is.id);
+    }
 }
 
 static bool is_due(const struct model *model, const struct record *record) {
@@ -28,7 +34,8 @@ static bool is_due(const struct model *model, const struct record *record) {
         return false;
     }
     uint64_t passed = model->gossips - suspicion->since, wait = restart_gossips(model);
-    return suspicion->refused ? passed % wait == 0 : passed == wait + 2;
+    return (suspicion->reported && passed == wait - 1) ||
+           (suspicion->refused ? passed % wait == 0 : passed == wait + 2);
 }
 
 /* The packets show in which order the engine checks them. */
@@ -57,7 +64,7 @@ static void take_refusal(struct model *model, const struct record *record) {
     }
     bool first = !suspicion->refused;
     suspicion->refused = true;
-    suspicion->unreachable |= suspicion->reported || model->gossips - suspicion->since >= restart_gossips(model);
+    suspicion->unreachable |= would_be_proof(model, suspicion);
     if (first && !suspicion->unreachable) {
         expect_warning(model, &record->is.id);
     }

@@ -4,12 +4,15 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "inside.h"
 #include "world.h"
 
 /* The documented ten seconds, and a second for a slow clock and for the retry after a failed allocation. */
 #define REPORT_DELAY_MAX_US SELKIE_S(11)
 
 #define CALM_LATENCY_MAX_US SELKIE_MS(40)
+#define FAILED_AFTER_DEFAULT_US SELKIE_S(5)
+#define RESTART_MAX_US SELKIE_MS(500)
 
 bool members_is_live(enum selkie_member_status status) {
     return status == SELKIE_MEMBER_ALIVE || status == SELKIE_MEMBER_SUSPECT;
@@ -173,6 +176,46 @@ void members_on_change(struct process *process, enum selkie_node_change change,
                 selkie_node_change_name(change), network_name(world, address));
     }
     apply_change(&process->members, change, member);
+}
+
+/* ---- Failures. They are read from the engine, because reports may wait ---- */
+
+void members_on_refusal(struct process *process, unsigned address) {
+    process->members.held[address].refused_us = process_monotonic_clock(process);
+}
+
+static void check_failure(struct process *process, unsigned address, const struct held_member *held) {
+    struct world *world = process->world;
+    uint64_t timeout_us = plan_failed_after_us(world->plan, process->machine->index);
+    uint64_t passed_us = held->is_suspect ? process_monotonic_clock(process) - held->since_us : 0;
+    bool was_refused = held->is_suspect && held->refused_us >= held->since_us + RESTART_MAX_US;
+    count_check(world, MEMBERS_OWN_TIMEOUTS);
+    if (passed_us < (timeout_us != 0 ? timeout_us : FAILED_AFTER_DEFAULT_US) && !was_refused) {
+        violate(world, MEMBERS_OWN_TIMEOUTS, NO_SUBJECTS, "%s considers %s failed after a suspicion of %.3f s",
+                process->name, network_name(world, address), seconds(passed_us));
+    }
+}
+
+void members_check_failures(struct process *process) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member = {.struct_size = sizeof member};
+    while (selkie_next(selkie_node_engine(process->node), &cursor, &member)) {
+        struct selkie_inet identity;
+        memcpy(&identity, member.identity, sizeof identity);
+        unsigned address = network_address(&identity);
+        struct held_member *held = &process->members.held[address];
+        struct held_member now = {
+            member.state != SELKIE_DOWN,       member.state == SELKIE_SUSPECT,   member.incarnation,
+            selkie_inet_generation(&identity), process_monotonic_clock(process), held->refused_us};
+        if (held->is_active && !now.is_active && member.incarnation != UINT16_MAX &&
+            !inside_is_revoked(process->node, member.slot)) {
+            check_failure(process, address, held);
+        }
+        if (!held->is_suspect || !now.is_suspect || held->incarnation != now.incarnation ||
+            held->generation != now.generation) {
+            *held = now;
+        }
+    }
 }
 
 /* ---- The list ---- */

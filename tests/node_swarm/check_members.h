@@ -8,6 +8,9 @@
  *                     They have also detected the failure of the members that they do not list.
  *   impaired-only-sick  No member of a settled cluster becomes impaired, and beside a fault that stays, only the
  *                     broken machine does.
+ *   members-own-timeouts  Whatever the settings of others, a process considers a member failed only after it was
+ *                     suspect there for the process's own failed_after_us, or for half a second if the member's machine
+ *                     then refuses a datagram of the process. A member that left or was revoked is down at once.
  *   members-calm      In a settled cluster with credentials, no member goes down: not by the operator's procedures,
  *                     the renewal of sessions, an intruder that is alone, or anything that an outsider replays or
  *                     forges. With three members and up to 40 ms of latency, none is even suspected. */
@@ -23,9 +26,17 @@ struct reported_member {
     uint64_t differs_since_us; /* from the list; 0: it does not */
 };
 
-/* The member list of one process, built from host.changed alone. */
+/* A member in the engine after the latest call. Times are those of the process's clock. */
+struct held_member {
+    bool is_active, is_suspect;
+    uint16_t incarnation;
+    uint64_t generation, since_us;
+    uint64_t refused_us; /* when its machine last refused a datagram */
+};
+
 struct member_view {
-    struct reported_member reported[ADDRESSES_MAX];
+    struct reported_member reported[ADDRESSES_MAX]; /* built from host.changed alone */
+    struct held_member held[ADDRESSES_MAX];
     bool is_self_impaired;
     uint64_t impairments; /* the node's counter at the latest sample */
 };
@@ -40,6 +51,8 @@ uint64_t members_hash_impaired(const struct process *process);
 
 void members_on_change(struct process *process, enum selkie_node_change change,
                        const struct selkie_node_member *member);
+void members_on_refusal(struct process *process, unsigned address);
+void members_check_failures(struct process *process);
 void members_check_process(struct process *process);
 void members_check_settled(struct world *world);
 

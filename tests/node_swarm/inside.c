@@ -10,3 +10,7 @@ size_t inside_waiting_bytes(const selkie_node *node) {
 size_t inside_unconfirmed_sessions(const selkie_node *node) {
     return node->pairwise.answered.by_hello.count;
 }
+
+bool inside_is_revoked(const selkie_node *node, uint32_t slot) {
+    return signed_data_is_revoked(node, slot);
+}

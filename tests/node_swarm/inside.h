@@ -10,4 +10,7 @@ size_t inside_waiting_bytes(const selkie_node *node);
 /* Returns the number of sessions whose Hello the node has answered, and which no datagram has confirmed. */
 size_t inside_unconfirmed_sessions(const selkie_node *node);
 
+/* Returns true if the node has found the certificate of the member in this slot revoked. */
+bool inside_is_revoked(const selkie_node *node, uint32_t slot);
+
 #endif

@@ -43,6 +43,7 @@
     X(REPLAY_INERT, "replay-inert", TOPIC_REPLAY)                                                                      \
     X(MEMBERS_SEQUENCE, "members-sequence", TOPIC_MEMBERS)                                                             \
     X(MEMBERS_ADD_UP, "members-add-up", TOPIC_MEMBERS | TOPIC_TAGS)                                                    \
+    X(MEMBERS_OWN_TIMEOUTS, "members-own-timeouts", TOPIC_MEMBERS)                                                     \
     X(MEMBERS_CONVERGE, "members-converge", TOPIC_MEMBERS | TOPIC_TAGS | TOPIC_LOG)                                    \
     X(IMPAIRED_ONLY_SICK, "impaired-only-sick", TOPIC_MEMBERS | TOPIC_LOG)                                             \
     X(OWNERS_AGREE, "owners-agree", TOPIC_MEMBERS | TOPIC_TAGS)                                                        \

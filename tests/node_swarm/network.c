@@ -102,6 +102,7 @@ static uint64_t draw_arrival(struct world *world, unsigned from, unsigned to) {
 static void deliver_refusal(struct world *world, const struct action *action) {
     if (process_is_responsive(action->process)) {
         const struct selkie_inet address = network_inet(world, (unsigned)action->number);
+        members_on_refusal(action->process, (unsigned)action->number);
         selkie_node_unreachable(action->process->node, &address);
         process_after_call(action->process);
     }

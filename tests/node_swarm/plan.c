@@ -128,6 +128,11 @@ void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_crede
     if (guest != NULL) {
         guest->adapt_plan(plan);
     }
+    plan->hasty_machine = seed % 3 == 0 ? (unsigned)(seed / 3 % plan->machine_count) : MACHINES_MAX;
+}
+
+uint64_t plan_failed_after_us(const struct plan *plan, unsigned machine) {
+    return machine == plan->hasty_machine ? SELKIE_S(1) : plan->failed_after_us;
 }
 
 static void print_machine(const struct machine_plan *machine, unsigned index) {
@@ -153,6 +158,9 @@ void plan_print(const struct plan *plan) {
            seconds(plan->latency_us));
     for (unsigned i = 0; i < plan->machine_count; i++) {
         print_machine(&plan->machines[i], i);
+        if (plan_failed_after_us(plan, i) != plan->failed_after_us) {
+            printf("     its own failed_after is %.0f s\n", seconds(plan_failed_after_us(plan, i)));
+        }
     }
     elections_print(plan);
     serving_print(plan);

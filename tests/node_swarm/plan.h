@@ -66,6 +66,7 @@ struct plan {
     uint32_t max_datagram_size;
     uint64_t max_outgoing_bytes, max_incoming_bytes;
     uint64_t failed_after_us;
+    unsigned hasty_machine; /* its failed_after_us is 1 s. MACHINES_MAX: none */
     uint64_t message_timeout_us;
     uint32_t max_deliveries;
     uint64_t latency_us; /* a datagram takes this long, or up to twice as long */
@@ -82,6 +83,7 @@ struct plan {
 
 /* With `only_store`, the focus is on the store whatever the seed. */
 void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_credentials);
+uint64_t plan_failed_after_us(const struct plan *plan, unsigned machine); /* 0: the default */
 void plan_print(const struct plan *plan);
 
 #endif

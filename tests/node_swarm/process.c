@@ -304,7 +304,7 @@ static int create_node(struct process *process) {
         .trusted_network = true,
         .max_datagram_size = plan->max_datagram_size,
         .allocator = &allocator,
-        .failed_after_us = plan->failed_after_us,
+        .failed_after_us = plan_failed_after_us(plan, machine->index),
         .max_outgoing_bytes = plan->max_outgoing_bytes,
         .max_incoming_bytes = plan->max_incoming_bytes,
         .message_timeout_us = plan->message_timeout_us,
@@ -417,6 +417,9 @@ void process_wake(struct process *process) {
 }
 
 void process_after_call(struct process *process) {
+    if (process->node != NULL) {
+        members_check_failures(process);
+    }
     if (process->node != NULL && process->world->plan->focus != FOCUS_STORE) {
         leader_check_process(process);
     }

@@ -183,13 +183,18 @@ static void strike_slow(struct world *world) {
     chaos_later(world, some_time(world), end_of_slowness, member);
 }
 
+static void set_clock(struct world *world, uint32_t member, int32_t ppm) {
+    selkie_sim_clock(world->sim, member, ppm);
+    own_timeouts_changed(world, member);
+}
+
 static void end_of_drift(struct world *world, uint32_t member) {
-    selkie_sim_clock(world->sim, member, 0);
+    set_clock(world, member, 0);
 }
 
 static void strike_clock(struct world *world) {
     uint32_t member = world_any(world);
-    selkie_sim_clock(world->sim, member, (int32_t)draw_below(&world->draw, 600000) - 300000);
+    set_clock(world, member, (int32_t)draw_below(&world->draw, 600000) - 300000);
     chaos_later(world, some_time(world), end_of_drift, member);
 }
 
@@ -306,6 +311,13 @@ static void strike_switches(struct world *world, struct selkie_config *config) {
     config->adapt_multiplier = draw_chance(draw, 50) ? config->adapt_multiplier : (uint8_t)draw_below(draw, 9);
 }
 
+static void set_config(struct world *world, uint32_t member, const struct selkie_config *config) {
+    if (selkie_set_config(selkie_sim_engine(world->sim, member), config) != SELKIE_OK) {
+        world_found(world, "config", "m%u could not change its configuration", (unsigned)member);
+    }
+    own_timeouts_changed(world, member);
+}
+
 static void strike_config(struct world *world) {
     uint32_t member = world_live(world);
     if (member == SELKIE_SIM_NOBODY) {
@@ -319,10 +331,23 @@ static void strike_config(struct world *world) {
     if (draw_chance(&world->draw, 30)) {
         config = world->plan->config;
     }
-    if (selkie_set_config(selkie_sim_engine(world->sim, member), &config) != SELKIE_OK) {
-        world_found(world, "config", "m%u could not change its configuration", (unsigned)member);
-    }
+    set_config(world, member, &config);
     gossip_narrowly(world, member);
+}
+
+/* One member's clock or timeouts are ten times faster until the chaos ends. Another member pauses, so that there is a
+ * suspect. */
+static void strike_hasty(struct world *world) {
+    uint32_t member = (uint32_t)(world->plan->seed % world->plan->members);
+    if (world->plan->seed % 3 == 0) {
+        set_clock(world, member, 9000000);
+    } else if (selkie_sim_is_live(world->sim, member)) {
+        struct selkie_config config = world->plan->config;
+        config.suspect_to_down_after_us /= 10;
+        config.confirmed_down_after_us /= 10;
+        set_config(world, member, &config);
+    }
+    strike_pause(world);
 }
 
 /* An operator, who may be wrong. */
@@ -372,6 +397,6 @@ const struct fault faults[] = {
     {"talk", strike_talk},         {"rename", strike_rename},
     {"snapshot", strike_snapshot}, {"config", strike_config},
     {"revive", strike_revive},     {"evict", strike_evict},
-    {"paused", strike_paused},
+    {"paused", strike_paused},     {"hasty", strike_hasty},
 };
 const unsigned faults_count = sizeof faults / sizeof *faults;

@@ -27,6 +27,7 @@ static void calm_program(struct world *world, uint32_t member) {
     if (engine != NULL && selkie_set_config(engine, &world->plan->config) != SELKIE_OK) {
         world_found(world, "config", "m%" PRIu32 " could not take its configuration back", member);
     }
+    own_timeouts_changed(world, member);
 }
 
 static void calm(struct world *world) {

@@ -19,9 +19,29 @@ static void *room_for(size_t count, size_t size) {
 
 /* ---- What the cluster tells ---- */
 
+/* What led to it is in the report once the call that it happened in is over. */
+static void found_in_call(struct world *world, const char *check, const char *what) {
+    if (!world->found) {
+        snprintf(world->what, sizeof world->what, "%s", what);
+        snprintf(world->check, sizeof world->check, "%s", check);
+        world->found_us = selkie_sim_now(world->sim);
+        world->found = world->unexplained = true;
+    }
+}
+
+static void check_own_timeouts(struct world *world, uint32_t member, const struct selkie_notification *notification) {
+    const char *wrong = own_timeouts_check(world, member, notification);
+    if (wrong != NULL) {
+        char what[100];
+        snprintf(what, sizeof what, "m%" PRIu32 " declares m%" PRIu32 " down %s", member,
+                 selkie_sim_member_at(world->sim, notification->member.identity), wrong);
+        found_in_call(world, "own-timeouts", what);
+    }
+}
+
 static void notified(void *ctx, uint32_t member, const struct selkie_notification *notification) {
     struct watch *watch = &((struct world *)ctx)->watch;
-    (void)member;
+    check_own_timeouts(ctx, member, notification);
     watch->ups += notification->kind == SELKIE_NOTIFY_MEMBER_UP;
     watch->downs += notification->kind == SELKIE_NOTIFY_MEMBER_DOWN;
     watch->left += notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && (notification->member.flags & SELKIE_LEFT) != 0;
@@ -71,15 +91,8 @@ static void sent(void *ctx, uint32_t from, uint32_t to, const struct selkie_head
     }
 }
 
-/* What led to it is in the report once the call that it happened in is over. */
 static void violated(void *ctx, const struct selkie_sim_violation *violation) {
-    struct world *world = ctx;
-    if (!world->found) {
-        snprintf(world->what, sizeof world->what, "%s", violation->what);
-        snprintf(world->check, sizeof world->check, "%s", selkie_sim_check_name(violation->check));
-        world->found_us = violation->time_us;
-        world->found = world->unexplained = true;
-    }
+    found_in_call(ctx, selkie_sim_check_name(violation->check), violation->what);
 }
 
 /* ---- Making ---- */
@@ -90,6 +103,7 @@ static void make_identity(void *ctx, uint32_t member, void *identity) {
 
 static void prepare(void *ctx, uint32_t member, struct selkie_options *options) {
     struct world *world = ctx;
+    own_timeouts_start(world, member);
     broadcast_load_prepare(world->load, member, &world->handler);
     options->broadcasts = &world->handler;
     options->type = &world->type_of_engines;
@@ -109,6 +123,8 @@ static void make_room(struct world *world) {
     world->gossips = room_for(members * members, sizeof *world->gossips);
     world->asked = room_for(members * members, sizeof *world->asked);
     world->announced = room_for(members * members, sizeof *world->announced);
+    world->own_timeouts.suspect_since_us = room_for(members * members, sizeof *world->own_timeouts.suspect_since_us);
+    world->own_timeouts.of = room_for(members, sizeof *world->own_timeouts.of);
 }
 
 void world_make(struct world *world, const struct plan *plan, FILE *trace, const char *replay) {
@@ -141,6 +157,8 @@ void world_end(struct world *world) {
     free(world->gossips);
     free(world->asked);
     free(world->announced);
+    free(world->own_timeouts.suspect_since_us);
+    free(world->own_timeouts.of);
 }
 
 /* ---- What was found ---- */

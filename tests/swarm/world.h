@@ -4,6 +4,7 @@
 
 #include "broadcast_load.h"
 #include "draw.h"
+#include "own_timeouts.h"
 #include "plan.h"
 
 struct world {
@@ -18,6 +19,8 @@ struct world {
     /* Who is not to run, who is halted. */
     bool *dead, *paused;
     struct chaos *chaos; /* while it goes on */
+
+    struct own_timeouts own_timeouts;
 
     /* Seen since watch_afresh. */
     struct watch {
