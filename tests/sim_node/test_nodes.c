@@ -33,6 +33,7 @@ static struct program {
     unsigned calls[CALLS];
     unsigned starts, stops, revocations;
     uint64_t sent_bytes;
+    bool is_impaired; /* its node has ever said so */
 } programs[MEMBERS];
 
 static unsigned failures; /* how often a node was told that another one failed */
@@ -53,7 +54,8 @@ static void look_up(void *ctx, uint32_t lookup, const char *name) {
 
 static void changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     heard(ctx, CHANGED);
-    assert_false(member->is_self);
+    assert_true(!member->is_self || change == SELKIE_NODE_IMPAIRMENT);
+    ((struct program *)ctx)->is_impaired |= member->is_self && member->is_impaired;
     failures += change == SELKIE_NODE_FAILED;
 }
 
@@ -201,7 +203,7 @@ static void faults_of_members_work_with_nodes(void **state) {
     selkie_sim_free(sim);
 }
 
-/* It missed a minute. It may not blame the others, who answer as soon as it asks. */
+/* It missed a minute. It may not blame the others, who answer as soon as it asks. It alone steps back. */
 static void a_node_that_was_paused_blames_nobody(void **state) {
     (void)state;
     selkie_sim *sim = form(10, 3);
@@ -210,7 +212,11 @@ static void a_node_that_was_paused_blames_nobody(void **state) {
     assert_int_equal(failures, 9);
     selkie_sim_resume(sim, 4);
     assert_true(selkie_sim_until_all_know_all(sim, SELKIE_S(10)) != SELKIE_SIM_NEVER);
+    selkie_sim_run(sim, SELKIE_S(10));
     assert_int_equal(failures, 9);
+    for (unsigned member = 0; member < 10; member++) {
+        assert_int_equal(programs[member].is_impaired, member == 4);
+    }
     selkie_sim_free(sim);
 }
 
