@@ -3,12 +3,13 @@
 
 #include <string.h>
 
+#include "inside.h"
 #include "workload.h"
 #include "world.h"
 
 struct ownership {
     const struct process *process;
-    uint64_t list_hash, impaired_hash;
+    uint64_t list_hash, availability_hash;
     struct selkie_inet key_owners[3], job_owners[3]; /* zero where there are fewer */
 };
 
@@ -138,9 +139,21 @@ static void check_stable(const struct process *process, unsigned char key) {
 
 /* ---- Agreement ---- */
 
+/* The part of the members' data that their list does not show. While new data is missing, the former counts. */
+static uint64_t hash_availability(const struct process *process) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    uint64_t sum = 0;
+    while (selkie_node_next(process->node, &cursor, &member)) {
+        const unsigned value = members_is_live(member.status) ? inside_availability(process->node, &member.address) : 0;
+        sum += value != 0 ? hash_bytes(value, &member.address, sizeof member.address) : 0;
+    }
+    return sum;
+}
+
 static struct ownership find_owners(const struct process *process, unsigned char key) {
     struct ownership found = {
-        .process = process, .list_hash = hash_view(process), .impaired_hash = members_hash_impaired(process)};
+        .process = process, .list_hash = hash_view(process), .availability_hash = hash_availability(process)};
     size_t alive;
     selkie_node_owners(process->node, &key, 1, workload_among(key), found.key_owners, COUNT_OF(found.key_owners));
     size_t count =
@@ -151,7 +164,7 @@ static struct ownership find_owners(const struct process *process, unsigned char
 
 static void check_agreement(struct world *world, const struct ownership *a, const struct ownership *b) {
     bool same_for_key =
-        a->impaired_hash != b->impaired_hash || memcmp(a->key_owners, b->key_owners, sizeof a->key_owners) == 0;
+        a->availability_hash != b->availability_hash || memcmp(a->key_owners, b->key_owners, sizeof a->key_owners) == 0;
     bool same_for_job = memcmp(a->job_owners, b->job_owners, sizeof a->job_owners) == 0;
     count_check(world, OWNERS_AGREE);
     if (!same_for_key || !same_for_job) {

@@ -10,6 +10,9 @@ size_t inside_waiting_bytes(const selkie_node *node);
 /* Returns the number of sessions whose Hello the node has answered, and which no datagram has confirmed. */
 size_t inside_unconfirmed_sessions(const selkie_node *node);
 
+/* Returns the value of section 3 by which the node ranks this member. */
+unsigned inside_availability(const selkie_node *node, const struct selkie_inet *address);
+
 /* Returns true if the node has found the certificate of the member in this slot revoked. */
 bool inside_is_revoked(const selkie_node *node, uint32_t slot);
 

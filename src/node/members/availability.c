@@ -3,7 +3,7 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-/* P35.11: a member that returns from a failure has its former data until the new data arrives. */
+/* P35.11: a member that returns has its former data until the new data arrives, but it is no longer leaving. */
 enum availability availability_of(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
     if (selkie_inet_same_address(address, node_self(node))) {
@@ -11,7 +11,9 @@ enum availability availability_of(const selkie_node *node, const struct selkie_i
     }
     size_t size = 0;
     const void *data = selkie_find(node->engine, address, &member) ? history_data(node, &member, &size) : NULL;
-    return tags_read_availability(data, size);
+    const enum availability value = tags_read_availability(data, size);
+    const bool has_returned = value == AVAILABILITY_LEAVING && selkie_member_data(node->engine, address, &size) == NULL;
+    return has_returned ? AVAILABLE : value;
 }
 
 bool availability_is_suspended(const selkie_node *node) {

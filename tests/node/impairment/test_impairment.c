@@ -269,6 +269,21 @@ static void a_member_that_gave_up_its_keys_does_not_own_them_when_it_returns(voi
     assert_false(owns_key(0, SICK, key));
 }
 
+/* Rules: P35.11 */
+static void a_member_that_was_leaving_owns_its_keys_when_it_returns(void **state) {
+    (void)state;
+    form(MEMBERS);
+    const uint32_t key = key_owned_by(SICK);
+    assert_int_equal(availability_publish(node_of(SICK), AVAILABILITY_LEAVING), 0);
+    RUN_UNTIL(!owns_key(0, SICK, key), SELKIE_S(2));
+    network_crash(&network, SICK);
+    RUN_UNTIL(network_status(&network, 0, SICK) == SELKIE_MEMBER_FAILED, SELKIE_S(20));
+    network.on_datagram = drop_member_data;
+    network_start(&network, SICK, "10.0.0.1");
+    RUN_UNTIL(network_status(&network, 0, SICK) == SELKIE_MEMBER_ALIVE, SELKIE_S(20));
+    assert_true(owns_key(0, SICK, key));
+}
+
 static void signed_data_carries_an_impairment(void **state) {
     (void)state;
     signers_init(4, 1, false);
@@ -324,6 +339,7 @@ int main(void) {
         NETWORK_TEST(an_impairment_takes_no_bytes_from_the_program),
         NETWORK_TEST(the_next_test_repeats_an_update_that_was_lost),
         NETWORK_TEST(a_member_that_gave_up_its_keys_does_not_own_them_when_it_returns),
+        NETWORK_TEST(a_member_that_was_leaving_owns_its_keys_when_it_returns),
         NETWORK_TEST(signed_data_carries_an_impairment),
         NETWORK_TEST(nobody_steps_back_for_five_minutes_after_over_a_third_did),
         NETWORK_TEST(failures_can_make_the_impaired_members_over_a_third),
