@@ -139,6 +139,8 @@ static void a_host_name_replaces_only_a_host_name(void **state) {
     for (unsigned i = 0; i < 20; i++) {
         assert_non_null(strstr(ask(WEB, A), " CNAME b.example\n"));
     }
+    offer_record(second, (struct instance_record){.service = "web", .id = "a", .host = "localhost", .port = 80});
+    assert_non_null(strstr(ask(WEB, A), " CNAME a.example\n"));
     impair(first, false);
     impair(add_passing(1), true);
     ADD_WEB(2, "[fd00::2]:80", .weight = 1);
