@@ -121,7 +121,7 @@ void impairment_notify(selkie_node *node, const struct selkie_notification *noti
     } else if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN || notification->kind == SELKIE_NOTIFY_RENAME) {
         count_member(node, member->slot, false);
     } else if (notification->kind == SELKIE_NOTIFY_REJOIN && node->now < node->impairment.outage_until) { /* P44.4 */
-        note_reason(node, "it received nothing for so long that it was considered failed");
+        note_reason(node, "it was cut off or paused for so long that the others removed it");
     }
 }
 
