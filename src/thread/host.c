@@ -45,10 +45,6 @@ static const char *describe_change(enum selkie_node_change change, const struct 
 
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     selkie_thread *thread = thread_of(ctx);
-    member_cache_invalidate(&thread->member_cache);
-    if (member->is_self) { /* programs expect these notifications to be about other members */
-        return;
-    }
     char address[SELKIE_INET_TEXT_SIZE];
     size_t extra = selkie_node_copy_member(NULL, member, NULL, 0);
     struct notification *item =
@@ -60,6 +56,7 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
         item->visible.change = change;
         item->visible.member = &item->member;
     }
+    member_cache_invalidate(&thread->member_cache);
     notifications_add(&thread->queue, item);
 }
 
@@ -307,6 +304,7 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
 }
 
 static void on_owners_changed(void *ctx) {
+    member_cache_invalidate(&thread_of(ctx)->member_cache); /* the cause may be our own impairment */
     notifications_add(&thread_of(ctx)->queue, notification_new(SELKIE_THREAD_NOTIFY_OWNERS, SELKIE_LOG_INFO,
                                                                "the owners of keys have changed", 0));
 }

@@ -173,7 +173,8 @@ static void look_up(void *ctx, uint32_t lookup, const char *name) {
 static void changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *other) {
     struct member *member = ctx;
     demand(other->is_self == selkie_inet_same_address(&other->address, &member->address), "is_self is wrong");
-    demand(!other->is_self || change == SELKIE_NODE_MOVED || change == SELKIE_NODE_IMPAIRMENT,
+    demand(!other->is_self ||
+               (member->network->wants_moves && (change == SELKIE_NODE_MOVED || change == SELKIE_NODE_IMPAIRMENT)),
            "a node was told of itself");
     member->changes[change]++;
     member->last = *other;

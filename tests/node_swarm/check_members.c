@@ -158,7 +158,7 @@ void members_on_change(struct process *process, enum selkie_node_change change,
     trace(world, is_about_data ? TOPIC_TAGS : TOPIC_MEMBERS, process, "%s: %s (generation ..%06" PRIu64 ")",
           selkie_node_change_name(change), network_name(world, address),
           selkie_inet_generation(&member->address) % 1000000);
-    if (change == SELKIE_NODE_IMPAIRMENT && member->is_self) {
+    if (change == SELKIE_NODE_IMPAIRMENT && member->is_self && process->machine->plan->wants_moves) {
         process->members.is_self_impaired = member->is_impaired != 0;
         return;
     }
@@ -226,7 +226,8 @@ static const char *find_difference(const struct process *process, unsigned addre
     const struct selkie_inet inet = network_inet(process->world, address);
     struct selkie_node_member member;
     const bool is_live = selkie_node_find(process->node, &inet, &member) && members_is_live(member.status);
-    if (is_live && member.is_self && process->members.is_self_impaired != member.is_impaired) {
+    if (is_live && member.is_self && process->machine->plan->wants_moves &&
+        process->members.is_self_impaired != member.is_impaired) {
         return "its own impairment changed";
     }
     if (!is_live || member.is_self) {

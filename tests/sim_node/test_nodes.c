@@ -33,7 +33,6 @@ static struct program {
     unsigned calls[CALLS];
     unsigned starts, stops, revocations;
     uint64_t sent_bytes;
-    bool is_impaired; /* its node has ever said so */
 } programs[MEMBERS];
 
 static unsigned failures; /* how often a node was told that another one failed */
@@ -54,8 +53,7 @@ static void look_up(void *ctx, uint32_t lookup, const char *name) {
 
 static void changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     heard(ctx, CHANGED);
-    assert_true(!member->is_self || change == SELKIE_NODE_IMPAIRMENT);
-    ((struct program *)ctx)->is_impaired |= member->is_self && member->is_impaired;
+    assert_false(member->is_self);
     failures += change == SELKIE_NODE_FAILED;
 }
 
@@ -215,7 +213,10 @@ static void a_node_that_was_paused_blames_nobody(void **state) {
     selkie_sim_run(sim, SELKIE_S(10));
     assert_int_equal(failures, 9);
     for (unsigned member = 0; member < 10; member++) {
-        assert_int_equal(programs[member].is_impaired, member == 4);
+        struct selkie_cursor cursor = {0};
+        struct selkie_node_member self;
+        assert_true(selkie_node_next(programs[member].node, &cursor, &self) && self.is_self);
+        assert_int_equal(self.is_impaired, member == 4);
     }
     selkie_sim_free(sim);
 }

@@ -451,12 +451,13 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
 
 /* ---- Delivery ---- */
 
-/* P44.9: any change of our data can add or remove the impairment. */
+/* P44.9: any change of our data can add or remove the impairment. Hosts without wants_moves are never told of
+ * themselves. */
 static void queue_own_impairment(selkie_node *node) {
     struct changes *changes = &node->changes;
     const bool is_impaired = node->tags.availability == AVAILABILITY_IMPAIRED;
-    if (is_impaired == changes->is_self_impaired || node->host.changed == NULL || changes->has_gaps ||
-        node_is_leaving(node)) {
+    if (is_impaired == changes->is_self_impaired || node->host.changed == NULL || !node->host.wants_moves ||
+        changes->has_gaps || node_is_leaving(node)) {
         return;
     }
     if (append_change(node, SELKIE_NODE_IMPAIRMENT, &(struct selkie_member){.slot = SELKIE_NO_SLOT}, NULL)) {

@@ -12,6 +12,7 @@ enum { MEMBERS = 7, SICK = MEMBERS - 1 };
 
 static void start_members(unsigned count) {
     network.on_message = ignore_message;
+    network.wants_moves = true;
     network_start_all(&network, "10.0.0.1");
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     assert_int_equal(network.count, count);
