@@ -66,20 +66,27 @@ static void only_members_that_were_cut_off_step_back_and_only_for_a_minute(void 
 /* Rules: P44.8 */
 static void a_bad_network_takes_few_members_out(void **state) {
     (void)state;
-    static const struct trial cases[] = {
-        {FAULT_LOSS_ALL, .percent = 20}, {FAULT_LOSS_ALL, .percent = 40}, {FAULT_LOSS_ALL, .percent = 100, .on_s = 60}};
+    static const struct {
+        struct trial trial;
+        double out_percent;
+    } cases[] = {
+        {{FAULT_LOSS_ALL, .percent = 20}, 1},
+        {{FAULT_LOSS_ALL, .percent = 30}, 10},
+        {{FAULT_LOSS_ALL, .percent = 40}, 2},
+        {{FAULT_LOSS_ALL, .percent = 100, .on_s = 60}, 2},
+    };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         double out_percent = 0, longest_s = 0;
         for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-            struct trial trial = cases[i];
+            struct trial trial = cases[i].trial;
             trial.seed = seed;
             const struct outcome outcome = trial_run(trial);
             out_percent += outcome.out_percent / SEEDS;
             longest_s = outcome.over_a_third_s > longest_s ? outcome.over_a_third_s : longest_s;
         }
         print_message("%u %% loss: members are out %.1f %% of the time, over a third for up to %.1f s\n",
-                      cases[i].percent, out_percent, longest_s);
-        assert_true(out_percent <= 2 && longest_s <= 5);
+                      cases[i].trial.percent, out_percent, longest_s);
+        assert_true(out_percent <= cases[i].out_percent && longest_s <= 5);
     }
 }
 
