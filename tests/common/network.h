@@ -58,7 +58,7 @@ struct network {
     unsigned partition; /* members from this number on are cut off from those before; 0: none */
     struct name {
         const char *name;
-        struct selkie_inet addresses[4];
+        struct selkie_inet addresses[128];
         size_t count;
         const char *complaint; /* the resolver's error */
     } names[NETWORK_NAMES];    /* the names that resolve */

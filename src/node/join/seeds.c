@@ -29,6 +29,7 @@ struct target_summary {
     uint32_t missing;  /* have no active member */
     uint32_t lost;     /* missing, but answered before */
     uint32_t expected; /* missing, and the member there has not left */
+    uint32_t silent;   /* missing, and the latest request got no reply */
 };
 
 /* Appends a target, or logs that there are too many. */
@@ -101,6 +102,8 @@ static const char *explain_silence(const selkie_node *node) {
 /* Sends a Who. */
 static void target_ask(selkie_node *node, struct target *target) {
     note_whether_left(node, target);
+    target->is_silent = true;
+    target->asked_at = node->now;
     if (!target->left && target->asked++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
         problem_report(node, PROBLEM_SILENT_SEED, &target->address, explain_silence(node));
     }
@@ -121,6 +124,7 @@ static struct target_summary targets_summarize(const selkie_node *node, uint32_t
         summary.missing += missing;
         summary.lost += missing && target->answered;
         summary.expected += missing && !target->left;
+        summary.silent += missing && target->is_silent;
     }
     return summary;
 }
@@ -142,13 +146,22 @@ static void targets_log_found(selkie_node *node, uint32_t seed) {
     node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
 }
 
+/* P31.54: a datagram to a dead address of the local network stays in the socket's send buffer for 3 s, until ARP gives
+ * up. Each seed has an equal share of the rate, so that a seed with many silent targets does not delay the others. */
+static uint64_t pause_between_requests(const selkie_node *node, uint32_t seed) {
+    enum { UNPACED_MAX = 6 };
+    const uint32_t load = targets_summarize(node, seed).silent * node->seeds.count;
+    return load > UNPACED_MAX ? min_u64(load * SELKIE_MS(100), SELKIE_S(4)) : 0;
+}
+
 static struct target_summary targets_ask_missing(selkie_node *node, uint32_t seed) {
+    const uint64_t pause_us = pause_between_requests(node, seed);
     for (uint32_t i = 0; i < node->seeds.target_count; i++) {
         struct target *target = &node->seeds.targets[i];
-        if (target->seed == seed && target_is_missing(node, target)) {
-            target_ask(node, target);
-        } else if (target->seed == seed) {
+        if (target->seed == seed && !target_is_missing(node, target)) {
             target->unjoined_answers = 0;
+        } else if (target->seed == seed && (!target->is_silent || node->now - target->asked_at >= pause_us)) {
+            target_ask(node, target);
         }
     }
     return targets_summarize(node, seed);
@@ -161,6 +174,7 @@ static void resolve_start(selkie_node *node, struct seed *seed) {
     if (seed->name != NULL && seed->lookup == 0 && node->host.resolve != NULL) {
         node->seeds.lookups = node->seeds.lookups == UINT32_MAX ? 1 : node->seeds.lookups + 1;
         seed->lookup = node->seeds.lookups;
+        seed->resolved_at = node->now;
         node->host.resolve(node->host.ctx, seed->lookup, seed->name); /* which may answer at once */
     }
 }
@@ -446,7 +460,9 @@ static bool ask_if_missing(selkie_node *node, uint32_t number) {
     if (summary.all > 0 && summary.missing == 0) {
         return false;
     }
-    resolve_start(node, seed);
+    if (node->now - seed->resolved_at >= pause_between_requests(node, number)) { /* it may return new addresses */
+        resolve_start(node, seed);
+    }
     return true;
 }
 
@@ -535,13 +551,14 @@ static void report_unreachable(selkie_node *node, struct target *target) {
     problem_report(node, PROBLEM_UNREACHED, &target->address, details);
 }
 
-/* Has the engine send Announce to all members that have replied, until we are in the cluster. */
-static void announce_to_seeds(selkie_node *node) {
-    struct selkie_inet members[SEED_TARGETS_MAX + SEED_KNOWN_MAX];
-    size_t count = 0;
-    for (uint32_t i = 0; i < node->seeds.target_count; i++) {
-        if (node->seeds.targets[i].answered) {
-            members[count++] = node->seeds.targets[i].member;
+/* P31.55: has the engine send Announce to members that have replied, until we are in the cluster. */
+static void announce_to_seeds(selkie_node *node, const struct target *latest) {
+    struct selkie_inet members[SEED_ANNOUNCED_MAX];
+    size_t count = 0, others = 0;
+    for (const struct target *target = node->seeds.targets; target < node->seeds.targets + node->seeds.target_count;
+         target++) {
+        if (target == latest || (target->answered && ++others < SEED_ANNOUNCED_MAX)) {
+            members[count++] = target->member;
         }
     }
     node_check(node, selkie_join(node->engine, members, count));
@@ -556,11 +573,11 @@ bool seeds_receive(selkie_node *node, uint64_t token, const struct selkie_inet *
         node->seeds.list[target->seed].silent_at = 0;
     }
     target->answered = true;
-    target->left = false;
+    target->left = target->is_silent = false;
     target->member = *member;
     if (!targets_is_active_member(node, member)) {
         report_unreachable(node, target);
-        announce_to_seeds(node);
+        announce_to_seeds(node, target);
     }
     target->asked = 0;
     return true;

@@ -22,6 +22,7 @@ enum {
     SEED_ERROR_SIZE = 160,
     SEED_TARGETS_MAX = 128, /* addresses of seeds */
     SEED_LAN_MAX = 16,      /* of these: found by LAN discovery */
+    SEED_ANNOUNCED_MAX = 8, /* of these: given to the engine */
     SEED_KNOWN_MAX = 5      /* members of the snapshot that are asked at a time */
 };
 
@@ -36,6 +37,7 @@ struct seed {
     bool is_logged;                   /* its addresses have been logged since then */
     char last_error[SEED_ERROR_SIZE]; /* error of the last lookup, or "" */
     uint64_t silent_at;               /* since when it is silent; 0: it replied, or has left */
+    uint64_t resolved_at;             /* when the latest lookup began */
     uint64_t recheck_at;              /* if it leads to this node: when to ask it again */
     uint64_t recheck_interval_us;
 };
@@ -45,11 +47,13 @@ struct target {
     struct selkie_inet address;
     struct selkie_inet member; /* with `answered`: the identity in the reply */
     uint64_t token;            /* the reply must echo it */
+    uint64_t asked_at;
     uint32_t seed;
     uint32_t asked;            /* requests since the last reply */
     uint32_t unjoined_answers; /* replies without a join; a burst counts once */
     bool answered;
-    bool left; /* its member has left, and has not replied since */
+    bool is_silent; /* the latest request has got no reply */
+    bool left;      /* its member has left, and has not replied since */
 };
 
 struct seeds {
