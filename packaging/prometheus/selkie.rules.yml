@@ -180,6 +180,15 @@ groups:
             `selkie members` lists them. Give each cloned machine its own `name`. If you do not know one of the
             addresses, a credential may have been copied: revoke it.
 
+      - alert: SelkieDuplicateAddress
+        expr: max by (job) (increase(selkie_address_conflicts_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: two machines have the same address
+          description: >-
+            Their agents keep replacing each other, so their services come and go. `journalctl -u selkie -p warning`
+            names the address on the agents that count conflicts. Give each machine its own address.
+
       - alert: SelkieEventsSlow
         expr: >-
           sum by (job) (rate(selkie_propagation_seconds_bucket{le="2.5"}[15m]))

@@ -272,6 +272,17 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{alertname="SelkieDuplicateNames", job="clones"}', value: 1}]
 
+  - name: two machines have one address; in another cluster they had it long ago, and then an agent restarted
+    interval: 1m
+    input_series:
+      - {series: 'selkie_address_conflicts_total{job="twins", instance="a"}', values: 0x20 0+30x10}
+      - {series: 'selkie_address_conflicts_total{job="twins", instance="b"}', values: 0x30}
+      - {series: 'selkie_address_conflicts_total{job="fixed", instance="a"}', values: 0+30x5 150x18 0x5}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="SelkieDuplicateAddress", job="twins"}', value: 1}]
+
   - name: one alert for each kind of problem, and none for the healthy agent
     interval: 1m
     input_series:

@@ -18,6 +18,7 @@
     X(UNREACHED, seeds_in_vain, WARNING, "cannot join through the seed")                                               \
     X(SEEDS, seeds_ignored, WARNING, "the seeds have too many addresses; ignored")                                     \
     X(NAME, names_taken, WARNING, "another member has the name of this node:")                                         \
+    X(ADDRESS, address_conflicts, WARNING, "two machines seem to have the address")                                    \
     X(MEMORY, memory_failures, ERROR, "out of memory")                                                                 \
     X(NOT_LOCKED, keys_unlocked, WARNING,                                                                              \
       "the memory of the keys cannot be locked, so they may be written to the swap space")                             \

@@ -119,6 +119,7 @@ struct selkie_node {
     struct signing signing;
     struct own_services own_services;
     struct changes changes;
+    struct takeovers takeovers; /* of our own address */
     struct impairment impairment;
     struct events events;
     struct propagation propagation;

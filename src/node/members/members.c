@@ -185,6 +185,7 @@ void members_notify(selkie_node *node, const struct selkie_notification *notific
     summary_notify(node, notification);
     history_update_status(node, notification);
     duplicate_names_notify(node, notification);
+    duplicate_addresses_notify(node, notification);
 }
 
 void members_finish_notify(selkie_node *node, const struct selkie_notification *notification) {

@@ -5,6 +5,7 @@
 
 #include "node/events/senders.h"
 #include "node/members/changes.h"
+#include "node/members/duplicate_addresses.h"
 #include "node/members/duplicate_names.h"
 #include "node/members/signed_data.h"
 #include "selkie/node.h"
@@ -93,6 +94,7 @@ struct member_slot {
     struct member_history history;
     struct member_rtt rtt;
     struct name_entry name;
+    struct address_holder holder;
     struct reported_member reported;
     struct data_summary summary;
     struct data_signer signer;

@@ -1,0 +1,53 @@
+#include "node/members/duplicate_addresses.h"
+
+#include "base/fnv.h"
+#include "node/core/state.h"
+
+#define SERIES_GAP_MAX_US SELKIE_S(300) /* ARP caches may favour one machine for minutes */
+
+enum {
+    SERIES_MIN = 4,       /* a new process whose clock is behind may have to replace a few of its predecessors */
+    RENEWAL_STEP_MAX = 16 /* a renewal adds 1 to a generation, and a restart the milliseconds between the two starts */
+};
+
+static void count_takeover(selkie_node *node, struct takeovers *takeovers, const struct selkie_inet *address,
+                           const char *details) {
+    takeovers->count = node->now - takeovers->latest_at <= SERIES_GAP_MAX_US ? takeovers->count + 1 : 1;
+    takeovers->latest_at = node->now;
+    if (takeovers->count >= SERIES_MIN) {
+        problem_report(node, PROBLEM_ADDRESS, address, details);
+    }
+}
+
+/* A crash loop can raise the generation in small steps too, if the clock is behind. But it keeps its name. */
+static void note_holder(selkie_node *node, const struct selkie_member *member) {
+    struct member_slot *state = slots_find(node, member->slot);
+    const char *name = history_name(node, member);
+    if (state == NULL || name[0] == '\0') {
+        return;
+    }
+    const struct selkie_inet identity = node_identity_of(member);
+    const uint64_t generation = selkie_inet_generation(&identity);
+    const uint32_t name_hash = fnv_add_string(FNV_INIT, name);
+    struct address_holder *holder = &state->holder;
+    if (name_hash != holder->name_hash && generation - holder->generation <= RENEWAL_STEP_MAX) {
+        count_takeover(node, &holder->takeovers, &identity,
+                       "members with different names keep replacing each other there; give each its own address");
+    }
+    holder->generation = generation;
+    holder->name_hash = name_hash;
+}
+
+/* A refutation keeps our generation, and an eviction adds 1. Only another identity makes us skip a generation. */
+static bool was_replaced(const selkie_node *node, const struct selkie_inet *former) {
+    return selkie_inet_generation(node_self(node)) - selkie_inet_generation(former) > 1;
+}
+
+void duplicate_addresses_notify(selkie_node *node, const struct selkie_notification *notification) {
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
+        note_holder(node, &notification->member);
+    } else if (notification->kind == SELKIE_NOTIFY_REJOIN && was_replaced(node, notification->old_identity)) {
+        count_takeover(node, &node->takeovers, node_self(node),
+                       "another member keeps replacing this one there; give each its own address");
+    }
+}

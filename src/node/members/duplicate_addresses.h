@@ -1,0 +1,24 @@
+/* Two machines with one address (P31.56). Each hears of the identity of the other, and renews its own to replace it. To
+ * other members that looks like a series of restarts. */
+#ifndef SELKIE_NODE_MEMBERS_DUPLICATE_ADDRESSES_H
+#define SELKIE_NODE_MEMBERS_DUPLICATE_ADDRESSES_H
+
+#include "selkie/node.h"
+
+/* A series of events in which one process took an address from another. */
+struct takeovers {
+    uint64_t latest_at;
+    uint32_t count;
+};
+
+/* The process at another member's address, as of its latest data. */
+struct address_holder {
+    struct takeovers takeovers;
+    uint64_t generation;
+    uint32_t name_hash;
+};
+
+/* Follows the engine, and reports the problem. */
+void duplicate_addresses_notify(selkie_node *node, const struct selkie_notification *notification);
+
+#endif
