@@ -86,6 +86,9 @@ void catalog_unobserve(struct catalog *catalog, struct catalog_observer *observe
 /* ---- Changes ---- */
 
 void catalog_follow(struct catalog *catalog, enum selkie_node_change kind, const struct selkie_node_member *member) {
+    if (kind == SELKIE_NODE_LEFT && catalog->readiness.is_leaving && !member->is_self) {
+        return;
+    }
     read_clock(catalog);
     if (kind == SELKIE_NODE_JOINED) {
         catalog->readiness.member_joined_ms = catalog->now_ms;

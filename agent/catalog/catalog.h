@@ -252,7 +252,8 @@ void catalog_start(struct catalog *catalog, bool remembers_members);
 
 void catalog_set_keep_failed(struct catalog *catalog, uint64_t keep_failed_us);
 
-/* For an agent that begins to leave before its node does. */
+/* For an agent that begins to leave before its node does. From then on the catalog ignores the leaves of others: they
+ * probably restart too, and clients keep the last answer until this agent is back. */
 void catalog_leave(struct catalog *catalog);
 
 /* For host.changed, with wants_moves, and host.kv_changed. Another member's data is taken from *member alone. */

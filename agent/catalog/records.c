@@ -213,7 +213,8 @@ static bool review_stale(const struct catalog *catalog, struct member_records *r
     const size_t count = records->by_key.count;
     const bool is_known = selkie_node_find(node, &records->address, &member);
     const bool has_data = is_known && member.status != SELKIE_MEMBER_FAILED && member.name[0] != '\0';
-    if (is_known && (member.status == SELKIE_MEMBER_LEFT || (has_data && matches_digest(records->digest, &member)))) {
+    const bool has_left = is_known && member.status == SELKIE_MEMBER_LEFT && !catalog->readiness.is_leaving;
+    if (has_left || (has_data && matches_digest(records->digest, &member))) {
         remove_stale(records);
     } else if (is_thorough && has_stale(records) && !records_is_owner_hidden(node, &records->address)) {
         review_vanished(records, is_known ? &member : NULL, catalog->now_ms);

@@ -19,6 +19,7 @@
 #include <stdlib.h>
 
 enum {
+    RETURN_MS = 5000,        /* after joining */
     LISTED_MS = 33000,       /* after joining. The node lists absent members after 32 s (P33.9) */
     WAIT_FOR_ONE_MS = 20000, /* after joining */
     WAIT_MS = 45000,         /* after joining */
@@ -105,6 +106,24 @@ static bool is_any_member_awaited(const struct catalog *catalog, size_t absent_c
            (absent_count > 0 && catalog->now_ms - catalog->readiness.joined_ms < LISTED_MS);
 }
 
+/* The file also has the members that left together with this agent. They probably restart too. */
+static bool may_any_return(const struct catalog *catalog) {
+    struct selkie_node_member member;
+    struct selkie_inet address;
+    const char *text;
+    json_t *records;
+    if (catalog->now_ms - catalog->readiness.joined_ms >= RETURN_MS) {
+        return false;
+    }
+    json_object_foreach(catalog->saved.members, text, records) {
+        if (selkie_inet_parse(&address, text) &&
+            (!selkie_node_find(catalog->options.node, &address, &member) || member.status == SELKIE_MEMBER_LEFT)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void restore_member(struct catalog *catalog, const struct selkie_inet *address, json_t *records) {
     unsigned char bytes[SELKIE_KV_VALUE_MAX];
     struct selkie_kv_entry entry = {.value = bytes, .member = *address, .is_ephemeral = true};
@@ -141,6 +160,10 @@ bool saved_restore(struct catalog *catalog) {
     json_t *records;
     if (catalog->saved.is_restored) {
         return true;
+    }
+    if (may_any_return(catalog)) {
+        catalog->saved.were_any_absent = true;
+        return false;
     }
     const size_t absent_count = selkie_node_absent_count(catalog->options.node, SELKIE_S(REMEMBERED_S));
     const bool may_wait = catalog->now_ms - catalog->readiness.joined_ms < WAIT_MS;

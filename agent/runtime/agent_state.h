@@ -74,6 +74,7 @@ struct agent {
     struct registry *registry;
     struct watchdog *watchdog; /* NULL: systemd does not watch the agent */
     uv_signal_t signals[SIGNAL_COUNT];
+    uv_timer_t leave_timer; /* exists only while it runs */
     struct snapshot_lock snapshot_lock;
     uint64_t snapshots_dropped;                              /* because of context.snapshot_conflict */
     struct list join_waits;                                  /* requests that wait until the agent has joined */

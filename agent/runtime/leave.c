@@ -7,11 +7,31 @@
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
 
-static void leave(void *host) {
-    struct agent *agent = host;
+enum { TOGETHER_MS = 250 };
+
+static void leave_now(struct agent *agent) {
     if (selkie_node_leave(agent->member.node, LEAVE_TIMEOUT) != 0) { /* out of memory for the leave message */
         agent->host->left(&agent->member, false);
     }
+}
+
+static void on_delay_over(uv_timer_t *timer) {
+    uv_close((uv_handle_t *)timer, NULL);
+    leave_now(timer->data);
+}
+
+/* Agents that are stopped together get their signals some milliseconds apart. Without the delay, the last would answer
+ * that nearly all instances are gone, and its clients would keep that answer until it is back. */
+static void leave(void *host) {
+    struct agent *agent = host;
+    const bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
+    if (is_alone || catalog_update(agent->catalog)->self->instances.count == 0) {
+        leave_now(agent);
+        return;
+    }
+    (void)uv_timer_init(&agent->loop, &agent->leave_timer);
+    agent->leave_timer.data = agent;
+    (void)uv_timer_start(&agent->leave_timer, on_delay_over, TOGETHER_MS, 0);
 }
 
 void agent_leave(struct agent *agent) {

@@ -3,6 +3,7 @@
 import json
 import re
 import signal
+import time
 import unittest
 
 import _agents
@@ -215,6 +216,17 @@ class Events(Case):
             register(agent, f"a_b:{port}", id=name)
         events = [(event["service"]["state"], event["service"]["port"]) for event in service_events(agent, "a_b")]
         self.assertEqual(events, [("passing", 1), ("passing", 2), ("passing", 3), ("removed", 2), ("passing", 4)])
+
+
+class Leaving(Case):
+    def test_instances_stay_for_a_moment_so_that_agents_that_stop_together_serve_no_partial_answer(self):
+        reader = self.start(*_jobs.PATIENT, *SERVES)
+        owner = self.start_owner(reader, "web", *_jobs.PATIENT)
+        address, start = reader.json("info")["dns"][0], time.monotonic()
+        owner.signal(signal.SIGTERM)
+        until(lambda: _dns.ask(address, "web.service.selkie")[1] == 0, reader)
+        self.assertGreater(time.monotonic() - start, 0.24)
+        self.assertEqual(owner.exit_code(), 0)
 
 
 class Warnings(Case):

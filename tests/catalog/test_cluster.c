@@ -146,6 +146,62 @@ static void after_a_restart_one_failed_member_holds_up_all_readers_for_20_second
     assert_int_equal(count_usable("db"), 0);
 }
 
+/* ---- A restart of all ---- */
+
+static void leave(unsigned member) {
+    assert_int_equal(selkie_node_leave(node_of(member), SELKIE_S(1)), 0);
+    run_ms(250);
+}
+
+/* Members 2 to 7 offer web, and their leaves arrive before the reader's node leaves. Only the seed stays. */
+static void restart_reader_after_the_web_members(void) {
+    for (unsigned i = 2; i < MEMBERS; i++) {
+        PUBLISH(i, "web", .id = "a");
+    }
+    catalog_leave(catalog);
+    for (unsigned i = 2; i < MEMBERS; i++) {
+        leave(i);
+        network_crash(&network, i);
+        assert_int_equal(count_usable("web"), MEMBERS - 2);
+    }
+    leave(READER);
+    restart_reader();
+}
+
+static void members_that_leave_with_the_agent_stay_in_its_answers_and_are_awaited(void **state) {
+    (void)state;
+    restart_reader_after_the_web_members();
+    for (unsigned i = 2; i < MEMBERS; i++) {
+        const char name[] = {'m', (char)('0' + i), '\0'};
+        run_ms(500);
+        assert_non_null(catalog_unavailable(catalog, "web"));
+        start_named(i, name);
+        const struct selkie_node_instance web = {.struct_size = sizeof web, .service = "web", .address.port = {0, 80}};
+        assert_int_equal(selkie_node_set_instance(node_of(i), &web), 0);
+    }
+    RUN_UNTIL(catalog_unavailable(catalog, "web") == NULL, 1)
+    assert_int_equal(count_usable("web"), MEMBERS - 2);
+}
+
+static void members_that_left_with_the_agent_are_awaited_for_only_5_seconds(void **state) {
+    (void)state;
+    restart_reader_after_the_web_members();
+    run_ms(4900);
+    assert_int_equal(view->readiness, CATALOG_RESTORING);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 1)
+    assert_null(service("web"));
+}
+
+static void a_member_that_left_earlier_is_not_awaited(void **state) {
+    (void)state;
+    OFFER(2, "web");
+    leave(2);
+    catalog_leave(catalog);
+    leave(READER);
+    restart_reader();
+    RUN_UNTIL(view->readiness == CATALOG_READY, 1)
+}
+
 /* ---- A gossip cut ---- */
 
 static void a_single_failure_never_becomes_doubted(void **state) {
@@ -268,6 +324,9 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_cluster_of_one_stays_ready_while_others_join_it, set_up_alone, tear_down),
         CLUSTER_TEST(missing_records_refuse_their_service_and_only_then_the_lists),
         CLUSTER_TEST(after_a_restart_one_failed_member_holds_up_all_readers_for_20_seconds),
+        CLUSTER_TEST(members_that_leave_with_the_agent_stay_in_its_answers_and_are_awaited),
+        CLUSTER_TEST(members_that_left_with_the_agent_are_awaited_for_only_5_seconds),
+        CLUSTER_TEST(a_member_that_left_earlier_is_not_awaited),
         CLUSTER_TEST(a_single_failure_never_becomes_doubted),
         CLUSTER_TEST(a_restart_neither_ends_nor_begins_a_doubt),
         CLUSTER_TEST(members_that_are_cut_off_during_a_restart_are_all_doubted),
