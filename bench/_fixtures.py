@@ -8,15 +8,17 @@ import sys
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(ROOT / "tests" / name) for name in ("agent", "common", "network")]
+sys.path += [str(ROOT / "tests" / name) for name in ("agent", "common", "consul", "network")]
 
 # Imported by name, because the tests have no type annotations.
 agents: Any = importlib.import_module("_agents")
 bulk: Any = importlib.import_module("_bulk")
+dns: Any = importlib.import_module("_dns")
 loopback: Any = importlib.import_module("_loopback")
 namespaces: Any = importlib.import_module("_namespaces")
 network: Any = importlib.import_module("_network")
 BUILD: pathlib.Path = importlib.import_module("_selkie").BUILD
+CONDA: pathlib.Path = importlib.import_module("_lab").CONDA
 
 
 def isolate() -> None:
