@@ -210,8 +210,15 @@ class Site:
         leader = json.loads(self.infra[0].api("status/leader")[1]).split(":")[0]
         self.infra[SEEDS.index(leader)].crash()
 
-    def write(self, sizes: list[int], pause_s: float = 0) -> None:
-        """Both systems get the same writes. selkie refuses those beyond its 1 MiB."""
+    def write(self, sizes: list[int], pause_s: float = 0) -> int:
+        """Returns the size of the values that were accepted."""
+        accepted = 0
         for number, size in enumerate(sizes):
-            self.infra[2].api(f"kv/ban/{size}/{number}", "x" * size)
+            accepted += size if self.infra[2].api(f"kv/ban/{size}/{number}", "x" * size)[0] == 200 else 0
             time.sleep(pause_s)
+        return accepted
+
+    def fill_store(self) -> None:
+        """Both systems get the same writes. selkie refuses those beyond its 1 MiB."""
+        accepted = self.write([16000] * 66 + [1000] * 20 + [2] * 20)
+        assert accepted > 1_000_000, f"the store accepted only {accepted} bytes"

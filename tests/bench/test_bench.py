@@ -1,6 +1,7 @@
 """The benchmarks run, and the check of instruction counts can fail."""
 
 import json
+import re
 import shutil
 import subprocess
 import tempfile
@@ -56,6 +57,21 @@ class Tables(unittest.TestCase):
         for name, figure in figures.items():
             self.assertTrue(0 < figure < float("inf"), name)
         self.assertLess(figures["killed, s"], figures["machine, s"])  # a crashed machine sends no ICMP errors
+
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    def test_failed_requests_are_counted(self):
+        with tempfile.NamedTemporaryFile("r") as file:
+            done = run(SOURCE / "bench/faults", "--systems", "selkie", "--seconds", 5, "--json", file.name, "crash")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            (result,) = json.load(file)
+        self.assertEqual(len(result["requests"]), 2 * 50)
+        self.assertLessEqual({"ok", "bad-instance"}, {request["outcome"] for request in result["requests"]})
+        self.assertRegex(done.stdout, r"\n\| `crash` \| [\d.]+ / [\d.]+ \| \d / \d \|\n")
+
+    def test_every_fault_is_documented(self):
+        rows = re.search(r"by default all:(.*?)\n\n", run(SOURCE / "bench/faults", "--help").stdout, re.S)[1]
+        page = (SOURCE / "docs/comparison.md").read_text()
+        self.assertEqual(re.findall(r"^\| `(.+?)` \|", page, re.M), re.sub(r"-\n +", "-", rows).split())
 
 
 @unittest.skipUnless(shutil.which("valgrind"), "no valgrind here")
