@@ -67,8 +67,8 @@ def configure_consul() -> None:
     network.run(CONSUL, "tls", "cert", "create", "-server")
     everyone = {"encrypt": base64.b64encode(os.urandom(32)).decode(), "disable_update_check": True}
     everyone |= {"ca_file": "consul-agent-ca.pem", "verify_outgoing": True}
-    server = {"server": True, "bootstrap_expect": 3}
-    server |= {"cert_file": "dc1-server-consul-0.pem", "key_file": "dc1-server-consul-0-key.pem"}
+    certificate = {"cert_file": "dc1-server-consul-0.pem", "key_file": "dc1-server-consul-0-key.pem"}
+    server = {"server": True, "bootstrap_expect": 3, **certificate}
     pathlib.Path("all.json").write_text(json.dumps(everyone))
     pathlib.Path("server.json").write_text(json.dumps(server))
 
