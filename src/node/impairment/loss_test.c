@@ -56,11 +56,16 @@ static unsigned count_pings_to(const struct loss_test *test, const struct selkie
     return count;
 }
 
-/* A leaving member does not answer, and an impaired member has said that the loss is its own. */
+/* A leaving member does not answer, and an impaired member has said that the loss is its own. Of three members, though,
+ * the healthy one may say so first, and P44.8 corrects that only if the other two can fail their tests. */
 static bool should_answer(const selkie_node *node, const struct selkie_inet *identity) {
     struct selkie_member member;
-    return node_find_active(node, identity, &member) && node_same_identity(member.identity, identity) &&
-           availability_of(node, identity) <= AVAILABILITY_STALLED;
+    if (!node_find_active(node, identity, &member) || !node_same_identity(member.identity, identity)) {
+        return false;
+    }
+    const enum availability availability = availability_of(node, identity);
+    return availability != AVAILABILITY_LEAVING &&
+           (availability != AVAILABILITY_IMPAIRED || selkie_active_count(node->engine) <= 2);
 }
 
 const struct selkie_inet *loss_test_ping_source(selkie_node *node, const void *payload, size_t size) {

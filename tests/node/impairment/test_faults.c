@@ -90,11 +90,24 @@ static void a_bad_network_takes_few_members_out(void **state) {
     }
 }
 
+/* Rules: P44.2, P44.8. Of three members, the healthy one sees the same as if it lost the packets itself. */
+static void two_lossy_members_do_not_push_a_healthy_one_out(void **state) {
+    (void)state;
+    for (unsigned members = 3; members <= 5; members++) {
+        double out_s = 0;
+        for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+            out_s += TRIAL(FAULT_LOSS_BOTH, members, .sick = 2, .percent = 80, .seed = seed).healthy_out_s / SEEDS;
+        }
+        assert_true(out_s <= (members == 3 ? 10 : 0));
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(healthy_members_do_not_become_impaired),
         NETWORK_TEST(a_half_dead_member_gives_up_its_keys_for_good),
         NETWORK_TEST(only_members_that_were_cut_off_step_back_and_only_for_a_minute),
+        NETWORK_TEST(two_lossy_members_do_not_push_a_healthy_one_out),
         NETWORK_TEST(a_bad_network_takes_few_members_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

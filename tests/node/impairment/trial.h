@@ -32,6 +32,7 @@ struct outcome {
     unsigned healthy_impaired, sick_impaired; /* members that were impaired at some time */
     double last_impaired_s;                   /* the latest time at which any member was impaired */
     double out_percent;                       /* of the time of all members */
+    double healthy_out_s;                     /* the time for which member 0 was impaired */
     double over_a_third_s;                    /* the longest time for which more than a third were impaired */
     double owned_percent;                     /* of the time in which the last member owns its key, for member 0 */
     unsigned moves;                           /* of that key */
