@@ -7,6 +7,7 @@
 
 struct listing {
     const selkie_node *node;
+    const struct catalog *catalog;
     struct selkie_cursor cursor;
 };
 
@@ -14,6 +15,7 @@ static void respond_with_listing(const struct agent *agent, struct http_request 
                                  const char *field, bool (*next)(void *context, json_t *items)) {
     struct listing *listing = memory_zeroed(1, sizeof *listing);
     listing->node = agent->member.node;
+    listing->catalog = agent->catalog;
     respond_list(request, object, field, (struct list_source){next, free, listing});
 }
 
@@ -34,8 +36,25 @@ static json_t *describe_certificate(const selkie_node *node, const struct selkie
     return object;
 }
 
-static json_t *describe_free_bytes(const selkie_node *node, const struct selkie_inet *address) {
-    const selkie *engine = selkie_node_engine(node);
+/* A member whose instances do not all fit into its member data makes room by moving out more of them. */
+static bool has_overflowing_instances(const struct catalog_member *member) {
+    for (size_t i = 0; member != NULL && i < member->instances.count; i++) {
+        const struct catalog_instance *instance = member->instances.items[i];
+        const struct selkie_inet *endpoint = &instance->endpoint;
+        const bool has_host_name = instance->record.host[0] != '\0' && selkie_inet_is_unspecified(endpoint);
+        if (!instance->is_in_member_data && !has_host_name && instance->record.port != 0 &&
+            service_name_is_valid(instance->record.service)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static json_t *describe_free_bytes(const struct listing *listing, const struct selkie_inet *address) {
+    if (has_overflowing_instances(catalog_find_member(listing->catalog, address))) {
+        return json_null();
+    }
+    const selkie *engine = selkie_node_engine(listing->node);
     const size_t limit = selkie_data_limit(engine);
     size_t size;
     const bool has_data = selkie_member_data(engine, address, &size) != NULL;
@@ -54,7 +73,7 @@ static bool list_next_member(void *context, json_t *members) {
     json_put(object, "status", json_string(selkie_member_status_name(member.status)));
     json_put(object, "self", json_boolean(member.is_self));
     json_put(object, "certificate", describe_certificate(listing->node, &member.address));
-    json_put(object, "free_bytes", describe_free_bytes(listing->node, &member.address));
+    json_put(object, "free_bytes", describe_free_bytes(listing, &member.address));
     json_append(members, object);
     return true;
 }

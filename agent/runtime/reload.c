@@ -62,8 +62,10 @@ static int set_credential(struct agent *agent, const struct credential_file *cre
     if (strcmp(agent->credential.text, credential->text) == 0) {
         return 0;
     }
-    const int failed =
-        selkie_node_set_credential(agent->member.node, credential->text[0] != '\0' ? credential->text : NULL);
+    int failed;
+    do {
+        failed = selkie_node_set_credential(agent->member.node, credential->text[0] != '\0' ? credential->text : NULL);
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && own_table_make_room(&agent->services.table));
     if (failed == 0) {
         (void)mlock(&agent->credential, sizeof agent->credential);
         agent->credential = *credential;

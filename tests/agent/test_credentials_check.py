@@ -82,6 +82,15 @@ class Check(CertifiedCase):
         self.expect(ops, 0, "note: ops-1 has space for only 3 bytes of rights")
         self.succeed(install(ops, self.authority.text("ops-1")))
 
+    def test_instances_that_overflow_member_data_make_room_for_a_certificate(self):
+        self.key_file()
+        services = (word for number in range(100) for word in ("--service", f"web{number}:10.8.2.{number}:80"))
+        ops = self.start_with_key("ops-1", *services)
+        self.trust_authority(ops)
+        self.assertNotIn("too much", self.expect(ops, 0, "(?s).+")[0])
+        self.succeed(install(ops, self.authority.text("ops-1")))
+        until(lambda: len(ops.json("services")["services"]) == 100, ops)
+
 
 if __name__ == "__main__":
     unittest.main()
