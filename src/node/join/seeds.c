@@ -7,6 +7,7 @@
 #include "base/versioned.h"
 #include "node/core/state.h"
 #include "node/join/move.h"
+#include "node/join/seed_pacing.h"
 #include "node/join/seed_text.h"
 #include "node/transport/who.h"
 
@@ -146,22 +147,21 @@ static void targets_log_found(selkie_node *node, uint32_t seed) {
     node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
 }
 
-/* P31.54: a datagram to a dead address of the local network stays in the socket's send buffer for 3 s, until ARP gives
- * up. Each seed has an equal share of the rate, so that a seed with many silent targets does not delay the others. */
-static uint64_t pause_between_requests(const selkie_node *node, uint32_t seed) {
-    enum { UNPACED_MAX = 6 };
-    const uint32_t load = targets_summarize(node, seed).silent * node->seeds.count;
-    return load > UNPACED_MAX ? min_u64(load * SELKIE_MS(100), SELKIE_S(4)) : 0;
-}
-
+/* If the budget runs out, the next round begins with the first target that was not asked. */
 static struct target_summary targets_ask_missing(selkie_node *node, uint32_t seed) {
-    const uint64_t pause_us = pause_between_requests(node, seed);
-    for (uint32_t i = 0; i < node->seeds.target_count; i++) {
-        struct target *target = &node->seeds.targets[i];
+    struct seeds *seeds = &node->seeds;
+    const uint64_t pause_us = seed_pacing_pause(node, targets_summarize(node, seed).silent);
+    const uint32_t first = seed != SEED_SNAPSHOT ? seeds->list[seed].first_target : 0;
+    uint32_t budget = seed_pacing_budget(node, seed);
+    for (uint32_t i = first; i < first + seeds->target_count && budget > 0; i++) {
+        struct target *target = &seeds->targets[i % seeds->target_count];
         if (target->seed == seed && !target_is_missing(node, target)) {
             target->unjoined_answers = 0;
         } else if (target->seed == seed && (!target->is_silent || node->now - target->asked_at >= pause_us)) {
             target_ask(node, target);
+            if (--budget == 0) {
+                seeds->list[seed].first_target = (i + 1) % seeds->target_count;
+            }
         }
     }
     return targets_summarize(node, seed);
@@ -460,7 +460,7 @@ static bool ask_if_missing(selkie_node *node, uint32_t number) {
     if (summary.all > 0 && summary.missing == 0) {
         return false;
     }
-    if (node->now - seed->resolved_at >= pause_between_requests(node, number)) { /* it may return new addresses */
+    if (node->now - seed->resolved_at >= seed_pacing_pause(node, summary.silent)) { /* it may find new addresses */
         resolve_start(node, seed);
     }
     return true;

@@ -33,6 +33,7 @@ struct seed {
     bool is_lan;      /* `lan`: its targets are the members that replied */
     uint16_t port;
     uint32_t lookup;                  /* id of the pending lookup; 0: none */
+    uint32_t first_target;            /* where the next round of requests begins */
     uint32_t not_found;               /* consecutive failed lookups */
     bool is_logged;                   /* its addresses have been logged since then */
     char last_error[SEED_ERROR_SIZE]; /* error of the last lookup, or "" */

@@ -74,6 +74,24 @@ static void dead_addresses_neither_fill_the_socket_nor_delay_the_join(void **sta
 }
 
 /* Rules: P31.54 */
+static void fewer_hellos_wait_if_the_certificate_is_large(void **state) {
+    (void)state;
+    char rights[400] = "owner";
+    for (unsigned i = 0; i < 14; i++) {
+        snprintf(rights + strlen(rights), sizeof rights - strlen(rights), ",service:some-long-name-%u", i);
+    }
+    signers_init(2, 1, false);
+    signers_issue(1, 0, rights);
+    name_dead_addresses(DEAD, 9);
+    watch(1);
+    network_start(&network, 0, "");
+    network_start(&network, 1, "peers");
+    assert_true(network_until_agreed(&network, SELKIE_S(6)) <= SELKIE_S(6));
+    network_run(&network, SELKIE_S(60));
+    assert_in_range(arp.most_waiting, 1, 64);
+}
+
+/* Rules: P31.54 */
 static void many_dead_seeds_share_the_rate(void **state) {
     (void)state;
     char seeds[SELKIE_NODE_SEEDS_MAX * 12] = "";
@@ -159,6 +177,7 @@ static void seeds_that_crash_or_leave_do_not_fill_the_socket(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(dead_addresses_neither_fill_the_socket_nor_delay_the_join),
+        NETWORK_TEST(fewer_hellos_wait_if_the_certificate_is_large),
         NETWORK_TEST(many_dead_seeds_share_the_rate),
         NETWORK_TEST(a_name_whose_addresses_keep_changing_does_not_fill_the_socket),
         NETWORK_TEST(dead_addresses_do_not_delay_another_seed_that_starts_late),

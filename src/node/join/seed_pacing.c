@@ -1,0 +1,30 @@
+#include "node/join/seed_pacing.h"
+
+#include "node/core/state.h"
+
+#define PAUSE_PER_TARGET_US SELKIE_MS(100)
+#define PAUSE_MAX_US SELKIE_S(4) /* ARP has given up by then */
+
+/* The default send buffer of Linux holds 160 Hellos, but only 90 if the certificate is large. */
+enum { UNPACED_MAX = 6, SMALL_CERTIFICATE_MAX = 350, LARGE_HELLOS_MAX = 64 };
+
+_Static_assert(LARGE_HELLOS_MAX >= SELKIE_NODE_SEEDS_MAX, "each seed has a share");
+
+uint64_t seed_pacing_pause(const selkie_node *node, uint32_t silent) {
+    const uint32_t load = silent * node->seeds.count;
+    return load > UNPACED_MAX ? min_u64(load * PAUSE_PER_TARGET_US, PAUSE_MAX_US) : 0;
+}
+
+uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed) {
+    const struct seeds *seeds = &node->seeds;
+    const struct certificate *own = node->trust != NULL ? trust_own(node) : NULL;
+    if (own == NULL || own->size <= SMALL_CERTIFICATE_MAX || seed >= seeds->count) {
+        return UINT32_MAX;
+    }
+    uint32_t budget = LARGE_HELLOS_MAX / seeds->count;
+    for (const struct target *target = seeds->targets; target < seeds->targets + seeds->target_count; target++) {
+        budget -=
+            budget > 0 && target->seed == seed && target->is_silent && node->now - target->asked_at < PAUSE_MAX_US;
+    }
+    return budget;
+}

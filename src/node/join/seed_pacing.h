@@ -1,0 +1,15 @@
+/* The pace of requests to the addresses of a seed (P31.54). A datagram to a dead address of the local network stays in
+ * the socket's send buffer for 3 s, until ARP gives up. Each seed has an equal share, so that a seed with many silent
+ * addresses does not delay the others. */
+#ifndef SELKIE_NODE_JOIN_SEED_PACING_H
+#define SELKIE_NODE_JOIN_SEED_PACING_H
+
+#include "selkie/node.h"
+
+/* Returns the time between two requests to a target, if so many targets of its seed are silent. */
+uint64_t seed_pacing_pause(const selkie_node *node, uint32_t silent);
+
+/* Returns how many targets of the seed with this index may be asked now. */
+uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed);
+
+#endif
