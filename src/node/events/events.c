@@ -165,7 +165,7 @@ static bool may_predate_join(const selkie_node *node, uint64_t time) {
 
 /* Its sender may say that it is new (P42.22). */
 static void note_held_event(selkie_node *node) {
-    if (!trust_accepts_unsigned(node)) {
+    if (event_senders_are_asked(node)) {
         node->events.holds_until = node->now + EVENT_RETENTION;
         node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
     }
@@ -212,7 +212,7 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
         return SELKIE_KNOWN;
     }
     const bool may_be_evicted = event_log_is_below_watermark(&events->log, event);
-    if (may_be_evicted || may_predate_join(node, head->time)) {
+    if (may_be_evicted ? !trust_accepts_unsigned(node) : may_predate_join(node, head->time)) {
         event->is_confirmed = event_sender_confirms(node, head);
     }
     if (may_be_evicted && !event->is_confirmed) {
@@ -465,6 +465,7 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     if (!events->replays && base > events->base) { /* P32.23 */
         events->base = base;
     }
+    events->is_base_ahead = events->base > base;
     events->delivered_time = max_u64(events->delivered_time, events->base);
     event_senders_forget_floors(node); /* only a new answer releases the events that we hold back below */
     for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
@@ -474,8 +475,8 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
             event_log_mark_delivered(&events->log, events->log.events[i]);
         }
     }
-    /* With a higher base we would ignore the others' next events. An event of ours advances their clocks. */
-    if (events->base > base) {
+    /* With a higher base we have to ask about the others' next events. An event of ours advances their clocks. */
+    if (events->is_base_ahead) {
         (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER); /* P32.25 */
     }
 }

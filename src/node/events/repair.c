@@ -149,7 +149,7 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
         finish_clock_check(node, from);
     }
     if ((flags & KNOWN_FLOOR) != 0) {
-        event_sender_learn_floor(node, base, ours.salt);
+        event_sender_learn_floor(node, from, base, ours.salt);
     }
     for (uint32_t i = 0; i < events->log.count; i++) {
         hashes_add(&ours, short_hash(events->log.events[i]->id, ours.salt));

@@ -16,20 +16,25 @@ static uint64_t sender_hash(const selkie_node *node, const struct selkie_inet *i
            codec_secret_hash(node->pairwise.hash_secret, certified_name, strlen(certified_name));
 }
 
-/* Returns NULL unless this identity is an active member with this certified name. */
+bool event_senders_are_asked(const selkie_node *node) {
+    return !trust_accepts_unsigned(node) || node->events.is_base_ahead;
+}
+
+/* Returns NULL unless this identity is an active member. For a strict node it must also have this certified name. */
 static struct event_sender *find_sender(const selkie_node *node, const struct selkie_inet *identity,
                                         const char *certified_name) {
     struct selkie_member member;
-    if (certified_name == NULL || selkie_inet_same_address(identity, node_self(node)) ||
-        !node_find_active(node, identity, &member) || !node_same_identity(member.identity, identity)) {
+    if (selkie_inet_same_address(identity, node_self(node)) || !node_find_active(node, identity, &member) ||
+        !node_same_identity(member.identity, identity) || slots_find(node, member.slot) == NULL) {
         return NULL;
     }
-    const char *name = signed_data_certified_name(node, &member);
-    if (name == NULL || strcmp(name, certified_name) != 0) {
+    const bool is_strict = !trust_accepts_unsigned(node);
+    const char *name = is_strict ? signed_data_certified_name(node, &member) : "";
+    if (is_strict && (name == NULL || certified_name == NULL || strcmp(name, certified_name) != 0)) {
         return NULL;
     }
     struct event_sender *sender = &slots_find(node, member.slot)->event_sender;
-    const uint64_t hash = sender_hash(node, identity, certified_name);
+    const uint64_t hash = sender_hash(node, identity, name);
     if (sender->hash != hash) {
         *sender = (struct event_sender){.hash = hash};
     }
@@ -65,7 +70,7 @@ static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const 
 
 bool event_sender_confirms(selkie_node *node, const struct event_header *head) {
     struct event_sender *sender =
-        trust_accepts_unsigned(node) ? NULL : find_sender(node, &head->sender, head->certificate.name);
+        event_senders_are_asked(node) ? find_sender(node, &head->sender, head->certificate.name) : NULL;
     if (sender == NULL || head->time <= sender->floor) {
         return false;
     }
@@ -78,7 +83,7 @@ bool event_sender_confirms(selkie_node *node, const struct event_header *head) {
 
 static struct event_sender *sender_of_held(const selkie_node *node, const struct event *event,
                                            struct event_header *head) {
-    const bool is_held = event->received_at == 0 && event->authority != 0 && event->ends_at > node->now;
+    const bool is_held = event->received_at == 0 && event->ends_at > node->now;
     return is_held && event_head_read_fields(event->bytes, event->size, head)
                ? find_sender(node, &head->sender, head->certificate.name)
                : NULL;
@@ -87,7 +92,7 @@ static struct event_sender *sender_of_held(const selkie_node *node, const struct
 void event_senders_ask_again(selkie_node *node) {
     struct events *events = &node->events;
     struct event_header head;
-    if (node->now >= events->holds_until || trust_accepts_unsigned(node)) {
+    if (node->now >= events->holds_until || !event_senders_are_asked(node)) {
         return;
     }
     if (node->now - events->floors_asked_at >= EVENTS_PULL_INTERVAL) {
@@ -106,15 +111,16 @@ static bool is_awaited(const selkie_node *node, const struct event_sender *sende
            asked_at <= sender->asked_at && node->now - asked_at < ANSWER_WITHIN;
 }
 
-void event_sender_learn_floor(selkie_node *node, uint64_t floor, uint64_t asked_at) {
+void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from, uint64_t floor, uint64_t asked_at) {
     struct event_log *log = &node->events.log;
     struct selkie_member member;
     struct event_header head;
-    if (node->peer == NULL || !node_find_active(node, &node->peer->address, &member)) {
+    if (!node_find_active(node, node->peer != NULL ? &node->peer->address : from, &member)) {
         return;
     }
     const struct selkie_inet identity = node_identity_of(&member);
-    struct event_sender *sender = find_sender(node, &identity, node->peer->certificate.name);
+    struct event_sender *sender =
+        find_sender(node, &identity, node->peer != NULL ? node->peer->certificate.name : NULL);
     if (sender == NULL || !is_awaited(node, sender, asked_at)) {
         return;
     }

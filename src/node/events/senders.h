@@ -19,14 +19,17 @@ struct event_sender {
     uint64_t first_asked_at;
 };
 
+/* Returns true if this node asks for floors: it is strict, or its snapshot has put its base too high (P32.25). */
+bool event_senders_are_asked(const selkie_node *node);
+
 /* Returns true if an event is above the floor of its sender. Asks for a floor that we do not know. */
 bool event_sender_confirms(selkie_node *node, const struct event_header *head);
 
 /* Timer: asks the senders of the events that are held back. */
 void event_senders_ask_again(selkie_node *node);
 
-/* Handles the answer of the session's peer to our Ask of that time, and releases its events that are held back. */
-void event_sender_learn_floor(selkie_node *node, uint64_t floor, uint64_t asked_at);
+/* Handles a sender's answer to our Ask of that time, and releases its events that are held back. */
+void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from, uint64_t floor, uint64_t asked_at);
 
 /* Raises the floor of the sender of an event that leaves the log. */
 void event_sender_note_eviction(selkie_node *node, const struct event *event);

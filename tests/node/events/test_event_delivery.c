@@ -414,6 +414,36 @@ static void a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events(void **s
     expect_exactly_once_from(10, 3);
 }
 
+static bool cut_off_member_1(struct network *where, struct datagram *datagram) {
+    return !selkie_inet_same_address(&datagram->from, &where->members[1].address) &&
+           !selkie_inet_same_address(&datagram->to, &where->members[1].address);
+}
+
+/* Rules: P32.25 */
+static void an_event_that_is_sent_before_the_higher_clock_has_spread_arrives(void **state) {
+    (void)state;
+    prepare(3);
+    network_start(&network, 1, "");
+    for (unsigned i = 0; i < 10; i++) {
+        assert_int_equal(offer(1, 4), 0);
+    }
+    network_run(&network, SELKIE_S(15));
+    network_crash(&network, 1);
+    network_start(&network, 0, "");
+    start_until_joined(2, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    network_start(&network, 1, "10.0.0.1");
+    while (network_status(&network, 1, 0) < 0) {
+        network_run(&network, SELKIE_MS(1) / 10);
+    }
+    network.on_datagram = cut_off_member_1;
+    network_run(&network, SELKIE_MS(2500));
+    assert_int_equal(offer(0, 4), 0);
+    network_run(&network, SELKIE_MS(500));
+    network.on_datagram = NULL;
+    expect_exactly_once_from(10, 3);
+}
+
 static bool answer_member_1_only_from_member_2(struct network *where, struct datagram *datagram) {
     return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_KNOWN ||
            !selkie_inet_same_address(&datagram->to, &where->members[1].address) ||
@@ -476,6 +506,7 @@ int main(void) {
         NETWORK_TEST(a_sender_waits_for_the_clock_however_long_it_takes),
         NETWORK_TEST(events_of_a_paused_sender_reach_members_that_joined_meanwhile),
         NETWORK_TEST(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
+        NETWORK_TEST(an_event_that_is_sent_before_the_higher_clock_has_spread_arrives),
         NETWORK_TEST(a_joining_member_does_not_take_the_base_of_a_later_one),
     };
     return getenv("SELKIE_EVENT_RATES") != NULL ? cmocka_run_group_tests(measurements, NULL, NULL)
