@@ -68,9 +68,9 @@ def configure_consul() -> None:
     everyone = {"encrypt": base64.b64encode(os.urandom(32)).decode(), "disable_update_check": True}
     everyone |= {"ca_file": "consul-agent-ca.pem", "verify_outgoing": True}
     certificate = {"cert_file": "dc1-server-consul-0.pem", "key_file": "dc1-server-consul-0-key.pem"}
-    server = {"server": True, "bootstrap_expect": 3, **certificate}
+    server: dict[str, object] = {"server": True, "bootstrap_expect": 3}
     pathlib.Path("all.json").write_text(json.dumps(everyone))
-    pathlib.Path("server.json").write_text(json.dumps(server))
+    pathlib.Path("server.json").write_text(json.dumps(server | certificate))
 
 
 class Machine:
