@@ -21,7 +21,7 @@
 /* A second signal stops the agent immediately, and the other members will see a failure. */
 static void on_end(uv_signal_t *handle, int number) {
     struct agent *agent = handle->data;
-    if (agent->context.is_leaving) {
+    if (agent->context.is_leaving && !agent_skip_leave_delay(agent)) {
         (void)unlink(agent->options.socket);
         serve_close_client_sockets(agent);
         _exit(128 + number);

@@ -34,6 +34,14 @@ static void leave(void *host) {
     (void)uv_timer_start(&agent->leave_timer, on_delay_over, TOGETHER_MS, 0);
 }
 
+bool agent_skip_leave_delay(struct agent *agent) {
+    const bool is_delayed = agent->leave_timer.data != NULL && uv_is_active((uv_handle_t *)&agent->leave_timer);
+    if (is_delayed) {
+        on_delay_over(&agent->leave_timer);
+    }
+    return is_delayed;
+}
+
 void agent_leave(struct agent *agent) {
     if (!agent->context.is_leaving) {
         agent->context.is_leaving = true;

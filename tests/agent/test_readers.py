@@ -228,6 +228,13 @@ class Leaving(Case):
         self.assertGreater(time.monotonic() - start, 0.24)
         self.assertEqual(owner.exit_code(), 0)
 
+    def test_a_second_signal_in_that_moment_does_not_turn_the_leave_into_a_failure(self):
+        reader = self.start(*_jobs.PATIENT, *SERVES)
+        owner = self.start_owner(reader, "web", *_jobs.PATIENT)
+        for number in (signal.SIGSTOP, signal.SIGINT, signal.SIGTERM, signal.SIGCONT):
+            owner.signal(number)
+        self.assertEqual(owner.exit_code(), 0)
+
 
 class Warnings(Case):
     def test_services_prints_a_partial_list_and_fails(self):
