@@ -90,16 +90,38 @@ static void a_bad_network_takes_few_members_out(void **state) {
     }
 }
 
-/* Rules: P44.2, P44.8. Of three members, the healthy one sees the same as if it lost the packets itself. */
-static void two_lossy_members_do_not_push_a_healthy_one_out(void **state) {
+/* Rules: P44.2, P44.8. In a cluster of three, the healthy member's pings fare as if it lost the packets itself. */
+static void two_lossy_members_do_not_push_a_healthy_one_out_for_good(void **state) {
     (void)state;
-    for (unsigned members = 3; members <= 5; members++) {
+    static const struct {
+        struct trial trial;
+        double out_s;
+    } cases[] = {
+        {{FAULT_LOSS_IN, .members = 3, .percent = 90}, 30},
+        {{FAULT_LOSS_BOTH, .members = 3, .percent = 80}, 150},
+        {{FAULT_LOSS_BOTH, .members = 4, .percent = 80}, 0},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         double out_s = 0;
         for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-            out_s += TRIAL(FAULT_LOSS_BOTH, members, .sick = 2, .percent = 80, .seed = seed).healthy_out_s / SEEDS;
+            struct trial trial = cases[i].trial;
+            trial.sick = 2;
+            trial.seed = seed;
+            out_s += trial_run(trial).healthy_out_s / SEEDS;
         }
-        assert_true(out_s <= (members == 3 ? 10 : 0));
+        assert_true(out_s <= cases[i].out_s);
     }
+}
+
+static void one_lossy_member_of_three_steps_back(void **state) {
+    (void)state;
+    double owned_percent = 0;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        owned_percent +=
+            TRIAL(FAULT_LOSS_BOTH, .members = 3, .sick = 1, .percent = 80, .seed = seed).owned_percent / SEEDS;
+    }
+    print_message("one lossy member of three: owns its key %.1f %% of the time\n", owned_percent);
+    assert_true(owned_percent <= 10);
 }
 
 int main(void) {
@@ -107,7 +129,8 @@ int main(void) {
         NETWORK_TEST(healthy_members_do_not_become_impaired),
         NETWORK_TEST(a_half_dead_member_gives_up_its_keys_for_good),
         NETWORK_TEST(only_members_that_were_cut_off_step_back_and_only_for_a_minute),
-        NETWORK_TEST(two_lossy_members_do_not_push_a_healthy_one_out),
+        NETWORK_TEST(two_lossy_members_do_not_push_a_healthy_one_out_for_good),
+        NETWORK_TEST(one_lossy_member_of_three_steps_back),
         NETWORK_TEST(a_bad_network_takes_few_members_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -45,19 +45,23 @@ static unsigned number_of(const struct selkie_inet *address) {
     return address->ip[15] - 1u;
 }
 
+static bool is_unlucky(void) {
+    running.random = running.random * 6364136223846793005u + 1442695040888963407u;
+    return (running.random >> 33) % 100 < running.trial.percent;
+}
+
 static bool is_lost(unsigned from, unsigned to) {
     const struct trial *trial = &running.trial;
-    running.random = running.random * 6364136223846793005u + 1442695040888963407u;
-    const bool is_unlucky = (running.random >> 33) % 100 < trial->percent;
+    const bool is_hit = is_unlucky();
     switch (trial->fault) {
     case FAULT_LOSS_IN:
-        return is_sick(to) && is_unlucky;
+        return is_sick(to) && is_hit;
     case FAULT_LOSS_OUT:
-        return is_sick(from) && is_unlucky;
+        return is_sick(from) && is_hit;
     case FAULT_LOSS_BOTH:
-        return (is_sick(from) || is_sick(to)) && is_unlucky;
+        return ((is_sick(from) || is_sick(to)) && is_hit) || (is_sick(from) && is_sick(to) && is_unlucky());
     case FAULT_LOSS_ALL:
-        return is_unlucky;
+        return is_hit;
     case FAULT_PARTITION:
         return is_sick(from) != is_sick(to);
     case FAULT_BROKEN_LINK:
