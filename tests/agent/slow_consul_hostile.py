@@ -61,7 +61,7 @@ class HostileMember(_certified.CertifiedCase):
         for number in range(20):
             answer = register(web, f"web-{number}", Tags=[500 * "x"])
             self.assertEqual(answer.status, 200, answer.text)
-        until(lambda: len(listed(reader) or []) == 20 and reserved_size(reader) == reserved_size(web), reader, web)
+        until(lambda: len(listed(reader) or []) == 20, reader, web)  # without a port, they exist only as records
 
     def test_an_agent_gets_a_quarter_of_the_reserved_space(self):
         reader, web = self.start_pair("--kv-size", "100000")

@@ -112,6 +112,9 @@ class Revoke(CertifiedCase):
         path.write_text(path.read_text().replace(other.public().splitlines()[-1], ""))
         self.refuse(late.run("reload"), "has not joined")
         self.assertRegex(late.text(), "added the authority [0-9a-f]{16}\n(.|\n)*removed the key [0-9a-f]{16}\n")
+
+    def test_an_agent_without_a_key_asks_whether_a_silent_seed_trusts_it(self):
+        late = self.start("late-1", "all", "--join", self.enterContext(silent_address()))
         until(lambda: "does it trust this member's authority?" in late.text(), late)
 
     def test_a_deleted_or_replaced_file_gets_all_revocations_again(self):
