@@ -173,6 +173,8 @@ def links() -> Seeds:
         for fields in ((9, 0, 0), (2, 0, 0), (2, OWN_ORIGIN, 1), (2, OWN_ORIGIN, LATE))
     )
     yield "datagrams", writes + run(2048) + digests + bytes([WRITE, WAITS, 1]) + answers + bytes([DATAGRAM, 1, 1, 0])
+    about_sources = b"".join(digest(identity(2) + word(0) + bytes([kind])) for kind in (1, 2, 3))
+    yield "sources", about_sources + writes + 4 * run(4096) + about_sources
     yield "answer-no-memory", bytes([WRITE, WAITS, 1, FAIL_ALLOCATION, 0]) + confirmation(1, 2, OWN_ORIGIN, 1)
 
 
