@@ -112,10 +112,33 @@ static int update_entry(const struct own_table *table, const struct instance_id 
     return failed;
 }
 
+/* An election reads the health of its service from member data. */
+static bool must_be_in_node(const struct own_table *table, const struct own_instance *instance) {
+    return instance_id_is_name(own_id(instance)) || own_rules_has_election(table, own_id(instance)->service);
+}
+
+/* For a shared entry that would have to grow beyond member data. Its instances go on with their records alone, unless
+ * one needs the entry, which then keeps its former state. */
+static int give_up_entry(const struct own_table *table, const struct instance_id *endpoint) {
+    OWN_INSTANCES_EACH (each, table) {
+        if (is_in_entry(each, endpoint) && (!each->has_record || must_be_in_node(table, each))) {
+            return 0;
+        }
+    }
+    const int failed = ignore_unknown(selkie_node_remove_instance(table->node, endpoint->service, &endpoint->address));
+    OWN_INSTANCES_EACH (each, table) {
+        each->is_in_node = each->is_in_node && (failed != 0 || !is_in_entry(each, endpoint));
+    }
+    return failed;
+}
+
 static int leave_entry(const struct own_table *table, struct own_instance *instance) {
     const bool was_in_node = instance->is_in_node;
     instance->is_in_node = false;
-    const int failed = update_entry(table, own_id(instance), false);
+    int failed = update_entry(table, own_id(instance), false);
+    if (failed == SELKIE_NODE_E_TOO_LARGE) {
+        failed = give_up_entry(table, own_id(instance));
+    }
     instance->is_in_node = was_in_node && failed != 0;
     return failed;
 }
@@ -160,11 +183,6 @@ static int publish_record(struct own_table *table, struct own_instance *instance
     }
     instance->has_record |= failed == 0;
     return failed;
-}
-
-/* An election reads the health of its service from member data. */
-static bool must_be_in_node(const struct own_table *table, const struct own_instance *instance) {
-    return instance_id_is_name(own_id(instance)) || own_rules_has_election(table, own_id(instance)->service);
 }
 
 static struct own_instance *find_sharer(const struct own_table *table, const struct own_instance *instance) {
