@@ -5,7 +5,6 @@
 #include "common/authority.h"
 #include "common/network.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,22 +12,6 @@ enum { GATED_FORM = 4, GATED_RETRY_SIZE = 59, CRASHES = 40, STREAM_ROUNDS = 15, 
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {7};
 static struct network network;
-
-/* All simulated members verify the same signatures, so this process verifies each once. */
-int __real_crypto_sign_verify_detached(const unsigned char *, const unsigned char *, unsigned long long, // NOLINT
-                                       const unsigned char *);
-int __wrap_crypto_sign_verify_detached(const unsigned char *, const unsigned char *, unsigned long long, // NOLINT
-                                       const unsigned char *);
-int __wrap_crypto_sign_verify_detached(const unsigned char *signature, const unsigned char *message, // NOLINT
-                                       unsigned long long size, const unsigned char *signer) {
-    static unsigned char verified[1 << 16][crypto_sign_BYTES];
-    unsigned char *slot = verified[signature[0] << 8 | signature[1]];
-    if (memcmp(slot, signature, crypto_sign_BYTES) != 0) {
-        require(__real_crypto_sign_verify_detached(signature, message, size, signer) == 0, "a signature is forged");
-        memcpy(slot, signature, crypto_sign_BYTES);
-    }
-    return 0;
-}
 
 static void init_cluster(unsigned members, uint64_t seed, bool has_credentials) {
     network_free(&network);

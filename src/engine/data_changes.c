@@ -34,11 +34,10 @@ static uint32_t place_of_change(struct data *data, uint32_t number) {
     return data->change_count < DATA_CHANGES_MAX ? data->change_count++ : place;
 }
 
-/* Returns how often a change of this item is sent. Until we agree with another member, we are probably one of many that
- * join together. They all lack nearly everything and request it, so our copies of the data of others would mostly come
- * too late. */
+/* Returns how often a change of this item is sent. While we lack much, so do the others: they join with us, or many
+ * members have changed their data. They request what they lack, so our copies would mostly come too late. */
 static uint8_t transmissions(const selkie *engine, uint32_t number) {
-    if (!engine->data->had_same_data && data_at(engine, number)->slot != DATA_OWN) {
+    if (engine->data->lacks_much && data_at(engine, number)->slot != DATA_OWN) {
         return 1;
     }
     uint8_t most = engine->config.max_transmissions;
@@ -64,7 +63,8 @@ static void rotate_changes(struct data *data) {
     }
 }
 
-static void spread_changes(selkie *engine, const void *to) {
+/* Returns how many changes it has dealt with. */
+static uint32_t spread_changes(selkie *engine, const void *to) {
     struct data *data = engine->data;
     struct data_list list;
     for (list.count = 0; list.count < data->change_count; list.count++) {
@@ -75,16 +75,34 @@ static void spread_changes(selkie *engine, const void *to) {
     for (uint32_t i = 0; i < told; i++) {
         rotate_changes(data);
     }
+    return told;
+}
+
+/* P18.29: more has changed than gossip can carry. Requests are faster, and bring each item only once. */
+static void turn_to_requests(selkie *engine, const void *partner) {
+    struct data *data = engine->data;
+    data->lacks_much = data->differs = data->asks_next = true;
+    identity_copy(&engine->type, &data->partner, partner);
+    for (uint32_t i = 0; i < data->change_count; i++) {
+        if (data_at(engine, data->changes[i].item)->slot != DATA_OWN) {
+            data->changes[i].left = 1;
+        }
+    }
 }
 
 void data_gossip(selkie *engine, uint32_t members) {
     struct spread_choice choice = spread_begin(engine);
+    uint32_t queued = engine->data ? engine->data->change_count : 0, told = 0;
     for (; members > 0 && data_has_changes(engine); members--) {
         uint32_t slot = spread_choose(engine, &choice);
         if (slot == SELKIE_NO_SLOT) {
             return;
         }
-        spread_changes(engine, members_identity(&engine->members, slot));
+        const void *to = members_identity(&engine->members, slot);
+        told += spread_changes(engine, to);
+        if (members == 1 && told < queued) {
+            turn_to_requests(engine, to);
+        }
     }
 }
 
@@ -128,7 +146,7 @@ void data_connected(selkie *engine) {
         data_queue_change(engine, number);
     }
     if (engine->data) {
-        engine->data->had_same_data = false;
+        engine->data->lacks_much = true;
         engine->data->partner_is_next = false;
     }
 }

@@ -7,6 +7,8 @@
     { .name = "false failures" }
 #define AGREEMENT                                                                                                      \
     { .name = "seconds", .median = 5, .worst = 30 }
+#define COPIES(most)                                                                                                   \
+    { .name = "copies of the data", .median = (most), .worst = (most) }
 /* Most of them are those of any member that joins. */
 #define PACKETS(usually, most)                                                                                         \
     {.name = "packets sent", .median = (usually), .worst = (most)},                                                    \
@@ -95,6 +97,49 @@ const struct row cases[] = {
      true,
      180,
      {{.name = "missed of 100,000", .summary = MEAN, .median = 1}}},
+
+    {"changes",
+     play_changes,
+     {.members = 100, .part_percent = 100, .data_size = 780},
+     false,
+     3,
+     {SECONDS(2), COPIES(3)}},
+    {"changes",
+     play_changes,
+     {.members = 100, .part_percent = 100, .data_size = 780, .seconds = 1, .loss_percent = 5},
+     false,
+     3,
+     {SECONDS(4), COPIES(3)}},
+    {"changes",
+     play_changes,
+     {.members = 100, .part_percent = 100, .data_size = 780, .seconds = 10},
+     false,
+     1,
+     {SECONDS(2), COPIES(5)}},
+    {"changes",
+     play_changes,
+     {.members = 100, .part_percent = 5, .data_size = 780},
+     false,
+     3,
+     {SECONDS(2), COPIES(11)}},
+    {"changes",
+     play_changes,
+     {.members = 100, .part_percent = 100, .data_size = 780, .seconds = 1},
+     true,
+     20,
+     {SECONDS(2), COPIES(3)}},
+    {"changes",
+     play_changes,
+     {.members = 1000, .part_percent = 100, .data_size = 76, .seconds = 1},
+     true,
+     1,
+     {SECONDS(2), COPIES(5)}},
+    {"changes",
+     play_changes,
+     {.members = 1000, .part_percent = 100, .data_size = 76, .seconds = 1, .loss_percent = 5},
+     true,
+     1,
+     {SECONDS(4), COPIES(5)}},
 
     {"clock", play_clock, {.members = 10, .seconds = 3600}, false, 20, {SECONDS(5), PACKETS(20, 25)}},
     {"clock", play_clock, {.members = 10, .seconds = 31536000}, false, 20, {SECONDS(5), PACKETS(20, 25)}},

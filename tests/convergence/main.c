@@ -130,6 +130,9 @@ static void print_setting(const struct row *row, const struct setting *setting, 
     if (setting->seconds) {
         printf(", %" PRIu32 " s", setting->seconds);
     }
+    if (setting->data_size) {
+        printf(", %" PRIu32 " bytes each", setting->data_size);
+    }
     if (setting->departed) {
         printf(", %" PRIu32 " departed", setting->departed);
     }

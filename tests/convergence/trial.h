@@ -11,10 +11,11 @@ enum { FIGURES_MAX = 4 };
 struct setting {
     uint32_t members;
     uint32_t loss_percent;
-    uint32_t part_percent; /* members that are cut off */
+    uint32_t part_percent; /* members that are cut off, or change their data */
     uint32_t seconds;      /* how long a fault lasts */
     uint32_t departed;     /* members that left before */
     uint32_t forget_after; /* seconds, instead of the preset's remove_down_after */
+    uint32_t data_size;    /* of each member */
     bool wan;              /* the preset; otherwise lan */
     bool first_presets;    /* those of the first version */
     uint64_t seed;
@@ -67,7 +68,7 @@ uint32_t trial_draw(const struct setting *setting, uint32_t which, uint32_t boun
 /* The cases. Their figures stand in cases.c. */
 play play_newcomer, play_restart, play_burst, play_seed, play_clock;
 play play_partition, play_crash_apart, play_forgotten;
-play play_crash, play_crashes, play_farewells, play_broadcasts, play_rest;
+play play_crash, play_crashes, play_farewells, play_broadcasts, play_changes, play_rest;
 play play_impostor, play_clusters, play_flips;
 
 #endif

@@ -308,3 +308,15 @@ void members_check_settled(struct world *world) {
         }
     }
 }
+
+void members_check_mass_change(struct world *world) {
+    world_run_until(world, world->now_us + SELKIE_MS(1200) + 10 * world->plan->latency_us);
+    const struct process *first = world_next_process(world, 0);
+    count_check(world, MEMBERS_MASS_CHANGE);
+    FOR_EACH_PROCESS(world, process) {
+        if (members_hash_list(process) != members_hash_list(first)) {
+            violate(world, MEMBERS_MASS_CHANGE, NO_SUBJECTS, "the member lists of %s and %s still differ", first->name,
+                    process->name);
+        }
+    }
+}

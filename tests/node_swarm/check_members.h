@@ -6,6 +6,8 @@
  *                     member's data, and for as long as allocations fail.
  *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data.
  *                     They have also detected the failure of the members that they do not list.
+ *   members-mass-change  If all members of a settled cluster fill their data at the same moment, all have each
+ *                     other's within 1.2 s and five round trips.
  *   impaired-only-sick  No member of a settled cluster becomes impaired, and beside a fault that stays, only the
  *                     broken machine does.
  *   members-own-timeouts  Whatever the settings of others, a process considers a member failed only after it was
@@ -55,5 +57,8 @@ void members_on_refusal(struct process *process, unsigned address);
 void members_check_failures(struct process *process);
 void members_check_process(struct process *process);
 void members_check_settled(struct world *world);
+
+/* Call it when all have changed their data. It runs the world. */
+void members_check_mass_change(struct world *world);
 
 #endif

@@ -45,6 +45,7 @@
     X(MEMBERS_ADD_UP, "members-add-up", TOPIC_MEMBERS | TOPIC_TAGS)                                                    \
     X(MEMBERS_OWN_TIMEOUTS, "members-own-timeouts", TOPIC_MEMBERS)                                                     \
     X(MEMBERS_CONVERGE, "members-converge", TOPIC_MEMBERS | TOPIC_TAGS | TOPIC_LOG)                                    \
+    X(MEMBERS_MASS_CHANGE, "members-mass-change", TOPIC_MEMBERS | TOPIC_TAGS)                                          \
     X(IMPAIRED_ONLY_SICK, "impaired-only-sick", TOPIC_MEMBERS | TOPIC_LOG)                                             \
     X(OWNERS_AGREE, "owners-agree", TOPIC_MEMBERS | TOPIC_TAGS)                                                        \
     X(OWNERS_STABLE, "owners-stable", TOPIC_MEMBERS | TOPIC_TAGS)                                                      \

@@ -3,7 +3,7 @@
  *   faults and workload  ->  recovery, until the cluster has settled  ->  calm workload, until it has settled again
  *
  * With --credentials, the settled cluster then meets a procedure of the operator, an outsider and intruders.
- * A run that stresses the store ends with a fault that stays (kv/breakage.h).
+ * A run that stresses the store ends with a fault that stays (kv/breakage.h), and others with a mass change.
  * Safety invariants are checked all the time, and liveness invariants define what "settled" means. */
 #include "run.h"
 
@@ -216,6 +216,9 @@ static void run_phases(struct world *world) {
     }
     if (plan->focus == FOCUS_STORE) {
         breakage_run(world);
+    } else if (guest == NULL) { /* a guest has its own use for the room */
+        workload_fill_data(world);
+        members_check_mass_change(world);
     }
 }
 

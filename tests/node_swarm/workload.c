@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "world.h"
 
@@ -278,6 +279,19 @@ void workload_call_everything(struct world *world) {
         send_event(process, 10);
         change_tags(process, SET_VERSION, unused_value);
         change_tags(process, SET_OTHER_SERVICE, unused_value);
+        process_after_call(process);
+    }
+}
+
+void workload_fill_data(struct world *world) {
+    FOR_EACH_PROCESS(world, process) {
+        char value[SELKIE_DATA_MAX] = {0};
+        size_t size = sizeof value - 1;
+        memset(value, 'x', size);
+        while (size > 0 && selkie_node_set_tag(process->node, "version", value) != 0) {
+            value[--size] = '\0';
+        }
+        trace(world, TOPIC_TAGS, process, "sets version to %zu bytes", size);
         process_after_call(process);
     }
 }

@@ -10,6 +10,9 @@ void workload_start(struct world *world, uint64_t until_us);
 /* Lets every process make each kind of call once. */
 void workload_call_everything(struct world *world);
 
+/* Every member sets a tag to the longest value that fits. */
+void workload_fill_data(struct world *world);
+
 /* The program's handler for a message: it confirms the message now or later, or crashes. */
 void workload_handle_message(struct process *process, const struct selkie_node_message *message);
 
