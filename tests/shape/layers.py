@@ -51,14 +51,14 @@ MAY = {
     "tests/discovery_swarm": ({"node_swarm", "agent"} | PUBLIC, None),
     "tests/network": ({"node"} | PUBLIC, None),
     "tests/uv": ({"uv", "common", "base"} | PUBLIC, None),
-    "tests/thread": ({"thread", "base", "common"} | PUBLIC, None),
+    "tests/thread": ({"thread", "platform", "base", "common"} | PUBLIC, None),
     "tests/sim": ({"sim", "common"} | PUBLIC, None),
     "tests/cli": ({"cli", "common"} | PUBLIC, None),
     "tests/agent": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/catalog": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/lab": ({"cli", "lab", "common"} | PUBLIC, None),
     "tests/model": ({"model"} | PUBLIC, None),
-    "tests/firmware": (PUBLIC, FREESTANDING),
+    "tests/firmware": (PUBLIC, FREESTANDING | {"stdarg.h", "stdio.h", "string.h"}),  # see its libc/
     "tests/common": (PUBLIC, None),
 }
 
@@ -99,6 +99,8 @@ def complain(path, line, include, quoted):
         allowed = system is None or include in system or include in DOORS.get(_tree.name_of(path), ())
         return None if allowed else "is not a header of the freestanding language"
     if "/" not in include and folder.startswith(("tests/", "examples", "bench/")) and (path.parent / include).exists():
+        return None
+    if include == "selkie.h" and folder in ("examples", "tests/firmware"):  # the amalgamation
         return None
     if not any(is_below(include.rpartition("/")[0], layer) for layer in layers):
         return f"is not below {folder}"

@@ -6,7 +6,9 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/select.h>
 
 struct signal_mask {
     sigset_t signals;
@@ -71,9 +73,33 @@ static inline void code_keep_loaded(void) {
 #endif
 }
 
+#if defined(__linux__) && !defined(SELKIE_PORTABLE)
 static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {
     (void)wakeup_wait(uv_backend_fd(loop), timeout_ms);
 }
+#else
+_Static_assert(sizeof(fd_set) * 8 == FD_SETSIZE, "an array of sets is one larger set");
+
+/* The descriptor is a kqueue, which the poll of macOS does not support. It may be too high for one fd_set; macOS
+ * accepts a larger set because of _DARWIN_C_SOURCE. */
+static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {
+    const int file = uv_backend_fd(loop);
+    const size_t index = (size_t)file / FD_SETSIZE;
+    fd_set one;
+    FD_ZERO(&one);
+    fd_set *sets = index == 0 ? &one : (fd_set *)calloc(index + 1, sizeof one);
+    if (sets == NULL) {
+        (void)poll(NULL, 0, 1); /* the caller runs the loop, and waits again */
+        return;
+    }
+    FD_SET(file % FD_SETSIZE, &sets[index]);
+    struct timeval timeout = {.tv_sec = timeout_ms / 1000, .tv_usec = timeout_ms % 1000 * 1000};
+    (void)select(file + 1, sets, NULL, NULL, timeout_ms < 0 ? NULL : &timeout);
+    if (sets != &one) {
+        free(sets);
+    }
+}
+#endif
 
 static inline void stderr_try_write(const char *text) {
     struct pollfd output = {STDERR_FILENO, POLLOUT, 0};
