@@ -19,7 +19,7 @@ selkie_test_set(packages 3600 "release/(packages|static)/.*") # make release
 selkie_test_set(network 1800 release/network/slow_.*)
 selkie_test_set(consul 1800 release/consul/.*)
 selkie_test_set(containers 1800 "release/(discovery|systemd)/.*")
-selkie_test_set(upgrades 1800 release/upgrade/with_.*)
+selkie_test_set(upgrades 1800 release/upgrade/with_.* release/api/slow_.*)
 selkie_test_set(test 600 release/install/make)
 selkie_test_set(platforms 1800 release/platforms/.*)
 selkie_test_set(docs 3600 release/site/.*)

@@ -36,7 +36,8 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "43e69f99": "0.2"}  # of versions with include/, oldest first
+SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "43e69f99": "0.2"}  # oldest first
+*OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 FORMER_NAMES = """
 struct selkie_news;
@@ -100,9 +101,12 @@ class Headers(Api):
     def test_all_that_the_headers_declared_works(self):
         self.for_each("headers/*.c", lambda source: must(self.build(source, is_shared=False), cwd=source.parents[1]))
 
+    def test_only_the_newest_release_has_its_headers_here(self):
+        self.assertEqual(list(FOLDER.glob("*/include")), [FOLDER / NEWEST / "include"])
+
     def test_each_header_alone_still_declares_its_names(self):
         """The headers of the latest release have the names of all earlier releases."""
-        for header in sorted((FOLDER / list(SONAMES)[-1] / "include/selkie").iterdir()):
+        for header in sorted((FOLDER / NEWEST / "include/selkie").iterdir()):
             old, new = (_layout.names(tree, header.name) for tree in (header.parents[1], self.prefix / "include"))
             self.assertEqual(old - new, set(), header.name)
 
@@ -116,25 +120,31 @@ class Headers(Api):
 class Binaries(Api):
     """A linked program asks the loader for the SONAME of its version. A SONAME that is gone is no longer promised."""
 
+    releases = [NEWEST]
+
+    def headers_of(self, version):
+        return version / "include"
+
     def setUp(self):
-        kept = [name for name, soname in SONAMES.items() if (self.libdir / f"libselkie.so.{soname}").exists()]
+        kept = [name for name in self.releases if (self.libdir / f"libselkie.so.{SONAMES[name]}").exists()]
         self.versions = [FOLDER / name for name in kept]
         if not self.versions:
             self.skipTest("no earlier version has this SONAME")
+        self.headers = {version: self.headers_of(version) for version in self.versions}
 
     def test_programs_that_were_compiled_before_run(self):
         def check(source):
             version = source.parents[1]
-            must(self.build(source, version / "include"), cwd=version)
+            must(self.build(source, self.headers[version]), cwd=version)
 
         self.for_each("headers/*.c", check, self.versions)
 
     def test_fields_and_constants_keep_their_offsets_and_values(self):
         for version in self.versions:
             source = self.work / "layout.c"
-            source.write_text(_layout.program(version / "include"))
+            source.write_text(_layout.program(self.headers[version]))
             layouts = []
-            for headers in (version / "include", self.prefix / "include"):
+            for headers in (self.headers[version], self.prefix / "include"):
                 must(os.environ.get("SELKIE_CC", "cc"), "-w", "-I", headers, source, "-o", self.work / "layout")
                 layouts.append(must(self.work / "layout").splitlines())
             self.assertGreater(len(layouts[0]), 500)
@@ -143,7 +153,7 @@ class Binaries(Api):
     def test_functions_are_still_exported(self):
         exported = set(must("nm", "--dynamic", "--defined-only", *self.libdir.glob("*.so")).split())
         for version in self.versions:
-            self.assertEqual(_layout.functions(version / "include") - exported, set())
+            self.assertEqual(_layout.functions(self.headers[version]) - exported, set())
 
 
 class Examples(Api):

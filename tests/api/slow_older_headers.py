@@ -1,0 +1,27 @@
+"""The checks of the ABI in test_api.py, with the headers of older releases from the history of the clone."""
+
+import pathlib
+import sys
+import unittest
+
+import test_api
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "upgrade"))
+import _earlier  # noqa: E402
+
+setUpModule = test_api.setUpModule
+
+
+class OlderBinaries(test_api.Binaries):
+    releases = test_api.OLDER
+
+    @classmethod
+    def setUpClass(cls):
+        cls.sources = {release: _earlier.source(cls.work, release) for release in cls.releases}
+
+    def headers_of(self, version):
+        return self.sources[version.name] / "include"
+
+
+if __name__ == "__main__":
+    unittest.main()
