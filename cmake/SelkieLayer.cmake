@@ -90,6 +90,9 @@ function(selkie_layer layer)
     set_target_properties(${target} PROPERTIES
         C_VISIBILITY_PRESET hidden
         POSITION_INDEPENDENT_CODE ON)
+    if(NOT selkie_top_level) # built when a library that needs it is built
+        set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+    endif()
     # No link-time optimisation: the layers are joined, and their names hidden, as machine code (SelkieLibrary.cmake).
     target_compile_options(${target} PRIVATE -ffunction-sections -fdata-sections -fno-lto)
     target_include_directories(${target} PUBLIC ${PROJECT_SOURCE_DIR}/include)
