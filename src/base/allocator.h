@@ -1,11 +1,17 @@
-/* The default allocator: that of the C library. Only for libraries that have one. It has no object file, because no
- * library can call the hidden functions of another. */
+/* The default allocator: that of the C library. In firmware, which compiles the amalgamation, it always fails. It has
+ * no object file, because no library can call the hidden functions of another. */
 #ifndef SELKIE_BASE_ALLOCATOR_H
 #define SELKIE_BASE_ALLOCATOR_H
 
-#include <stdlib.h>
-
 #include "selkie/selkie.h"
+
+#ifdef SELKIE_FREESTANDING
+static inline void *allocator_resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
+    (void)ctx, (void)memory, (void)old_size, (void)new_size;
+    return NULL;
+}
+#else
+#include <stdlib.h>
 
 static inline void *allocator_resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     (void)ctx;
@@ -16,6 +22,7 @@ static inline void *allocator_resize(void *ctx, void *memory, size_t old_size, s
     }
     return realloc(memory, new_size);
 }
+#endif
 
 /* Returns a copy of *allocator, or the default one if it is NULL. */
 static inline struct selkie_allocator allocator_or_default(const struct selkie_allocator *allocator) {
