@@ -64,4 +64,12 @@ now, before = sizes_of(names), SIZES.read_text().splitlines()
 known = [line.split()[0] for line in before]
 complaints += [f"structs.txt has `{line}`: a new field takes reserved room" for line in before if line not in now]
 complaints += [f"add `{line}` to tests/shape/structs.txt" for line in now if line.split()[0] not in known]
+
+# A copy of a member starts as a copy of the struct, so a pointer that it does not redirect would dangle.
+copying = (_tree.SOURCE / "src/node/members/members.c").read_text()
+complaints += [
+    f"selkie_node_copy_member does not copy `{field}`"
+    for field in re.findall(r"\*(\w+)[;,]", structs["selkie_node_member"])
+    if f"copy->{field} = " not in copying
+]
 _tree.finish(complaints, len(names), "structs")
