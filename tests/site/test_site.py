@@ -5,10 +5,15 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
 import _selkie
+
+sys.path.insert(0, str(_selkie.SOURCE / "tests/agent"))
+from _agents import until  # noqa: E402
+from _browser import Browser  # noqa: E402
 
 HEADERS = [path for path in _selkie.SOURCE.glob("include/selkie/*.h") if not re.match("deprecated|leader", path.name)]
 
@@ -35,6 +40,13 @@ MISTAKES = [
     ("include/selkie/kv.h", "\n/* A. */\nstruct selkie_a {\n    int bare;\n};\n", "selkie_a.bare has no comment"),
     ("python/selkie/_cluster.py", "\n    def bare(self): ...\n", "Cluster.bare is not documented"),
 ]
+
+# Pages with long lines of code, the widths of a phone and of common screens, and the blocks that a page cuts off.
+WITH_CODE = ["index", "docs/engine", "docs/discovery", "docs/protocol", "reference/commands/selkie-agent"]
+WIDTHS = [390, 1024, 1280, 1366, 1920]
+CUT_OFF = """[...document.querySelectorAll('article pre, article .Bd')]
+    .filter(block => block.scrollWidth > block.clientWidth + 1 || block.getBoundingClientRect().right > innerWidth)
+    .map(block => block.innerText.slice(0, 40))"""
 
 
 def build(source, directory):
@@ -63,6 +75,17 @@ class Site(unittest.TestCase):
             self.assertEqual(re.findall(pattern, text), [])
         for phrase in PRESENT:
             self.assertTrue(phrase in text, phrase)
+        self.check_that_no_code_is_cut_off()
+
+    def check_that_no_code_is_cut_off(self):
+        with Browser() as browser:
+            for page in WITH_CODE:
+                url = (self.folder / f"html/{page}.html").as_uri()
+                browser.open(url)
+                until(lambda: browser.value("document.readyState == 'complete' && location.href") == url)
+                for width in WIDTHS:
+                    browser.resize(width, 900)
+                    self.assertEqual(browser.value(CUT_OFF), [], f"{page} at {width} pixels")
 
     def test_each_mistake_fails_the_build(self):
         source = self.folder / "selkie"
