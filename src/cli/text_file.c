@@ -9,12 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { USUAL_MAX_MIB = 64 };
+enum { USUAL_MAX_MIB = 64, FIRST_CAPACITY = 1 << 16 /* so that no file of secrets is moved by realloc */ };
 
 struct bytes {
     unsigned char *at; /* NUL-terminated */
     size_t count;
 };
+
+/* The text may be a secret, and its reader can wipe only what it gets. The compiler cannot leave out this call. */
+static void *(*const volatile wipe)(void *, int, size_t) = memset;
 
 /* ---- Reading ---- */
 
@@ -29,7 +32,7 @@ static bool has_three_zeros(const unsigned char *at, size_t count) {
 
 /* Stops early in a binary file, which may be endless, and which check_text refuses. */
 static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *bytes, struct error *error) {
-    size_t capacity = 4096, got;
+    size_t capacity = FIRST_CAPACITY, got;
     bytes->at = memory_resize(NULL, capacity, 1);
     errno = 0;
     while ((got = fread(bytes->at + bytes->count, 1, capacity - bytes->count - 1, in)) > 0) {
@@ -66,6 +69,7 @@ static void decode_utf16(struct bytes *bytes, size_t high) {
         }
         text.count += utf8_write((char *)text.at + text.count, code);
     }
+    wipe(bytes->at, 0, bytes->count);
     free(bytes->at);
     *bytes = text;
 }
@@ -80,6 +84,7 @@ static void decode(struct bytes *bytes) {
     if (bytes->count >= 3 && memcmp(bytes->at, "\xef\xbb\xbf", 3) == 0) {
         bytes->count -= 3;
         memmove(bytes->at, bytes->at + 3, bytes->count + 1);
+        wipe(bytes->at + bytes->count, 0, 3);
     }
 }
 
@@ -97,7 +102,7 @@ static void convert_line_ends(struct bytes *bytes) {
             bytes->at[count++] = ' ';
         }
     }
-    bytes->at[count] = '\0';
+    wipe(bytes->at + count, 0, bytes->count - count + 1);
     bytes->count = count;
 }
 
@@ -121,6 +126,7 @@ static char *read_text(FILE *in, const char *path, size_t max_mib, struct error 
         good = check_text(&bytes, path, error);
     }
     if (!good) {
+        wipe(bytes.at, 0, bytes.count);
         free(bytes.at);
         return NULL;
     }
@@ -140,6 +146,7 @@ char *text_file_read_large(const char *path, size_t max_mib, struct error *error
         error_set(error, "%s: %s", path, strerror(errno));
         return NULL;
     }
+    (void)setvbuf(in, NULL, _IONBF, 0); /* fclose would free a buffer without wiping it */
     char *text = read_text(in, path, max_mib, error);
     fclose(in);
     return text;
