@@ -102,6 +102,7 @@ struct program_run *curl_start(uv_loop_t *loop, const struct target *target, con
     static char *arguments[] = {words[0], words[1], words[2], words[3], NULL};
     struct curl *curl = memory_zeroed(1, sizeof *curl);
     *curl = (struct curl){.ended = ended, .context = context, .environment = environment_make("")};
+    environment_replace(&curl->environment, "LC_ALL", "C"); /* or curl may expect a decimal comma in max-time */
     curl->options = make_options(target, name, address);
     const struct program program = {.arguments = arguments,
                                     .environment = curl->environment.variables,

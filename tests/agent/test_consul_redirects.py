@@ -1,6 +1,7 @@
 """HTTP checks of Consul's clients follow redirects within their server."""
 
 import http.server
+import os
 import shutil
 import ssl
 import subprocess
@@ -70,6 +71,17 @@ class Redirects(_consul_api.Case):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.agents.folder / "c", self.agents.folder / "k")
         self.check_redirects(context)
+
+    def test_curl_runs_in_a_locale_that_reads_its_timeout(self):
+        curl = self.agents.folder / "curl"
+        curl.write_text('#!/bin/sh\ngrep -z ^LC_ALL= /proc/$$/environ >"$0.new" && mv "$0.new" "$0.locale"\n')
+        curl.chmod(0o755)
+        environment = {"PATH": f"{curl.parent}:{os.environ['PATH']}", "LC_ALL": "de_DE.UTF-8"}
+        agent = self.agents.start(environment=environment)
+        check = {"http": self.serve().url.replace("http:", "https:")}
+        self.assertEqual(_agents.request(agent, "POST", "register", {"service": "a:80", "checks": [check]})[0], 200)
+        until(curl.with_suffix(".locale").exists, agent)
+        self.assertEqual(curl.with_suffix(".locale").read_text(), "LC_ALL=C\0")
 
     def test_ten_redirects_are_the_limit(self):
         agent = self.start("m0", *_consul_api.EVERYTHING)
