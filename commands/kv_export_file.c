@@ -3,6 +3,7 @@
 #include "agent/base/base64.h"
 #include "agent/base/kv_entry.h"
 #include "base/utf8.h"
+#include "cli/json_density.h"
 
 #include <string.h>
 
@@ -35,6 +36,9 @@ static bool collect_entries(json_t *entries, json_t *value, struct error *error)
 /* *is_export: the file has the field "entries", which only selkie writes. */
 static bool parse_values(json_t *entries, const char *text, bool *is_export, struct error *error) {
     const char *at = text + strspn(text, JSON_BLANKS), *end = text + strlen(text);
+    if (json_is_too_dense(at, (size_t)(end - at))) {
+        return error_set(error, "this is not an export: " JSON_TOO_DENSE_TEXT);
+    }
     bool good = at < end || error_set(error, "the file is empty: the output of `selkie kv export` is expected");
     while (good && at < end) {
         json_error_t invalid;

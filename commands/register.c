@@ -328,6 +328,8 @@ static bool is_file(const char *word) {
     return strchr(word, ':') != NULL ? exists && strchr(word, '/') != NULL : exists || strpbrk(word, "./") != NULL;
 }
 
+enum { FILE_MAX_MIB = 8 }; /* a member's instances have at most 2 MiB */
+
 /* `owners` has the service ID for each check ID so far. */
 static bool claim_check_ids(json_t *owners, const json_t *definition, struct error *error) {
     const json_t *checks = json_object_get(definition, "checks");
@@ -343,7 +345,7 @@ static bool claim_check_ids(json_t *owners, const json_t *definition, struct err
 }
 
 static bool read_file(json_t *definitions, json_t *check_owners, const char *path, struct error *error) {
-    char *text = text_file_read(path, error);
+    char *text = text_file_read_large(path, FILE_MAX_MIB, error);
     json_t *list = text != NULL ? consul_translate_file(text, error) : NULL;
     struct definition definition;
     bool good = list != NULL;

@@ -13,6 +13,7 @@
 #include "agent/base/base64.h"
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
+#include "cli/json_density.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -50,6 +51,9 @@ static bool matches_checksum(json_t *members, const char *expected) {
 
 const char *catalog_load(struct catalog *catalog, const char *text, size_t size) {
     SELKIE_ASSERT(!catalog->readiness.is_started && catalog->saved.members == NULL);
+    if (json_is_too_dense(text, size)) {
+        return "it is damaged (" JSON_TOO_DENSE_TEXT ")";
+    }
     json_t *contents = json_loadb(text, size, JSON_REJECT_DUPLICATES, NULL),
            *members = json_object_get(contents, "members");
     const char *problem = NULL;

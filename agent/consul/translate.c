@@ -2,6 +2,7 @@
 
 #include "agent/checks/named_check.h"
 #include "base/minmax.h"
+#include "cli/json_density.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -154,6 +155,10 @@ static const char *explain_syntax_error(const char *text, size_t end) {
 
 json_t *consul_parse_json(const char *text, size_t size, struct error *error) {
     json_error_t invalid;
+    if (json_is_too_dense(text, size)) {
+        error_set(error, JSON_TOO_DENSE_TEXT);
+        return NULL;
+    }
     json_t *value = json_loadb(size > 0 ? text : "", size, JSON_REJECT_DUPLICATES, &invalid);
     if (value == NULL) {
         const char *explanation = explain_syntax_error(text, min_size((size_t)invalid.position, size));

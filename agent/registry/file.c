@@ -2,6 +2,7 @@
 
 #include "agent/instances/own_states.h"
 #include "agent/settings/options.h"
+#include "cli/json_density.h"
 #include "cli/memory.h"
 
 #include <errno.h>
@@ -77,6 +78,13 @@ static FILE *open_regular(const char *path) {
     return stream;
 }
 
+static bool is_too_dense(FILE *stream) {
+    char *text = memory_resize(NULL, SALVAGE_MAX, 1);
+    const bool is_dense = json_is_too_dense(text, fread(text, 1, SALVAGE_MAX, stream));
+    free(text);
+    return fseek(stream, 0, SEEK_SET) == 0 && is_dense;
+}
+
 static enum file_state load_file(const char *path, json_t **contents, struct error *error) {
     json_error_t invalid;
     FILE *stream = open_regular(path);
@@ -86,13 +94,18 @@ static enum file_state load_file(const char *path, json_t **contents, struct err
         return why == ENOENT ? FILE_INTACT : FILE_UNUSABLE;
     }
     enum file_state state = FILE_INTACT;
-    *contents = json_loadf(stream, JSON_REJECT_DUPLICATES, &invalid);
+    const bool is_dense = is_too_dense(stream);
+    *contents = is_dense ? NULL : json_loadf(stream, JSON_REJECT_DUPLICATES, &invalid);
     if (json_integer_value(json_object_get(*contents, "version")) > REGISTRY_VERSION ||
         starts_with_later_version(stream)) {
         error_set(error, "a later version of selkie wrote it");
         json_decref(*contents);
         *contents = NULL;
         state = FILE_UNUSABLE;
+    } else if (is_dense) { /* salvaging would parse it too */
+        error_set(error, JSON_TOO_DENSE_TEXT);
+        *contents = json_pack("{sis[]}", "version", REGISTRY_VERSION, "registrations");
+        state = FILE_DAMAGED;
     } else if (*contents == NULL) { /* invalid.text quotes the file, where a check's path may hold a secret */
         error_set(error, "line %d is not valid JSON", invalid.line);
         *contents = salvage_entries(stream);
