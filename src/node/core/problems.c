@@ -9,6 +9,7 @@
 
 #define BACKOFF_INITIAL SELKIE_S(1) /* also the minimum between two lines of one kind */
 #define BACKOFF_MAX SELKIE_S(300)
+#define REFUSAL_LIFETIME SELKIE_S(60)
 
 enum { LINE_SIZE = 400, SUFFIX_SIZE = 40 };
 
@@ -67,8 +68,27 @@ void problem_allow_next(selkie_node *node, enum problem problem) {
     memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);
 }
 
+/* P42.6. A revoked member is meant to be refused. Its slot remembers that, also once its authority is gone. */
+static void record_refusal(selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member = {.struct_size = sizeof member};
+    const bool is_down = selkie_find(node->engine, address, &member) && member.state == SELKIE_DOWN;
+    if (is_down && member.slot < node->slots.capacity && node->slots.items[member.slot].signer.is_revoked) {
+        return;
+    }
+    struct refusal *refusals = &node->problems.refusals[is_down ? 0 : REFUSALS_PER_KIND], *chosen = refusals;
+    for (size_t i = 1; i < REFUSALS_PER_KIND && !selkie_inet_same_address(&chosen->address, address); i++) {
+        if (selkie_inet_same_address(&refusals[i].address, address) || refusals[i].expires_at < chosen->expires_at) {
+            chosen = &refusals[i];
+        }
+    }
+    *chosen = (struct refusal){.address = *address, .expires_at = node->now + REFUSAL_LIFETIME};
+}
+
 void problem_report(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details) {
     uint64_t *counter = (uint64_t *)(void *)((char *)&node->stats + kinds[problem].counter), count = ++*counter;
+    if (address != NULL && (problem == PROBLEM_NO_KEY || problem == PROBLEM_CLEAR || problem == PROBLEM_PEER)) {
+        record_refusal(node, address);
+    }
     if (node->host.log == NULL || node->now < node->problems.lines[problem].quiet_until) {
         return;
     }

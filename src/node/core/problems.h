@@ -52,7 +52,13 @@ enum problem {
         PROBLEM_COUNT
 };
 
-enum { PROBLEM_REASONS = 16 };
+enum { PROBLEM_REASONS = 16, REFUSALS_PER_KIND = 4 };
+
+/* A sender whose packets this node cannot authenticate. */
+struct refusal {
+    struct selkie_inet address;
+    uint64_t expires_at;
+};
 
 struct problems {
     struct {
@@ -63,6 +69,8 @@ struct problems {
             uint64_t interval_us;   /* 0: not logged yet */
         } backoff[PROBLEM_REASONS]; /* by the hash of the reason */
     } lines[PROBLEM_COUNT];
+    /* The latest senders: first the members that are down, and then all others, which thus cannot displace them. */
+    struct refusal refusals[2 * REFUSALS_PER_KIND];
 };
 
 /* Counts a problem, and logs it unless it is rate-limited. The address and the details may be NULL. */

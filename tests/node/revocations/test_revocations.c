@@ -2,6 +2,7 @@
 #include "node/signers.h"
 
 #include "node/core/state.h"
+#include "node/queries/builtin/inspect.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -185,6 +186,41 @@ static void a_member_confirms_a_revocation_only_when_its_host_has_stored_it(void
     assert_non_null(strstr(ask_member_1(1, "old-0 5"), "revocation untrusted\n"));
 }
 
+static const char *answer_of_member_0(void) {
+    const struct selkie_node_incoming_query query = {.payload = ""};
+    answer[credential_query_answer(node_of(0), &query, answer, sizeof answer - 1)] = '\0';
+    return answer;
+}
+
+/* Rules: P42.6 */
+static void a_refused_member_is_reported_for_a_minute_despite_other_senders(void **state) {
+    (void)state;
+    static const unsigned char sealed[100] = {SEALED_FORMAT};
+    char line[80], text[SELKIE_INET_TEXT_SIZE];
+    struct selkie_member member = {.struct_size = sizeof member};
+    init(3, false);
+    signers_start();
+    const struct selkie_inet *address = &network.members[1].address;
+    network_crash(&network, 1);
+    RUN_UNTIL(selkie_find(node_of(0)->engine, address, &member) && member.state == SELKIE_DOWN, SELKIE_S(60));
+    assert_non_null(strstr(answer_of_member_0(), "\nserial 1\n"));
+    assert_null(strstr(answer, "refused"));
+    selkie_node_receive(node_of(0), address, sealed, sizeof sealed);
+    for (unsigned i = 1; i <= 20; i++) {
+        struct selkie_inet other;
+        snprintf(text, sizeof text, "192.0.2.%u:7946", i);
+        assert_true(selkie_inet_parse(&other, text));
+        network_run(&network, SELKIE_S(1));
+        selkie_node_receive(node_of(0), &other, sealed, sizeof sealed);
+    }
+    snprintf(line, sizeof line, "\nrefused %s down\n", selkie_inet_format(address, text));
+    network_run(&network, SELKIE_S(38));
+    assert_non_null(strstr(answer_of_member_0(), line));
+    assert_non_null(strstr(answer, "\nrefused 192.0.2.20:7946 other\n"));
+    network_run(&network, SELKIE_S(5));
+    assert_null(strstr(answer_of_member_0(), line));
+}
+
 static void a_failed_import_has_no_effect(void **state) {
     (void)state;
     static struct memory memory;
@@ -336,6 +372,7 @@ int main(void) {
         NETWORK_TEST(a_revocation_is_sent_to_members_that_are_considered_failed),
         NETWORK_TEST(members_without_a_certificate_catch_up),
         NETWORK_TEST(a_member_confirms_a_revocation_only_when_its_host_has_stored_it),
+        NETWORK_TEST(a_refused_member_is_reported_for_a_minute_despite_other_senders),
         NETWORK_TEST(a_failed_import_has_no_effect),
         NETWORK_TEST(members_that_trust_different_authorities_fall_silent),
         NETWORK_TEST(sessions_repair_the_revocations_of_every_trusted_authority),

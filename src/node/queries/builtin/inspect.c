@@ -167,11 +167,13 @@ static const char *describe_revocation(const selkie_node *node, const char *text
 
 size_t credential_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                                size_t capacity) {
-    char text[64 * (SELKIE_AUTHORITIES_MAX + 3)], fingerprint[SELKIE_FINGERPRINT_SIZE]; /* no line has 64 bytes */
+    char text[80 * (SELKIE_AUTHORITIES_MAX + 4 + 2 * REFUSALS_PER_KIND)]; /* no line has 80 bytes */
+    char fingerprint[SELKIE_FINGERPRINT_SIZE], address[SELKIE_INET_TEXT_SIZE];
     size_t size = (size_t)snprintf(text, sizeof text, "key %s\n", trust_accepts_unsigned(node) ? "yes" : "no");
     if (trust_own(node) != NULL) {
         authority_fingerprint(trust_own(node)->authority, fingerprint);
-        size += (size_t)snprintf(text + size, sizeof text - size, "certificate %s\n", fingerprint);
+        size += (size_t)snprintf(text + size, sizeof text - size, "certificate %s\nserial %" PRIu64 "\n", fingerprint,
+                                 trust_own(node)->serial);
     }
     for (uint32_t i = 0; node->trust != NULL && i < node->trust->authority_count; i++) {
         const struct revocation_set *set = &node->trust->authorities[i].revocations;
@@ -182,6 +184,14 @@ size_t credential_query_answer(const selkie_node *node, const struct selkie_node
     if (incoming->payload_size > 0) {
         size += (size_t)snprintf(text + size, sizeof text - size, "revocation %s\n",
                                  describe_revocation(node, incoming->payload));
+    }
+    for (unsigned i = 0; incoming->payload_size == 0 && i < 2 * REFUSALS_PER_KIND; i++) {
+        const struct refusal *refusal = &node->problems.refusals[i];
+        if (node->now < refusal->expires_at) {
+            size += (size_t)snprintf(text + size, sizeof text - size, "refused %s %s\n",
+                                     selkie_inet_format(&refusal->address, address),
+                                     i < REFUSALS_PER_KIND ? "down" : "other");
+        }
     }
     size = min_size(size, capacity);
     memcpy(answer, text, size);
