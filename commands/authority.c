@@ -61,7 +61,7 @@ const struct command authority_command = {
         "cluster, so keep the file off the members. FILE defaults to the variable SELKIE_AUTHORITY.\n\n"
         "Actions\n"
         "  new [FILE]                  create an authority, and its ledger FILE.log\n"
-        "  public [FILE]               print the line that makes a member trust the authority\n",
+        "  public [FILE]               print the confidential line that makes a member trust the authority\n",
     .least_words = 1,
     .most_words = SIZE_MAX,
     .run = run_action};

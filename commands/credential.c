@@ -15,7 +15,8 @@ enum { SECRET_SIZE = 64 };
 
 struct credential_options {
     struct client_options common;
-    char allow[1024], group[256], authority[AUTHORITY_PATH_SIZE], file[AUTHORITY_PATH_SIZE];
+    char allow[1024], group[256], authority[AUTHORITY_PATH_SIZE], ledger[AUTHORITY_PATH_SIZE],
+        file[AUTHORITY_PATH_SIZE];
 };
 
 /* ---- Issuing ---- */
@@ -35,7 +36,7 @@ static bool issue(char *text, const struct credential_options *options, const st
                   const char *name, struct error *error) {
     struct ledger ledger;
     json_t *view = credential_view_try(&options->common);
-    bool good = ledger_open(&ledger, authority->path, error);
+    bool good = ledger_open(&ledger, authority->path, options->ledger, error);
     if (good) {
         const struct name_history history = name_history_find(name, &ledger, view, authority->fingerprint);
         good = sign_credential(text, authority, &history, options->allow, error) &&
@@ -88,6 +89,7 @@ static const struct setting credential_flags[] = {
     {"group", "GROUP", "new: instead of NAME, issue one credential for all members that are called LABEL.GROUP",
      TEXT_FIELD(group)},
     {"authority", "FILE", "new: the file from `selkie authority new` (SELKIE_AUTHORITY)", TEXT_FIELD(authority)},
+    {"ledger", "FILE", "new: the authority's ledger, if it is not beside the authority", TEXT_FIELD(ledger)},
     {"file", "FILE",
      "install: the file to replace (SELKIE_CREDENTIAL, or the running agent's, or " PACKAGED_CREDENTIAL ")",
      TEXT_FIELD(file)},

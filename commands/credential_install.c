@@ -337,6 +337,13 @@ static bool is_in_use(const struct installation *install) {
     return is_same;
 }
 
+static bool is_older_than_replaced(const struct installation *install) {
+    struct selkie_credential_info old;
+    return install->old_text != NULL && selkie_credential_read(&old, install->old_text, NULL) == NULL &&
+           strcmp(old.name, install->info.name) == 0 && strcmp(old.authority, install->info.authority) == 0 &&
+           install->info.serial < old.serial;
+}
+
 static void print_warnings(const struct installation *install, const json_t *reload) {
     struct error text;
     char issued[SERIAL_TEXT_SIZE];
@@ -353,6 +360,10 @@ static void print_warnings(const struct installation *install, const json_t *rel
         error_set(&text, "the credential is dated %s, in the future: check the clocks here and at the authority",
                   serial_format(issued, install->info.serial));
         warn(text.text);
+    }
+    if (is_older_than_replaced(install)) {
+        warn("the credential is dated before the one that it replaces, which `selkie revoke --keep` would therefore "
+             "miss: issue another with the current ledger");
     }
     if (install->is_in_place) {
         warn("the file could not be replaced atomically, and was written in place");

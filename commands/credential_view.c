@@ -67,6 +67,10 @@ bool view_member_is_live(const json_t *member) {
     return strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0;
 }
 
+bool view_member_is_revoked(const json_t *member) {
+    return json_flag_of(json_object_get(member, "certificate"), "revoked");
+}
+
 const char *view_member_title(const json_t *member) {
     const char *name = json_text_of(member, "name");
     return name[0] != '\0' ? name : json_text_of(member, "address");

@@ -26,6 +26,7 @@ const json_t *credential_view_own(const json_t *view);
 
 /* These take a member of a view. The title is its name, or else its address. */
 bool view_member_is_live(const json_t *member);
+bool view_member_is_revoked(const json_t *member);
 const char *view_member_title(const json_t *member);
 
 /* Returns what follows `start` in the first line of an answer to CREDENTIAL_QUERY that begins with it, or NULL. */

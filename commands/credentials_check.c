@@ -11,17 +11,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SHUT_OUT_TEXT "was shut out in the last minute: make all three passes there, or stop its agent"
+
 enum {
     SIGNATURE_SECTION_SIZE = 213, /* at most: what a signature adds to member data, without the name and the rights */
     RIGHTS_MIN = 3,               /* "all" */
     RIGHTS_MAX = 400,
-    QUERY_ATTEMPTS = 3
+    QUERY_ATTEMPTS = 3,
+    ABSENT_NOTES_MAX = 20
 };
 
 struct migration {
     const char *authority; /* the fingerprint of the new authority; "": the agent trusts none yet */
     json_t *answers;       /* to CREDENTIAL_QUERY, by address */
-    unsigned pass;         /* the next one */
+    json_t *refused; /* by each address that a member has refused in the last minute: is it a member that is down? */
+    unsigned pass;   /* the next one */
     bool is_complete;
     json_t *blockers, *notes;
 };
@@ -69,6 +73,25 @@ static bool collect_answers(struct migration *migration, const struct client_opt
     return true;
 }
 
+/* A machine that is shut out reaches only its seeds and the members of its snapshot, so every answer counts. */
+static void collect_refusals(struct migration *migration) {
+    const char *member;
+    json_t *answer;
+    json_object_foreach(migration->answers, member, answer) {
+        for (const char *rest = json_string_value(answer); (rest = credential_answer_find(rest, "refused ")) != NULL;) {
+            char text[SELKIE_INET_TEXT_SIZE];
+            struct selkie_inet address;
+            const size_t length = strcspn(rest, " \n");
+            const bool is_member = strncmp(rest + length, " down\n", strlen(" down\n")) == 0;
+            snprintf(text, sizeof text, "%.*s", (int)length, rest);
+            if (selkie_inet_parse(&address, text) &&
+                !json_flag_of(migration->refused, selkie_inet_format(&address, text))) {
+                json_put(migration->refused, text, json_boolean(is_member));
+            }
+        }
+    }
+}
+
 static void find_next_pass(struct migration *migration) {
     const char *address;
     json_t *value;
@@ -95,7 +118,7 @@ static void check_name(struct migration *migration, const json_t *member) {
     snprintf(dotless, sizeof dotless, "%.*s", dot != NULL ? (int)(dot - name) : 0, name);
     if (dot != NULL && strlen(name) < AUTHORITY_NAME_SIZE && authority_choose_name(certified, dotless, "", &text) &&
         authority_choose_name(certified, "", dot + 1, &text)) {
-        error_set(&text, "keeps its name only with a credential for --group %s", dot + 1);
+        error_set(&text, "will change its name, for example to %s: one dot marks a member of a group", dotless);
         add_line(migration->notes, member, text.text);
     } else {
         add_line(migration->blockers, member,
@@ -141,16 +164,37 @@ static void check_live_member(struct migration *migration, const json_t *member)
     }
 }
 
-static void check_member(struct migration *migration, const json_t *member) {
+static bool has_new_certificate(const struct migration *migration, const json_t *member) {
     const char *issuer = json_text_of(json_object_get(member, "certificate"), "authority");
-    const bool is_migrated = issuer[0] != '\0' && strcmp(issuer, migration->authority) == 0;
+    return issuer[0] != '\0' && strcmp(issuer, migration->authority) == 0;
+}
+
+/* A live member is judged by its answer, which is newer than any refusal. A revoked member is meant to be shut out. */
+static void check_member(struct migration *migration, const json_t *member) {
+    const bool is_refused = json_object_del(migration->refused, json_text_of(member, "address")) == 0;
+    const bool is_migrated = has_new_certificate(migration, member);
     const bool has_failed = strcmp(json_text_of(member, "status"), "failed") == 0;
     if (view_member_is_live(member)) {
         check_live_member(migration, member);
+    } else if (is_refused && migration->pass == 3 && !view_member_is_revoked(member)) {
+        add_line(migration->blockers, member, SHUT_OUT_TEXT);
     } else if (has_failed && !is_migrated) {
         add_line(migration->blockers, member, "has failed: wait for it to return, or run `selkie force-leave`");
     } else if (has_failed) {
         add_line(migration->notes, member, "has failed, so it is not known whether it has finished pass 3");
+    }
+}
+
+/* The view lacks a member whose data the agent no longer trusts. */
+static void check_unlisted_members(struct migration *migration) {
+    const char *address;
+    const json_t *is_member;
+    struct error line;
+    json_object_foreach(migration->refused, address, is_member) {
+        if (json_is_true(is_member)) {
+            error_set(&line, "the member at %s " SHUT_OUT_TEXT, address);
+            json_append(migration->blockers, json_text(line.text));
+        }
     }
 }
 
@@ -169,6 +213,32 @@ static void check_records(struct migration *migration, const json_t *view) {
     }
 }
 
+/* These may be gone for good, or belong to another cluster, so they do not keep a migration from being complete. */
+static void note_absent_machines(struct migration *migration, const json_t *view) {
+    size_t i, count = 0;
+    const char *address;
+    const json_t *item;
+    struct error line;
+    json_array_foreach(json_object_get(view, "members"), i, item) {
+        if (strcmp(json_text_of(item, "status"), "left") == 0 && !has_new_certificate(migration, item) &&
+            !view_member_is_revoked(item) && count++ < ABSENT_NOTES_MAX) {
+            add_line(migration->notes, item, "has left, and needs all three passes if it returns");
+        }
+    }
+    json_object_foreach(migration->refused, address, item) {
+        if (json_is_false(item) && count++ < ABSENT_NOTES_MAX) {
+            error_set(&line,
+                      "packets from %s were refused: if it is a machine of this cluster, it needs all three passes",
+                      address);
+            json_append(migration->notes, json_text(line.text));
+        }
+    }
+    if (count > ABSENT_NOTES_MAX) {
+        error_set(&line, "%zu more machines have left or are refused", count - ABSENT_NOTES_MAX);
+        json_append(migration->notes, json_text(line.text));
+    }
+}
+
 /* ---- The report ---- */
 
 static void print_lines(const char *prefix, const json_t *lines) {
@@ -183,6 +253,7 @@ static void print_report(const struct migration *migration) {
                                          "remove the shared key or the old authority"};
     if (migration->is_complete) {
         printf("the migration is complete: all members trust only the authority %s\n", migration->authority);
+        print_lines("  note: ", migration->notes);
         return;
     }
     if (migration->authority[0] != '\0') {
@@ -207,14 +278,19 @@ static void check_cluster(struct migration *migration, const json_t *view) {
     size_t i;
     const json_t *member;
     find_next_pass(migration);
+    collect_refusals(migration);
     json_array_foreach(json_object_get(view, "members"), i, member) {
         check_member(migration, member);
     }
     if (migration->pass == 3) {
+        check_unlisted_members(migration);
         check_records(migration, view);
     }
     migration->is_complete =
         migration->pass == 3 && json_array_size(migration->blockers) + json_array_size(migration->notes) == 0;
+    if (migration->pass == 3) {
+        note_absent_machines(migration, view);
+    }
 }
 
 /* The new authority is the last one in the agent's file, because `selkie credential install` appends. */
@@ -223,6 +299,7 @@ int credentials_check(const struct client_options *options, const json_t *view, 
     const char *last = json_string_value(json_array_get(trusted, json_array_size(trusted) - 1));
     struct migration migration = {.authority = last != NULL ? last : "",
                                   .answers = json_object(),
+                                  .refused = json_object(),
                                   .blockers = json_array(),
                                   .notes = json_array()};
     struct error isolation;
@@ -240,6 +317,7 @@ int credentials_check(const struct client_options *options, const json_t *view, 
         code = json_array_size(migration.blockers) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
     }
     json_decref(migration.answers);
+    json_decref(migration.refused);
     json_decref(migration.blockers);
     json_decref(migration.notes);
     return code;

@@ -20,7 +20,7 @@ enum { KEEP_PAUSE_MS = 50, BATCH_LINES = 150 /* fit into the body of a request *
 
 struct revoke_options {
     struct client_options common;
-    char group[256], keep[AUTHORITY_PATH_SIZE], authority[AUTHORITY_PATH_SIZE];
+    char group[256], keep[AUTHORITY_PATH_SIZE], authority[AUTHORITY_PATH_SIZE], ledger[AUTHORITY_PATH_SIZE];
     bool print, import, force;
 };
 
@@ -68,21 +68,48 @@ static void print_unconfirmed(const json_t *members) {
     }
 }
 
+/* Says "revoked NAME" only if that is the whole truth. */
 static void print_confirmations(const struct revoking *revoking) {
     const json_t *report = revoking->report, *single = revocations_single(revoking->plan);
     const size_t confirmed = (size_t)json_count_of(report, "confirmed");
-    if (single != NULL) {
-        printf("revoked %s%s", revoking->has_keep ? "the older credentials of " : "", json_text_of(single, "name"));
-    } else {
+    const bool has_misses = json_array_size(json_object_get(report, "not_revoked")) > 0;
+    char before[SERIAL_TEXT_SIZE];
+    serial_format(before, json_count_of(single, "before"));
+    if (single == NULL) {
         printf("imported %zu revocations", json_object_size(revoking->plan));
+    } else if (has_misses) {
+        printf("the revocation covers only credentials of %s from before %s", json_text_of(single, "name"), before);
+    } else if (revocation_has_keep(single)) {
+        printf("%s keeps its credential of %s, and older ones no longer work", json_text_of(single, "name"), before);
+    } else {
+        printf("revoked %s", json_text_of(single, "name"));
     }
     printf(": %zu %s confirmed\n", confirmed, confirmed == 1 ? "member has" : "members have");
     print_unconfirmed(json_object_get(report, "unconfirmed"));
     (void)fflush(stdout); /* endorsing may take a while */
 }
 
-static void print_records(const json_t *report) {
-    print_keys("These keys were last written by a revoked member, and are now endorsed. Review them:\n",
+/* Returns how many members of the view lose their credential, in any status. With --keep, that is worth a warning. */
+static size_t warn_of_shut_out_members(const struct revoking *revoking) {
+    size_t i, count = 0;
+    const json_t *member;
+    const bool has_keep = revocation_has_keep(revocations_single(revoking->plan));
+    json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
+        if (revocations_cover(revoking->plan, member) && !view_member_is_revoked(member) && count++ < AWAY_SHOWN &&
+            has_keep) {
+            fprintf(stderr,
+                    "selkie revoke: warning: %s (%s) has an older credential, and needs the new one to rejoin\n",
+                    view_member_title(member), json_text_of(member, "status"));
+        }
+    }
+    return count;
+}
+
+/* A change of rights shuts out no member, and is no sign of a compromise. */
+static void print_records(const json_t *report, bool is_change_of_rights) {
+    print_keys(is_change_of_rights
+                   ? "These keys were last written with an older credential, and are now endorsed:\n"
+                   : "These keys were last written by a revoked member, and are now endorsed. Review them:\n",
                json_object_get(report, "endorsed"));
     print_keys("These keys remain orphans. Run `selkie kv endorse` on a member with store:*, or set or "
                "delete them there:\n",
@@ -92,20 +119,22 @@ static void print_records(const json_t *report) {
     }
 }
 
-/* A clock that is behind, or an old line, can make a revocation miss the certificate that it was meant for. */
-static void warn_of_survivors(const struct revoking *revoking) {
-    const json_t *single = revocations_single(revoking->plan), *member;
-    size_t i;
-    json_array_foreach(single != NULL ? json_object_get(revoking->view, "members") : NULL, i, member) {
-        const json_t *certificate = json_object_get(member, "certificate");
-        const bool has_name = strcmp(json_text_of(certificate, "name"), json_text_of(single, "name")) == 0;
-        const bool is_kept = json_count_of(certificate, "serial") == json_count_of(single, "before");
-        if (has_name && !is_kept && view_member_is_live(member) && !revocations_cover(revoking->plan, member)) {
-            fprintf(stderr,
-                    "selkie revoke: warning: %s stays a member: its certificate is newer, or from another authority\n",
-                    view_member_title(member));
-        }
+static void print_misses(const struct revoking *revoking) {
+    const json_t *misses = json_object_get(revoking->report, "not_revoked");
+    for (size_t i = 0; i < json_array_size(misses) && i < AWAY_SHOWN; i++) {
+        const json_t *member = json_array_get(misses, i), *certificate = json_object_get(member, "certificate");
+        char issued[SERIAL_TEXT_SIZE];
+        fprintf(stderr, "selkie revoke: %s%s (%s) stays a member, with a credential of %s from the authority %s\n",
+                revoking->is_ledger ? "warning: " : "", view_member_title(member), json_text_of(member, "status"),
+                serial_format(issued, json_count_of(certificate, "serial")), json_text_of(certificate, "authority"));
     }
+}
+
+static bool check_misses(const struct revoking *revoking, struct error *error) {
+    return json_array_size(json_object_get(revoking->report, "not_revoked")) == 0 || revoking->is_ledger ||
+           error_set(error,
+                     "the revocation misses a credential that is newer, or from another authority: issue it again "
+                     "with that credential's authority and the current ledger, or after that credential's date");
 }
 
 static bool is_key_trusted(const json_t *view) {
@@ -153,19 +182,20 @@ static bool finish(struct revoking *revoking, struct error *error) {
         return error_set(error, "the local agent is now revoked, so it can neither collect confirmations nor endorse "
                                 "records: check `selkie credentials` on another member");
     }
-    warn_of_survivors(revoking);
+    const bool shuts_out = warn_of_shut_out_members(revoking) > 0;
     warn_of_other_trust(revoking->view);
     const bool is_asked = revoke_confirm(revoking, error);
-    if (!revoking->options->json) {
+    if (is_asked && !revoking->options->json) {
         print_confirmations(revoking);
     }
     const bool is_endorsed = revoke_endorse(revoking, error);
     if (revoking->options->json) {
         json_print(stdout, json_incref(revoking->report));
     } else {
-        print_records(revoking->report);
+        print_records(revoking->report, !shuts_out && revocation_has_keep(revocations_single(revoking->plan)));
     }
-    return is_asked && is_endorsed && is_confirmed(revoking, error);
+    print_misses(revoking);
+    return is_asked && is_endorsed && check_misses(revoking, error) && is_confirmed(revoking, error);
 }
 
 /* ---- Issuing ---- */
@@ -218,26 +248,6 @@ static bool choose_before(const struct issuing *issuing, const struct name_histo
     return *before >= history->before || error_set(error, "--keep: that credential is already revoked");
 }
 
-/* With --keep, the operator expects that no live member is affected. */
-static bool check_rolled(const struct revoking *revoking, const json_t *plan, struct error *error) {
-    size_t i;
-    const json_t *member;
-    if (!credential_view_check_joined(revoking->options, error)) {
-        error_prefix(error, "--keep cannot check the members, so use another member, or add --force: ");
-        return false;
-    }
-    json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
-        if (view_member_is_live(member) && revocations_cover(plan, member)) {
-            return error_set(error,
-                             "older credentials are still in use on %zu of the live members, such as %s at %s: "
-                             "install the new one there, or add --force",
-                             revocations_count_live(plan, revoking->view), view_member_title(member),
-                             json_text_of(member, "address"));
-        }
-    }
-    return true;
-}
-
 /* Fails only if the agent does not respond. */
 static bool wait_for_roll(struct revoking *revoking, const json_t *plan, struct error *error) {
     const uint64_t deadline_us = selkie_clock_us() + KEEP_WAIT_US;
@@ -251,7 +261,7 @@ static bool wait_for_roll(struct revoking *revoking, const json_t *plan, struct 
 
 static bool check_issue(const struct revoke_options *options, struct revoking *revoking, struct error *error) {
     if (options->keep[0] != '\0' &&
-        !(wait_for_roll(revoking, revoking->plan, error) && check_rolled(revoking, revoking->plan, error))) {
+        !(wait_for_roll(revoking, revoking->plan, error) && revoke_check_keep(revoking, revoking->plan, error))) {
         return false;
     }
     return revoke_check(revoking, false, error);
@@ -310,7 +320,6 @@ static bool revoke_name(const struct revoke_options *options, struct revoking *r
                         struct error *error) {
     struct issuing issuing = {.options = options};
     struct ledger ledger = {0};
-    revoking->has_keep = options->keep[0] != '\0';
     revoking->code = EXIT_USAGE;
     if (!authority_choose_name(issuing.name, name, options->group, error) ||
         !authority_open(&issuing.authority, options->authority, error) || !read_kept(&issuing, error)) {
@@ -318,7 +327,7 @@ static bool revoke_name(const struct revoke_options *options, struct revoking *r
     }
     revoking->code = EXIT_FAILURE;
     const bool is_issued = find_agent(&issuing, revoking, error) &&
-                           ledger_open(&ledger, issuing.authority.path, error) &&
+                           ledger_open(&ledger, issuing.authority.path, options->ledger, error) &&
                            issue_into_ledger(&issuing, revoking, &ledger, error);
     ledger_close(&ledger);
     if (is_issued && options->print) {
@@ -345,10 +354,15 @@ struct importing {
     json_t *keeping; /* the part of the plan that was printed with --keep */
 };
 
+static void skip_line(struct importing *importing, unsigned number, const char *reason) {
+    if (importing->skipped++ < LEDGER_WARNINGS_MAX) {
+        fprintf(stderr, "selkie revoke: %s:%u: %s\n", importing->title, number, reason);
+    }
+}
+
 static void add_line(struct importing *importing, struct revoking *revoking, const struct numbered_line *next) {
     if (next->line.kind == LEDGER_DAMAGED) {
-        fprintf(stderr, "selkie revoke: %s:%u: this line is damaged\n", importing->title, next->number);
-        importing->skipped++;
+        skip_line(importing, next->number, "this line is damaged");
     } else if (next->line.kind == LEDGER_REVOCATION && !credential_view_trusts(revoking->view, next->line.authority)) {
         importing->untrusted++;
     } else if (next->line.kind == LEDGER_REVOCATION) {
@@ -362,6 +376,11 @@ static void add_line(struct importing *importing, struct revoking *revoking, con
 }
 
 static bool read_lines(struct importing *importing, struct revoking *revoking, const char *text, struct error *error) {
+    if (!ledger_has_line(text, LEDGER_REVOCATION)) {
+        return error_set(error, "%s has no revocation: a ledger, or the output of `selkie revoke --print`, is expected",
+                         importing->title);
+    }
+    revoking->is_ledger = ledger_is_whole(text);
     for (struct numbered_line next = {.number = 1}; ledger_next_line(&text, &next.line); next.number++) {
         add_line(importing, revoking, &next);
         next.has_keep = strncmp(next.line.text, KEEP_COMMENT, strlen(KEEP_COMMENT) - 1) == 0;
@@ -375,9 +394,7 @@ static bool read_lines(struct importing *importing, struct revoking *revoking, c
                 "selkie revoke: warning: skipped the revocations of authorities that the agent does not trust: %zu\n",
                 importing->untrusted);
     }
-    return importing->count > 0 ||
-           error_set(error, "%s has no revocation: a ledger, or the output of `selkie revoke --print`, is expected",
-                     importing->title);
+    return true;
 }
 
 static bool post_batch(struct revoking *revoking, const struct numbered_line *lines, size_t count,
@@ -416,8 +433,7 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
             continue;
         }
         if (!is_accepted) {
-            fprintf(stderr, "selkie revoke: %s:%u: %s\n", importing->title, first->number, refusal.text);
-            importing->skipped++;
+            skip_line(importing, first->number, refusal.text);
         }
         for (size_t i = 0; is_accepted && i < count; i++) {
             revocations_add(revoking->plan, first[i].line.authority, first[i].line.name, first[i].line.number);
@@ -431,7 +447,7 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
 static bool check_line_rolled(const struct revoking *revoking, const struct ledger_line *line, struct error *error) {
     json_t *plan = json_object();
     revocations_add(plan, line->authority, line->name, line->number);
-    const bool good = check_rolled(revoking, plan, error);
+    const bool good = revoke_check_keep(revoking, plan, error);
     json_decref(plan);
     return good;
 }
@@ -445,9 +461,9 @@ static void skip_premature_lines(struct importing *importing, struct revoking *r
         const struct numbered_line next = importing->lines[i];
         struct error refusal;
         if (next.has_keep && !check_line_rolled(revoking, &next.line, &refusal)) {
-            fprintf(stderr, "selkie revoke: %s:%u: %s. If you have given up this change, delete it from the ledger\n",
-                    importing->title, next.number, refusal.text);
-            importing->skipped++;
+            struct error reason;
+            error_set(&reason, "%s. If you have given up this change, delete it from the ledger", refusal.text);
+            skip_line(importing, next.number, reason.text);
         } else {
             importing->lines[importing->count++] = next;
             revocations_add(revoking->plan, next.line.authority, next.line.name, next.line.number);
@@ -468,10 +484,11 @@ static bool import_file(const struct revoke_options *options, struct revoking *r
     struct importing importing = {.title = strcmp(path, "-") == 0 ? "standard input" : path, .keeping = json_object()};
     revoking->code = EXIT_USAGE;
     char *text = secret_file_read(path, error);
-    const bool good = text != NULL && fetch_view(revoking, error) && read_lines(&importing, revoking, text, error) &&
-                      (options->force || check_import(&importing, revoking, error)) &&
-                      post_all(&importing, revoking, error) && finish(revoking, error) &&
-                      (importing.skipped == 0 || error_set(error, "some lines were not imported"));
+    const bool good =
+        text != NULL && fetch_view(revoking, error) && read_lines(&importing, revoking, text, error) &&
+        (options->force || check_import(&importing, revoking, error)) && post_all(&importing, revoking, error) &&
+        finish(revoking, error) &&
+        (importing.skipped == 0 || error_set(error, "lines that were not imported: %zu", importing.skipped));
     json_decref(importing.keeping);
     free(importing.lines);
     free(text);
@@ -513,6 +530,7 @@ static const struct setting revoke_flags[] = {
     {"force", NULL, "revoke even an unknown name, several live members, or the local agent",
      FIELD(force, SETTING_SWITCH)},
     {"authority", "FILE", "the file from `selkie authority new` (SELKIE_AUTHORITY)", FIELD(authority, SETTING_TEXT)},
+    {"ledger", "FILE", "the authority's ledger, if it is not beside the authority", FIELD(ledger, SETTING_TEXT)},
     SETTING_END};
 
 const struct command revoke_command = {

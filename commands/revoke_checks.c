@@ -1,4 +1,4 @@
-/* `selkie revoke`: which revocations need --force, and the records of revoked members. */
+/* `selkie revoke`: which revocations need --force, whom they miss, and the records of revoked members. */
 #include "cli/human.h"
 #include "cli/memory.h"
 #include "commands/authority/ledger.h"
@@ -20,8 +20,7 @@ static const char *format_key(char key[PLAN_KEY_SIZE], const char *authority, co
     return key;
 }
 
-/* `item` is a certificate or a revocation. */
-static const json_t *find_revocation(const json_t *plan, const json_t *item) {
+const json_t *revocations_find(const json_t *plan, const json_t *item) {
     char key[PLAN_KEY_SIZE];
     return json_object_get(plan, format_key(key, json_text_of(item, "authority"), json_text_of(item, "name")));
 }
@@ -40,7 +39,7 @@ void revocations_add(json_t *plan, const char *authority, const char *name, uint
 
 bool revocations_cover(const json_t *plan, const json_t *member) {
     const json_t *certificate = json_object_get(member, "certificate");
-    return json_count_of(certificate, "serial") < json_count_of(find_revocation(plan, certificate), "before");
+    return json_count_of(certificate, "serial") < json_count_of(revocations_find(plan, certificate), "before");
 }
 
 size_t revocations_count_live(const json_t *plan, const json_t *view) {
@@ -63,11 +62,91 @@ static json_t *select_new(const struct revoking *revoking) {
     const json_t *held;
     json_array_foreach(json_object_get(revoking->view, "revocations"), i, held) {
         char key[PLAN_KEY_SIZE];
-        if (json_count_of(held, "before") >= json_count_of(find_revocation(plan, held), "before")) {
+        if (json_count_of(held, "before") >= json_count_of(revocations_find(plan, held), "before")) {
             (void)json_object_del(plan, format_key(key, json_text_of(held, "authority"), json_text_of(held, "name")));
         }
     }
     return plan;
+}
+
+/* ---- What a plan keeps, and what it misses ---- */
+
+bool revocation_has_keep(const json_t *revocation) {
+    return revocation != NULL && json_count_of(revocation, "before") % SELKIE_SERIAL_STEP == 0;
+}
+
+/* Returns true if a member of this name has a certificate that the plan spares. */
+static bool has_spared_member(const json_t *plan, const json_t *view, const json_t *revocation) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        if (revocations_find(plan, json_object_get(member, "certificate")) == revocation &&
+            !revocations_cover(plan, member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member that is away may be a group's replaced machine. It is not if no member has the new credential. */
+bool revoke_check_keep(const struct revoking *revoking, const json_t *plan, struct error *error) {
+    size_t i;
+    const json_t *member, *away = NULL;
+    if (!credential_view_check_joined(revoking->options, error)) {
+        error_prefix(error, "--keep cannot check the members, so use another member, or add --force: ");
+        return false;
+    }
+    json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
+        if (view_member_is_live(member) && revocations_cover(plan, member)) {
+            return error_set(error,
+                             "older credentials are still in use on %zu of the live members, such as %s at %s: "
+                             "install the new one there, or add --force",
+                             revocations_count_live(plan, revoking->view), view_member_title(member),
+                             json_text_of(member, "address"));
+        }
+        away = revocations_cover(plan, member) && !view_member_is_revoked(member) ? member : away;
+    }
+    return away == NULL ||
+           has_spared_member(plan, revoking->view, revocations_find(plan, json_object_get(away, "certificate"))) ||
+           error_set(error,
+                     "%s has %s with an older credential, and could not rejoin: wait until it runs with the new one, "
+                     "or add --force",
+                     view_member_title(away), json_text_of(away, "status"));
+}
+
+/* An older ledger, a fast clock or another authority has issued such a certificate. */
+static bool is_missed(const json_t *plan, const json_t *view, const json_t *member) {
+    const json_t *certificate = json_object_get(member, "certificate"),
+                 *revocation = revocations_find(plan, certificate);
+    size_t i;
+    const json_t *trusted;
+    if (view_member_is_revoked(member) || !credential_view_trusts(view, json_text_of(certificate, "authority"))) {
+        return false;
+    }
+    if (revocation != NULL) {
+        return json_count_of(certificate, "serial") > json_count_of(revocation, "before");
+    }
+    json_array_foreach(json_object_get(view, "trusted"), i, trusted) {
+        char key[PLAN_KEY_SIZE];
+        if (json_object_get(plan, format_key(key, json_string_value(trusted), json_text_of(certificate, "name")))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void revoke_find_misses(struct revoking *revoking, const json_t *view) {
+    json_t *misses = json_array(), *member;
+    size_t i;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        if (is_missed(revoking->plan, view, member)) {
+            json_append(misses,
+                        json_pack("{sOsOsOsO}", "name", json_object_get(member, "name"), "address",
+                                  json_object_get(member, "address"), "status", json_object_get(member, "status"),
+                                  "certificate", json_object_get(member, "certificate")));
+        }
+    }
+    json_put(revoking->report, "not_revoked", misses);
 }
 
 /* ---- Records ---- */

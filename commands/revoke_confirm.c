@@ -13,6 +13,7 @@
 #define SILENT "it does not answer"
 #define MISSING "it lacks the revocation"
 #define NOT_STORED "it has applied the revocation, but cannot store it"
+#define CHANGING "it has a credential that this agent has not seen yet"
 #define UNTRUSTED "it does not trust the authority"
 
 enum { PAUSE_FIRST_MS = 10, PAUSE_MAX_MS = 500, PAYLOAD_SIZE = 128 };
@@ -21,6 +22,7 @@ struct confirmations {
     struct revoking *revoking;
     char payload[PAYLOAD_SIZE]; /* "": there are several revocations, so whole sets are compared */
     json_t *states;             /* one of the texts above, by address */
+    json_t *answers;            /* the latest of each member, by address */
     json_t *view;               /* the latest */
 };
 
@@ -83,6 +85,9 @@ static void record_answers(struct confirmations *all, json_t *answers) {
     const json_t *value;
     json_object_foreach(answers, address, value) {
         const char *answer = json_string_value(value);
+        if (answer[0] != '\0') {
+            json_put(all->answers, address, json_text(answer));
+        }
         if (answer[0] != '\0' && strcmp(json_text_of(all->states, address), CONFIRMED) != 0) {
             json_put(all->states, address,
                      json_string(all->payload[0] != '\0' ? judge_revocation(answer)
@@ -93,14 +98,22 @@ static void record_answers(struct confirmations *all, json_t *answers) {
 
 /* ---- Rounds ---- */
 
+/* An answer can overtake the member's new certificate, which the revocation may miss. */
+static bool is_view_outdated(const struct confirmations *all, const json_t *member) {
+    const json_t *certificate = json_object_get(member, "certificate");
+    const char *serial = credential_answer_find(json_text_of(all->answers, json_text_of(member, "address")), "serial ");
+    char known[SERIAL_TEXT_SIZE];
+    snprintf(known, sizeof known, "%" PRIu64 "\n", json_count_of(certificate, "serial"));
+    return serial != NULL && !begins_with(serial, known) && revocations_find(all->revoking->plan, certificate) != NULL;
+}
+
 /* Returns NULL for a member that is revoked itself. */
 static const char *state_of(const struct confirmations *all, const json_t *member) {
     const char *state = json_text_of(all->states, json_text_of(member, "address"));
-    if (json_flag_of(json_object_get(member, "certificate"), "revoked") ||
-        revocations_cover(all->revoking->plan, member)) {
+    if (view_member_is_revoked(member) || revocations_cover(all->revoking->plan, member)) {
         return NULL;
     }
-    return state[0] != '\0' ? state : SILENT;
+    return is_view_outdated(all, member) ? CHANGING : state[0] != '\0' ? state : SILENT;
 }
 
 static bool is_pending(const struct confirmations *all) {
@@ -153,7 +166,7 @@ static void add_to_report(const struct confirmations *all) {
 }
 
 bool revoke_confirm(struct revoking *revoking, struct error *error) {
-    struct confirmations all = {.revoking = revoking, .states = json_object()};
+    struct confirmations all = {.revoking = revoking, .states = json_object(), .answers = json_object()};
     const json_t *single = revocations_single(revoking->plan);
     const uint64_t deadline_us = selkie_clock_us() + CONFIRM_TIMEOUT_US;
     if (single != NULL) {
@@ -167,10 +180,12 @@ bool revoke_confirm(struct revoking *revoking, struct error *error) {
     }
     if (good) {
         add_to_report(&all);
+        revoke_find_misses(revoking, all.view);
     } else {
         error_prefix(error, "the agent has the revocation, but cannot ask the members: ");
     }
     json_decref(all.states);
+    json_decref(all.answers);
     json_decref(all.view);
     return good;
 }

@@ -20,7 +20,8 @@ static const struct command_line {
 } command_lines[] = {{&query_command, {"query", "uptime"}},
                      {&services_command, {"services"}},
                      {&rtt_command, {"rtt", "--from", "a"}},
-                     {&keys_command, {"keys"}}};
+                     {&keys_command, {"keys"}},
+                     {&credentials_command, {"credentials", "--check"}}};
 
 /* The response to every GET. */
 static const char cluster[] =

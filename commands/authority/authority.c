@@ -116,12 +116,21 @@ bool authority_open(struct authority_file *authority, const char *given, struct 
 
 /* ---- Creating ---- */
 
+/* On macOS, fsync leaves the data in the drive's cache, and libuv does not. */
+bool authority_sync(int file) {
+    uv_fs_t request;
+    const int result = uv_fs_fsync(NULL, &request, file, NULL);
+    uv_fs_req_cleanup(&request);
+    errno = -result;
+    return result == 0;
+}
+
 static bool write_secret(int file, const unsigned char *secret) {
     char digits[DIGITS + 1], text[sizeof HEADING + sizeof AUTHORITY_KEYWORD + sizeof digits];
     key_format(digits, secret);
     key_format(digits + KEY_DIGITS, secret + SELKIE_KEY_SIZE);
     snprintf(text, sizeof text, HEADING AUTHORITY_KEYWORD " %s\n", digits);
-    return write_fully(file, text, strlen(text)) && fsync(file) == 0;
+    return write_fully(file, text, strlen(text)) && authority_sync(file);
 }
 
 bool authority_create(struct authority_file *authority, const char *path, struct error *error) {
@@ -170,7 +179,10 @@ bool authority_choose_name(char certified[AUTHORITY_NAME_SIZE], const char *name
     }
     const char *dot = strchr(name, '.');
     if (dot != NULL && dot[1] != '\0' && strchr(dot + 1, '.') == NULL) {
-        return error_set(error, "\"%s\" has exactly one dot, so it belongs to a group: use --group %s", name, dot + 1);
+        return error_set(error,
+                         "\"%s\" has exactly one dot, which marks a member of a group: call a single machine %.*s. "
+                         "Use --group only for machines that share one identity",
+                         name, (int)(dot - name), name);
     }
     return error_set(error, "\"%s\" is not a lower-case host name, such as db-1 or db-1.example.com", name);
 }

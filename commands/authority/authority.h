@@ -26,6 +26,9 @@ const char *authority_path(const char *given, struct error *error);
 /* Creates the file and its ledger, and syncs them. Never overwrites either. */
 bool authority_create(struct authority_file *authority, const char *path, struct error *error);
 
+/* Flushes a file or a directory to the disk. On failure, returns false and sets errno. */
+bool authority_sync(int file);
+
 /* `given` is as for authority_path. */
 bool authority_open(struct authority_file *authority, const char *given, struct error *error);
 

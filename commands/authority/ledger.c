@@ -37,7 +37,7 @@ static void sync_directory_of(const char *path) {
     char *copy = memory_copy(path);
     const int directory = open(dirname(copy), O_RDONLY | O_CLOEXEC);
     if (directory >= 0) {
-        (void)fsync(directory);
+        (void)authority_sync(directory);
         close(directory);
     }
     free(copy);
@@ -46,7 +46,7 @@ static void sync_directory_of(const char *path) {
 bool ledger_create(const char *authority_path, struct error *error) {
     char *path = path_of_ledger(authority_path);
     const int file = open(path, O_WRONLY | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    const bool good = file >= 0 && write_fully(file, HEADING, strlen(HEADING)) && fsync(file) == 0;
+    const bool good = file >= 0 && write_fully(file, HEADING, strlen(HEADING)) && authority_sync(file);
     if (good) {
         sync_directory_of(path);
     } else if (errno == EEXIST) {
@@ -76,15 +76,38 @@ static bool check_encoding(const struct ledger *ledger, struct error *error) {
     return true;
 }
 
-bool ledger_open(struct ledger *ledger, const char *authority_path, struct error *error) {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+static bool is_regular_file(const char *path) {
     struct stat about;
-    *ledger = (struct ledger){.path = path_of_ledger(authority_path)};
-    if (stat(authority_path, &about) != 0 || !S_ISREG(about.st_mode)) {
-        return error_set(error, "%s: a regular file is expected, because the ledger is kept beside it", authority_path);
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode);
+}
+
+static bool find_ledger(struct ledger *ledger, const char *authority_path, const char *given, struct error *error) {
+    if (given[0] != '\0') { /* never created, because a mistyped path would start an empty ledger */
+        ledger->path = memory_copy(given);
+        return secret_file_check_path(given, error) &&
+               (is_regular_file(given) || error_set(error, "--ledger %s: an existing regular file is expected", given));
     }
+    if (!is_regular_file(authority_path)) {
+        return error_set(error, "%s is no regular file, so the ledger is not beside it: add --ledger FILE",
+                         authority_path);
+    }
+    ledger->path = path_of_ledger(authority_path);
     if (access(ledger->path, F_OK) != 0 && ledger_create(authority_path, &(struct error){0})) {
         fprintf(stderr, "selkie: warning: the ledger %s was missing: keep it with the authority\n", ledger->path);
+    }
+    return true;
+}
+
+/* Appending would damage an authority or a credential. */
+static bool is_other_file(const char *text) {
+    return ledger_has_line(text, LEDGER_DAMAGED) && strncmp(text, HEADING, strlen(HEADING)) != 0;
+}
+
+bool ledger_open(struct ledger *ledger, const char *authority_path, const char *given, struct error *error) {
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    *ledger = (struct ledger){0};
+    if (!find_ledger(ledger, authority_path, given, error)) {
+        return false;
     }
     ledger->file = fopen(ledger->path, "a+");
     if (ledger->file == NULL || fcntl(fileno(ledger->file), F_SETLKW, &lock) != 0 ||
@@ -92,6 +115,9 @@ bool ledger_open(struct ledger *ledger, const char *authority_path, struct error
         return set_system_error(ledger->path, error);
     }
     ledger->text = check_encoding(ledger, error) ? text_file_read_from(ledger->file, ledger->path, error) : NULL;
+    if (ledger->text != NULL && given[0] != '\0' && is_other_file(ledger->text)) {
+        return error_set(error, "--ledger %s: this is not the ledger of an authority", given);
+    }
     return ledger->text != NULL;
 }
 
@@ -110,7 +136,7 @@ bool ledger_append(struct ledger *ledger, const char *text, struct error *error)
     const size_t length = strlen(ledger->text);
     const bool lacks_newline = length > 0 && ledger->text[length - 1] != '\n';
     if (write_fully(file, "\n", lacks_newline ? 1 : 0) && write_fully(file, text, strcspn(text, "\n") + 1) &&
-        fsync(file) == 0) {
+        authority_sync(file)) {
         if (lacks_newline) {
             memory_append(&ledger->text, "", "\n");
         }
@@ -165,6 +191,19 @@ bool ledger_next_line(const char **text, struct ledger_line *line) {
     return true;
 }
 
+bool ledger_has_line(const char *text, enum ledger_kind kind) {
+    for (struct ledger_line line; ledger_next_line(&text, &line);) {
+        if (line.kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool ledger_is_whole(const char *text) {
+    return strncmp(text, HEADING, strlen(HEADING)) == 0 || ledger_has_line(text, LEDGER_CERTIFICATE);
+}
+
 /* ---- Serials ---- */
 
 static void raise_to(struct name_history *history, uint64_t *highest, uint64_t number) {
@@ -176,8 +215,8 @@ static void raise_to(struct name_history *history, uint64_t *highest, uint64_t n
 static void add_ledger(struct name_history *history, const struct ledger *ledger) {
     struct ledger_line line;
     const char *text = ledger->text;
-    for (unsigned number = 1; ledger_next_line(&text, &line); number++) {
-        if (line.kind == LEDGER_DAMAGED) {
+    for (unsigned number = 1, damaged = 0; ledger_next_line(&text, &line); number++) {
+        if (line.kind == LEDGER_DAMAGED && damaged++ < LEDGER_WARNINGS_MAX) {
             fprintf(stderr, "selkie: warning: %s:%u: this line is damaged\n", ledger->path, number);
         }
         if (line.kind != LEDGER_COMMENT && strcmp(line.name, history->name) == 0) {

@@ -19,8 +19,12 @@ struct ledger {
     FILE *file; /* holds the lock */
 };
 
+enum { LEDGER_WARNINGS_MAX = 10 /* of bad lines in one file */ };
+
+enum ledger_kind { LEDGER_COMMENT, LEDGER_CERTIFICATE, LEDGER_REVOCATION, LEDGER_DAMAGED };
+
 struct ledger_line {
-    enum { LEDGER_COMMENT, LEDGER_CERTIFICATE, LEDGER_REVOCATION, LEDGER_DAMAGED } kind;
+    enum ledger_kind kind;
     const char *text;
     size_t length;                           /* without the newline */
     char name[AUTHORITY_NAME_SIZE];          /* these two also of a damaged line, as far as it has them */
@@ -31,8 +35,9 @@ struct ledger_line {
 /* Fails if the ledger exists. Also syncs the directory. */
 bool ledger_create(const char *authority_path, struct error *error);
 
-/* Waits for the lock, and reads the ledger. Close it after an error too. */
-bool ledger_open(struct ledger *ledger, const char *authority_path, struct error *error);
+/* Waits for the lock, and reads the ledger: `given`, or if that is empty the one beside the authority. Close it after
+ * an error too. */
+bool ledger_open(struct ledger *ledger, const char *authority_path, const char *given, struct error *error);
 void ledger_close(struct ledger *ledger);
 
 /* Appends the first line of `text`, and syncs it. */
@@ -40,6 +45,11 @@ bool ledger_append(struct ledger *ledger, const char *text, struct error *error)
 
 /* Reads a line and advances *text, without checking signatures. Returns false at the end. */
 bool ledger_next_line(const char **text, struct ledger_line *line);
+
+bool ledger_has_line(const char *text, enum ledger_kind kind);
+
+/* Tells a ledger from the output of `selkie revoke --print`. */
+bool ledger_is_whole(const char *text);
 
 /* `view` is as in client/credential_view.h, or NULL. Warns of damaged lines. */
 struct name_history name_history_find(const char *name, const struct ledger *ledger, const json_t *view,

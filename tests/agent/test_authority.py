@@ -90,7 +90,7 @@ class Offline(unittest.TestCase):
             'unknown right "root"': "db-1 --allow root",
             "either NAME or --group": "db-1 --group web --allow all",
             "not a lower-case host name": "DB_1 --allow all",
-            "use --group web": "a.web --allow all",
+            "call a single machine web01.": "web01.lan --allow all",
             "--group a.b: lower-case": "--group a.b --allow all",
             "at most 64 bytes": f"{'a' * 61}.b.c --allow all",
             "--file does not apply to new": "db-1 --allow all --file x",
@@ -154,6 +154,20 @@ class Offline(unittest.TestCase):
             self.refuse(1, "UTF-8 text with line feeds", "credential", "new", "a", "--allow", "all")
         self.ledger.unlink()
         self.assertIn("was missing", self.call("credential", "new", "a", "--allow", "all")[2])
+
+    def test_an_authority_from_a_pipe_needs_the_path_of_its_ledger(self):
+        secret = self.path.read_text()
+        for command in ("credential new a --allow none", "revoke a --print"):
+            words = (*command.split(), "--authority", "/dev/stdin")
+            self.refuse(1, "add --ledger", *words, input=secret)
+            self.refuse(1, "an existing regular file", *words, "--ledger", self.folder / "typo", input=secret)
+            self.refuse(1, "not the ledger", *words, "--ledger", self.path, input=secret)
+            self.succeed(*words, "--ledger", self.ledger, input=secret)
+        self.assertRegex(self.ledger.read_text(), "\ncertificate a .*\nrevocation a ")
+        self.assertEqual(self.path.read_text(), secret)
+
+    def test_the_help_says_that_the_public_line_is_confidential(self):
+        self.assertRegex(self.succeed("help", "authority"), "public .* confidential")
 
     def test_links_to_an_authority_share_its_ledger(self):
         (self.folder / "link").symlink_to(self.path)

@@ -10,15 +10,22 @@ from _certified import Authority, CertifiedCase, install, until_joined
 
 
 class Check(CertifiedCase):
-    def start_with_key(self, name, *flags, join=None):
+    def start_with_key(self, name, *flags, **options):
         config = self.folder / f"{name}.conf"
         config.write_text(f"key {self.folder}/cluster.key\n")
-        return self.agents.start("--config", config, "--name", name, *flags, name=name, join=join)
+        return self.agents.start("--config", config, "--name", name, *flags, name=name, **options)
 
     def trust_authority(self, agent):
         path, config = agent.log.with_suffix(".credential"), agent.log.with_suffix(".conf")
         config.write_text(f"{config.read_text()}credential {path}\n")
         self.succeed(install(agent, self.authority.public(), "--file", path))
+
+    def certify(self, agent):
+        self.succeed(install(agent, self.authority.text(agent.log.stem)))
+
+    def remove_key(self, agent):
+        agent.log.with_suffix(".conf").write_text(f"credential {agent.log.with_suffix('.credential')}\n")
+        until(lambda: agent.run("reload")[0] == 0, agent)  # the check asks, but a reload depends on gossip
 
     def expect(self, agent, status, pattern):
         def check():
@@ -45,8 +52,7 @@ class Check(CertifiedCase):
         self.succeed(ops.run("kv", "endorse"))
         self.expect(db, 0, "\nready for pass 3(.|\n)*note: ops-1 still trusts the shared key")
         for agent in (ops, db):
-            agent.log.with_suffix(".conf").write_text(f"credential {agent.log.with_suffix('.credential')}\n")
-            until(lambda: agent.run("reload")[0] == 0, agent)  # the check asks, but a reload depends on gossip
+            self.remove_key(agent)
         self.expect(ops, 0, "^the migration is complete")
 
     def test_it_follows_the_replacement_of_an_authority(self):
@@ -58,6 +64,30 @@ class Check(CertifiedCase):
         self.succeed(install(ops, new.text("ops-1")))
         self.expect(ops, 1, "from another authority: 1:")
 
+    def test_it_is_not_complete_while_a_member_that_was_off_is_shut_out(self):
+        """Only db-1 gets the packets of that member."""
+        self.key_file()
+        ops = self.start_with_key("ops-1")
+        db, off = self.start_with_key("db-1", join=ops), self.start_with_key("off-1", join=ops)
+        until_joined(ops, db, off)
+        address = off.address
+        off.signal(signal.SIGTERM)
+        off.exit_code()
+        for step in (self.trust_authority, self.certify):
+            step(ops)
+            step(db)
+        self.expect(ops, 0, "\nready for pass 3(.|\n)*note: off-1 has left")
+        self.remove_key(ops)
+        self.remove_key(db)
+        stranger = self.start_with_key("stranger-1", join=db)
+        self.expect(ops, 0, f"^the migration is complete(.|\n)*note: packets from {stranger.address} were refused")
+        off = self.start_with_key("off-1", join=db, bind=address)
+        self.expect(ops, 1, f"not ready for pass 3.*\n  the member at {address} was shut out")
+        self.assertEqual(json.loads(ops.run("credentials", "--check", "--json")[1])["next_pass"], 3)
+        for step in (self.trust_authority, self.certify, self.remove_key):
+            step(off)
+        self.expect(ops, 0, "^the migration is complete")
+
     def test_it_lists_names_that_change_and_members_that_have_failed(self):
         self.key_file()
         ops = self.start_with_key("ops-1")
@@ -68,7 +98,7 @@ class Check(CertifiedCase):
         report = json.loads(ops.run("credentials", "--check", "--json")[1])
         blockers = sorted(line.split(":")[0] for line in report["blockers"])
         self.assertEqual(blockers, ["DB_1 will change its name", "gone-1 has failed"])
-        self.assertEqual(report["notes"], ["a.web keeps its name only with a credential for --group web"])
+        self.assertRegex("".join(report["notes"]), "^a.web will change its name, for example to a: ")
 
     def test_it_knows_how_much_member_data_fits(self):
         self.key_file()

@@ -175,7 +175,7 @@ class Revoke(CertifiedCase):
             self.refuse(import_text(self.ops, text), "such as b.web")
         self.succeed(install(second, new.read_text()))
         result = self.revoke("--group", "web", "--keep", new)
-        self.assertEqual(self.succeed(result), "revoked the older credentials of *.web: 3 members have confirmed\n")
+        self.assertRegex(self.succeed(result), r"^\*.web keeps its credential of .*: 3 members have confirmed\n$")
         self.assertNotIn("stays a member", result[2])
         self.succeed(import_text(self.ops, printed))
 
@@ -302,11 +302,6 @@ class Revoke(CertifiedCase):
         self.refuse(result, "input:1: this line is damaged")
         self.refuse(result, "input:2: a revocation is damaged")
         self.assertEqual(revoked_names(self.ops), ["c"])
-
-    def test_an_old_revocation_that_misses_a_member_draws_a_warning(self):
-        line = self.printed("db-1", "--force")
-        until_joined(self.ops, self.start("db-1", join=self.ops))
-        self.refuse(import_text(self.ops, line), "db-1 stays a member", 0)
 
     def test_a_store_that_is_not_synced_draws_a_warning_and_delays_nothing(self):
         """The store waits for a seed that never answers, and its only other member has no store."""

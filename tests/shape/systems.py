@@ -16,6 +16,7 @@ LINUX_NAME = re.compile(
     r"|(?:epoll|inotify|timerfd|pidfd|F_OFD)_\w+|F_SETSIG|SO_PEERCRED|CLOCK_BOOTTIME|TCP_USER_TIMEOUT)\b"
 )
 LINUX_PATH = re.compile(r'"/(?:proc|sys)\b|<linux/')
+WEAK_SYNC = re.compile(r"\bf(?:data)?sync\b")  # on macOS, the data stays in the drive's cache
 
 # Its estimate of the free memory reads these files, and does without them elsewhere.
 READS_PROC = "lab/run/free_memory.c"
@@ -28,6 +29,7 @@ def findings(name, source):
         macros = re.findall(r"\b[A-Za-z_]\w*", condition[1])
         yield from ((condition.start(), macro) for macro in macros if not NEUTRAL.fullmatch(macro))
     yield from ((found.start(), found[0]) for found in LINUX_NAME.finditer(code))
+    yield from ((found.start(), found[0]) for found in WEAK_SYNC.finditer(code))
     if name != READS_PROC:
         yield from ((found.start(), found[0]) for found in LINUX_PATH.finditer(source))
 
