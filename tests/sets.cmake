@@ -26,7 +26,8 @@ selkie_test_set(docs 3600 release/site/.*)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
-set(large agent/slow_credential_cluster agent/slow_credentials agent/slow_instance_ids agent/slow_processes
+set(large agent/slow_recipes_authority agent/slow_recipes_machines
+    agent/slow_credential_cluster agent/slow_credentials agent/slow_instance_ids agent/slow_processes
     agent/test_revoke cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning
     lab/test_help node/impairment/test_large node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
     agent/slow_consul_hostile agent/test_consul_connections
@@ -69,6 +70,7 @@ selkie_test_set(sanitizers 1800 asan/model/.*)
 
 # The same for tests that start a hundred processes or more. With sanitizers, each start takes 30 ms instead of 3.
 foreach(test agent/test_authority agent/test_credential_install agent/test_credentials_check
+        agent/test_revoke_misses agent/test_wrong_files
         agent/test_client_sockets agent/test_credential_settings agent/test_kv_credentials agent/test_settings
         agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
         agent/test_processes agent/test_run agent/test_troubles agent/test_wait lab/test_scenarios
@@ -81,7 +83,7 @@ endforeach()
 
 # Each other test runs in one build: with sanitizers, which find most, or optimised if it computes for long.
 set(optimised
-    agent/test_kv_bulk cluster/test_codecs convergence/.*
+    agent/test_kv_bulk agent/test_locked_memory cluster/test_codecs convergence/.*
     examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
     lab/test_manual node/impairment/test_faults node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)

@@ -14,7 +14,8 @@ import _site
 import _site_operator
 from _agents import _selkie, request, until
 
-import _dns  # noqa: I100  _network adds its directory to the path
+import _dns  # noqa: I100  _network adds their directory to the path
+import _workstation
 
 UNCHECKED_MEMBER = _selkie.BUILD / "tests/network/unchecked_member"
 UNCHECKED_PORT = 7947
@@ -59,7 +60,7 @@ def has_revoked(machine, name):
 
 def may_read_store(machine):
     rights = (machine.agent.json("info")["credential"] or {}).get("rights", "all")
-    return any(right in rights for right in ("all", "store-read", "job:"))
+    return any(right in rights for right in ("all", "store", "job:"))
 
 
 def election(machine):
@@ -80,14 +81,14 @@ class Credentials(_site.Case):
         self.webs = [_site_operator.WebMachine(self, 3 + number, f"web-{number}") for number in (1, 2, 3)]
         self.balancer = _site_operator.Machine(self, 7, "lb", "")
         self.app = _site_operator.Machine(self, 8, "ops-1", "dns 127.0.0.1:53")
-        self.site = [*self.machines, *self.webs, self.balancer, self.app]
+        self.site = [*self.machines, *self.webs, self.balancer, self.app, _site_operator.Machine(self, 11, "ops-2", "")]
         self.workers = [_site_operator.Machine(self, 8 + number, f"worker-{number}", "") for number in (1, 2)]
         self.revoked = []
         for machine in (*self.site, *self.workers):
             machine.dns = "127.0.0.1:53" if machine is self.app else "127.0.0.1:8600"
         for machine in self.site:
             machine.boot()
-        self.workstation = _site_operator.Workstation(self.network.agents.folder)
+        self.workstation = _workstation.Workstation(self.network.agents.folder)
 
     def members(self):
         return [machine for machine in (*self.site, *self.workers) if machine.is_on and machine not in self.revoked]
@@ -102,7 +103,7 @@ class Credentials(_site.Case):
     def follow(self, *blocks):
         """Run commands as a person does, who is slower than gossip. Returns what they printed."""
         output = ""
-        for command in itertools.chain(*map(_site_operator.split_commands, blocks)):
+        for command in itertools.chain(*map(_workstation.split_commands, blocks)):
             self.until_agreed()
             output += self.workstation.run(command)
         return output
