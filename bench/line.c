@@ -1,10 +1,11 @@
 /* Messages over simulated lines (tests/common/line.h): the first messages after a join, the throughput of one channel,
- * and floods. The time is simulated, so the figures are the same on every machine. bench/long-lines uses real sockets. */
+ * random loss, fairness to TCP, and floods. The time is simulated, so the figures are the same on every machine.
+ * bench/long-lines uses real sockets. */
 #include "common/line.h"
 
 #include <stdio.h>
 
-enum { MESSAGE_SIZE = 1024, JOIN_SEEDS = 200, CRASH_SEEDS = 5 };
+enum { MESSAGE_SIZE = 1024, JOIN_SEEDS = 200, CRASH_SEEDS = 5, LOSS_SEEDS = 5 };
 
 /* ---- The first messages ---- */
 
@@ -32,6 +33,42 @@ static void measure_stream(unsigned members, unsigned rtt_ms) {
     printf("one channel among %u members, 100 Mbit/s, RTT %u ms: %.2f MB/s\n", members, rtt_ms,
            line_stream(&load, SELKIE_S(5)).mb_per_s);
     line_free();
+}
+
+/* ---- Random loss, and a TCP flow on the same line ---- */
+
+/* Returns the means of several runs. The queue is given in bandwidth-delay products. */
+static struct line_result run_lossy_line(unsigned rtt_ms, double loss_percent, double queue, bool has_tcp) {
+    const struct line_load load = {.senders = 1, .size = MESSAGE_SIZE};
+    struct line_result mean = {0};
+    for (unsigned seed = 1; seed <= LOSS_SEEDS; seed++) {
+        line_init(&(struct line_options){.members = 2,
+                                         .seed = seed,
+                                         .rtt_us = SELKIE_MS(rtt_ms),
+                                         .mbit = 100,
+                                         .queue_bytes = (unsigned)(queue * rtt_ms * 12500),
+                                         .loss = loss_percent / 100});
+        if (has_tcp) {
+            line_start_tcp();
+        }
+        (void)line_stream(&load, SELKIE_S(2)); /* slow start */
+        const struct line_result result = line_stream(&load, SELKIE_S(8));
+        mean.mb_per_s += result.mb_per_s / LOSS_SEEDS;
+        mean.tcp_mb_per_s += result.tcp_mb_per_s / LOSS_SEEDS;
+        line_free();
+    }
+    return mean;
+}
+
+static void measure_loss(unsigned rtt_ms, double loss_percent) {
+    printf("one channel, 100 Mbit/s, RTT %u ms, %g %% loss: %.2f MB/s\n", rtt_ms, loss_percent,
+           run_lossy_line(rtt_ms, loss_percent, 1, false).mb_per_s);
+}
+
+static void measure_fairness(double loss_percent, double queue) {
+    const struct line_result result = run_lossy_line(20, loss_percent, queue, true);
+    printf("beside TCP, RTT 20 ms, %g %% loss, a queue of %g BDP: %.2f MB/s, and TCP %.2f MB/s\n", loss_percent, queue,
+           result.mb_per_s, result.tcp_mb_per_s);
 }
 
 /* ---- A flood ---- */
@@ -74,6 +111,14 @@ int main(void) {
     measure_first_messages();
     measure_stream(200, 20);
     measure_stream(200, 100);
+    measure_loss(20, 0.1);
+    measure_loss(20, 1);
+    measure_loss(20, 2);
+    measure_loss(100, 1);
+    for (unsigned loss_percent = 0; loss_percent <= 1; loss_percent++) {
+        measure_fairness(loss_percent, 1);
+        measure_fairness(loss_percent, 0.1);
+    }
     measure_flood();
     return 0;
 }

@@ -31,13 +31,15 @@ static double now_s(void) {
     return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
 }
 
-static void read_packets(struct direction *way, double now) {
+/* Reads the clock after each packet. An earlier time would shorten the line whenever this process has to wait. */
+static void read_packets(struct direction *way) {
     for (unsigned i = 0; i < READS_MAX; i++) {
         struct packet *packet = &way->packets[way->added % PACKETS_MAX];
         ssize_t size = read(way->from, packet->bytes, sizeof packet->bytes);
         if (size <= 0) {
             return;
         }
+        const double now = now_s();
         way->free_at = way->free_at > now ? way->free_at : now;
         if (drand48() >= loss && (way->free_at - now) * bytes_per_s <= queue_bytes &&
             way->added - way->removed < PACKETS_MAX - 1) {
@@ -73,10 +75,10 @@ int main(int argc, char **argv) {
     loss = strtod(argv[6], NULL) / 100;
     for (;;) {
         struct pollfd devices[2] = {{directions[0].from, POLLIN, 0}, {directions[1].from, POLLIN, 0}};
-        double now = now_s(), wait_s = 0.5;
+        double wait_s = 0.5;
         for (unsigned i = 0; i < 2; i++) {
-            read_packets(&directions[i], now);
-            wait_s = write_packets(&directions[i], now, wait_s);
+            read_packets(&directions[i]);
+            wait_s = write_packets(&directions[i], now_s(), wait_s);
         }
         (void)ppoll(devices, 2, &(struct timespec){.tv_nsec = (long)(wait_s * 1e9)}, NULL);
     }

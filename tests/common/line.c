@@ -12,7 +12,10 @@ enum {
     SMALL_COST = 1280,
     LARGE_COST = 2304,
     BACKLOG_BYTES = 4 << 20,
-    FIRST_MESSAGES = 100
+    FIRST_MESSAGES = 100,
+    TCP_PAYLOAD = 1448,
+    TCP_FRAME = 1514,
+    TCP_WINDOW_MAX = 4096
 };
 
 struct network line_network;
@@ -27,7 +30,17 @@ static struct line {
         uint64_t first_sent_at;
         unsigned first_received;
     } machines[NETWORK_MEMBERS];
+    struct tcp_flow {
+        double window, window_max; /* segments. The second is 0 in slow start */
+        double reduced_at;
+        unsigned sent, acked; /* a lost segment counts as acked when its loss shows */
+        struct tcp_segment {
+            double sent_at, acked_at;
+            bool is_lost;
+        } segments[TCP_WINDOW_MAX];
+    } tcp;
     struct line_result result;
+    uint64_t tcp_bytes;
     uint64_t random, received_bytes, crashed_at, slowest_us;
     unsigned aware; /* members that have reported the crash */
     bool newcomer_sends;
@@ -52,23 +65,36 @@ static uint64_t round_up(uint64_t value, uint64_t step) {
     return (value + step - 1) / step * step;
 }
 
-/* ---- Links, sockets and timers ---- */
+/* ---- Links and sockets ---- */
 
 static bool is_lost_at_random(void) {
     line.random = line.random * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
     return (double)(line.random >> 32) < line.options.loss * UINT32_MAX;
 }
 
-static bool enter_link(struct machine *machine, struct datagram *datagram) {
-    double now = (double)line_network.now, bytes_per_us = line.options.mbit / 8;
+/* Returns false if the queue is full. */
+static bool enqueue(struct machine *machine, double now, size_t frame_size) {
+    double bytes_per_us = line.options.mbit / 8;
     machine->link_free_at = machine->link_free_at > now ? machine->link_free_at : now;
-    machine->offered++;
     if ((machine->link_free_at - now) * bytes_per_us + FRAME_MAX > line.options.queue_bytes) {
+        return false;
+    }
+    machine->link_free_at += (double)frame_size / bytes_per_us;
+    return true;
+}
+
+/* Returns when the latest frame leaves. */
+static double departure(const struct machine *machine, double now) {
+    return line.options.is_policed ? now : machine->link_free_at;
+}
+
+static bool enter_link(struct machine *machine, struct datagram *datagram) {
+    machine->offered++;
+    if (!enqueue(machine, (double)line_network.now, datagram->size + FRAME_OVERHEAD)) {
         machine->dropped++;
         return false;
     }
-    machine->link_free_at += (double)(datagram->size + FRAME_OVERHEAD) / bytes_per_us;
-    datagram->at = (uint64_t)machine->link_free_at + line.options.rtt_us / 2;
+    datagram->at = (uint64_t)departure(machine, (double)line_network.now) + line.options.rtt_us / 2;
     return true;
 }
 
@@ -83,11 +109,59 @@ static bool enter_socket(struct machine *machine, struct datagram *datagram) {
     return machine->buffered <= SOCKET_BUFFER;
 }
 
+/* ---- A TCP flow: the window of CUBIC (RFC 9438), with an ack for each segment and without timeouts ---- */
+
+static void tcp_fill_window(struct tcp_flow *tcp, double now) {
+    struct machine *machine = &line.machines[1];
+    while (tcp->sent - tcp->acked + 1 <= tcp->window && tcp->sent - tcp->acked < TCP_WINDOW_MAX) {
+        const bool is_lost = !enqueue(machine, now, TCP_FRAME) || is_lost_at_random();
+        tcp->segments[tcp->sent++ % TCP_WINDOW_MAX] =
+            (struct tcp_segment){now, departure(machine, now) + (double)line.options.rtt_us, is_lost};
+    }
+}
+
+static double tcp_growth_per_rtt(const struct tcp_flow *tcp, double now) {
+    double k = 1;
+    for (unsigned i = 0; i < 12; i++) { /* the cube root, by Newton's method */
+        k = (2 * k + 0.75 * tcp->window_max / (k * k)) / 3;
+    }
+    const double t = (now - tcp->reduced_at) / 1e6 - k, gap = tcp->window_max + 0.4 * t * t * t - tcp->window;
+    return gap > 0.53 ? gap : 0.53;
+}
+
+static void tcp_on_ack(struct tcp_flow *tcp, struct tcp_segment segment) {
+    if (!segment.is_lost) {
+        line.tcp_bytes += TCP_PAYLOAD;
+        tcp->window += tcp->window_max == 0 ? 1 : tcp_growth_per_rtt(tcp, segment.acked_at) / tcp->window;
+    } else if (segment.sent_at >= tcp->reduced_at) {
+        tcp->window_max = tcp->window;
+        tcp->window = tcp->window > 3 ? 0.7 * tcp->window : 2;
+        tcp->reduced_at = segment.acked_at;
+    }
+    tcp_fill_window(tcp, segment.acked_at);
+}
+
+/* The flow has no timer. It catches up before anything else enters a link. */
+static void tcp_catch_up(struct tcp_flow *tcp) {
+    const double now = (double)line_network.now;
+    while (tcp->acked < tcp->sent && tcp->segments[tcp->acked % TCP_WINDOW_MAX].acked_at <= now) {
+        tcp_on_ack(tcp, tcp->segments[tcp->acked++ % TCP_WINDOW_MAX]);
+    }
+}
+
+void line_start_tcp(void) {
+    line.tcp.window = 10;
+    tcp_fill_window(&line.tcp, (double)line_network.now);
+}
+
+/* ---- Hooks of the network ---- */
+
 static bool carry(struct network *network, struct datagram *datagram) {
     struct machine *sender = &line.machines[number_at(&datagram->from)];
     struct machine *receiver = &line.machines[number_at(&datagram->to)];
     (void)network;
     line.result.datagrams++;
+    tcp_catch_up(&line.tcp);
     return enter_link(line.options.limits_incoming ? receiver : sender, datagram) && !is_lost_at_random() &&
            (line.options.read_us == 0 || enter_socket(receiver, datagram));
 }
@@ -188,7 +262,7 @@ struct line_result line_stream(const struct line_load *load, uint64_t duration_u
     struct machine *busiest = &line.machines[line.options.limits_incoming ? 0 : 1];
     uint64_t retransmits = count_retransmits(load);
     line.result = (struct line_result){0};
-    line.received_bytes = busiest->offered = busiest->dropped = 0;
+    line.received_bytes = line.tcp_bytes = busiest->offered = busiest->dropped = 0;
     for (uint64_t elapsed_us = 0; elapsed_us < duration_us; elapsed_us += SELKIE_MS(10)) {
         for (unsigned sender = 1; sender <= load->senders; sender++) {
             fill_backlog(load, sender);
@@ -196,6 +270,7 @@ struct line_result line_stream(const struct line_load *load, uint64_t duration_u
         network_run(&line_network, SELKIE_MS(10));
     }
     line.result.mb_per_s = (double)line.received_bytes / (double)duration_us;
+    line.result.tcp_mb_per_s = (double)line.tcp_bytes / (double)duration_us;
     line.result.offered = busiest->offered;
     line.result.dropped = busiest->dropped;
     line.result.retransmits = count_retransmits(load) - retransmits;

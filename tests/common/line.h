@@ -14,12 +14,14 @@ struct line_options {
     double loss;          /* the share of datagrams that are lost at random, in each direction */
     uint64_t read_us;     /* members read their sockets only this often; 0: at once */
     bool limits_incoming; /* the links limit what members receive, and not what they send */
+    bool is_policed;      /* the queue is a token bucket: it drops the same datagrams, but delays none */
     bool is_plaintext;    /* faster to simulate */
 };
 
 /* What happened in line_stream. */
 struct line_result {
     double mb_per_s;           /* payload that all receivers got together */
+    double tcp_mb_per_s;       /* payload of the TCP flow */
     uint64_t offered, dropped; /* datagrams at the busiest link */
     uint64_t overflowed;       /* datagrams that did not fit into a socket's buffer */
     uint64_t datagrams;        /* of all members */
@@ -44,6 +46,9 @@ void line_free(void);
 
 /* Changes the RTT, the rate, the queue or the loss. */
 void line_change(const struct line_options *options);
+
+/* Starts a model of a TCP flow with CUBIC, which shares the link of member 1 and always has data to send. */
+void line_start_tcp(void);
 
 /* Stops the last member. */
 void line_crash(void);
