@@ -95,18 +95,6 @@ static void a_channel_follows_a_path_that_becomes_longer(void **state) {
     line_free();
 }
 
-/* TCP with CUBIC carries about 700 KB/s here. */
-/* Rules: P34.23 */
-static void a_lossy_line_carries_as_much_as_with_tcp(void **state) {
-    struct line_options options = line_of(100, SELKIE_MS(20));
-    (void)state;
-    options.loss = 0.01;
-    line_init(&options);
-    (void)line_stream(&one_stream, SELKIE_S(1));
-    assert_in_range(kb_per_s(&one_stream, SELKIE_S(6)), 650, 1000);
-    line_free();
-}
-
 /* With one more segment per RTT, it would take 30 s. */
 /* Rules: P34.23 */
 static void a_large_window_recovers_from_a_loss_within_ten_seconds(void **state) {
@@ -115,7 +103,7 @@ static void a_large_window_recovers_from_a_loss_within_ten_seconds(void **state)
     (void)state;
     congestion_init(&cc, SELKIE_MS(100));
     congestion_on_ack(&cc, 990, true);
-    congestion_on_loss(&cc, 2, 3);
+    congestion_on_loss(&cc, 1, 2, 3);
     assert_int_equal(cc.window, 700);
     for (; cc.window < 1000; round_trips++) {
         congestion_on_ack(&cc, cc.window, true);
@@ -128,7 +116,7 @@ static void a_receiver_cannot_raise_the_rtt_without_limit(void **state) {
     (void)state;
     congestion_init(&cc, 0);
     for (unsigned i = 0; i < 100; i++) {
-        congestion_sample_rtt(&cc, congestion_probe_timeout(&cc));
+        congestion_sample_rtt(&cc, congestion_probe_timeout(&cc), 0);
         assert_in_range(cc.smoothed_rtt, 1, SELKIE_S(60));
     }
 }
@@ -150,6 +138,120 @@ static void messages_of_one_turn_share_segments_and_acks(void **state) {
     assert_in_range(sender->sent, 5, 6);
     assert_int_equal(receiver->sent, 1);
     line_free();
+}
+
+/* ---- Random loss ---- */
+
+/* TCP with CUBIC carries about 700 and 200 KB/s here. */
+/* Rules: P34.33 */
+static void a_long_line_with_random_loss_stays_fast(void **state) {
+    (void)state;
+    for (uint64_t rtt_us = SELKIE_MS(20); rtt_us <= SELKIE_MS(100); rtt_us *= 5) {
+        struct line_options options = line_of(100, rtt_us);
+        options.loss = 0.01;
+        line_init(&options);
+        (void)line_stream(&one_stream, SELKIE_S(2));
+        assert_in_range(kb_per_s(&one_stream, SELKIE_S(4)), rtt_us == SELKIE_MS(20) ? 8000 : 6000, 12000);
+        line_free();
+    }
+}
+
+/* Returns the KB/s of a TCP flow beside a stream. */
+static unsigned tcp_kb_per_s(struct line_options options) {
+    line_init(&options);
+    line_start_tcp();
+    (void)line_stream(&one_stream, SELKIE_S(2));
+    const double mb_per_s = line_stream(&one_stream, SELKIE_S(10)).tcp_mb_per_s;
+    line_free();
+    return (unsigned)(1000 * mb_per_s);
+}
+
+/* The line carries 6 MB/s. The queue never raises the RTT by more than a tenth. */
+/* Rules: P34.23, P34.33 */
+static void tcp_keeps_its_share_of_a_shallow_queue(void **state) {
+    struct line_options options = line_of(50, SELKIE_MS(20));
+    (void)state;
+    options.queue_bytes /= 10;
+    assert_in_range(tcp_kb_per_s(options), 2500, 4000);
+}
+
+/* The line carries 2.3 MB/s. */
+/* Rules: P34.33 */
+static void tcp_keeps_its_share_of_a_policer(void **state) {
+    struct line_options options = line_of(20, SELKIE_MS(20));
+    (void)state;
+    options.is_policed = true;
+    assert_in_range(tcp_kb_per_s(options), 1050, 1600);
+}
+
+/* Alone, the TCP flow gets about 900 KB/s. A full queue would double its RTT. */
+/* Rules: P34.33 */
+static void a_stream_builds_no_queue_for_tcp_on_a_lossy_line(void **state) {
+    struct line_options options = line_of(50, SELKIE_MS(20));
+    (void)state;
+    options.loss = 0.01;
+    assert_in_range(tcp_kb_per_s(options), 750, 1200);
+}
+
+struct path {
+    unsigned rtt_ms;
+    unsigned loss_every;     /* segments */
+    unsigned clean_segments; /* the first ones meet neither loss nor a queue */
+    unsigned queue_ms;
+    bool drains;     /* the queue, twice per RTT */
+    bool has_jitter; /* of 0 to 4 ms */
+};
+
+/* Acks 1,000 segments after the clean ones, 100 per RTT, and returns how often the window shrank. */
+static unsigned count_reductions(struct path path) {
+    const uint64_t rtt_us = SELKIE_MS(path.rtt_ms);
+    struct congestion cc;
+    unsigned count = 0;
+    congestion_init(&cc, 0);
+    for (uint64_t i = 0, now = SELKIE_S(1); i < path.clean_segments + 1000; i++, now += rtt_us / 100) {
+        const bool is_clean = i < path.clean_segments, is_queued = !is_clean && !(path.drains && i % 50 == 25);
+        const uint64_t delay_ms = (is_queued ? path.queue_ms : 0) + (path.has_jitter ? (2 + 2 * i) % 5 : 0);
+        congestion_sample_rtt(&cc, rtt_us + SELKIE_MS(delay_ms), now);
+        congestion_on_ack(&cc, 1, false);
+        if (!is_clean && (i + 1) % path.loss_every == 0) {
+            congestion_on_loss(&cc, 1, now - rtt_us, now);
+            count += cc.recovery_start == now;
+        }
+    }
+    return count;
+}
+
+/* Rules: P34.33 */
+static void heavy_loss_and_loss_on_a_lan_count_as_congestion(void **state) {
+    (void)state;
+    assert_int_equal(count_reductions((struct path){.rtt_ms = 5, .loss_every = 25}), 0);
+    assert_int_not_equal(count_reductions((struct path){.rtt_ms = 5, .loss_every = 15}), 0);
+    assert_int_not_equal(count_reductions((struct path){.rtt_ms = 4, .loss_every = 25}), 0);
+}
+
+/* Rules: P34.33 */
+static void only_losses_without_a_queue_make_a_path_lossy(void **state) {
+    struct path path = {.rtt_ms = 20, .loss_every = 200, .clean_segments = 2000, .drains = true};
+    (void)state;
+    assert_int_equal(count_reductions(path), 1);
+    path.queue_ms = 2;
+    assert_int_equal(count_reductions(path), 5);
+}
+
+/* Rules: P34.33 */
+static void on_a_lossy_path_only_a_standing_queue_is_congestion(void **state) {
+    struct path path = {.rtt_ms = 20, .loss_every = 250, .clean_segments = 20, .queue_ms = 4};
+    (void)state;
+    assert_int_equal(count_reductions(path), 4);
+    path.drains = true;
+    assert_int_equal(count_reductions(path), 0);
+}
+
+/* Rules: P34.33 */
+static void jitter_is_not_taken_for_a_queue(void **state) {
+    const struct path path = {.rtt_ms = 20, .loss_every = 100, .clean_segments = 500, .has_jitter = true};
+    (void)state;
+    assert_int_equal(count_reductions(path), 0);
 }
 
 /* ---- Floods ---- */
@@ -208,10 +310,17 @@ int main(void) {
         cmocka_unit_test(no_burst_overflows_the_socket_of_the_receiver),
         cmocka_unit_test(a_lan_is_not_paced),
         cmocka_unit_test(a_channel_follows_a_path_that_becomes_longer),
-        cmocka_unit_test(a_lossy_line_carries_as_much_as_with_tcp),
         cmocka_unit_test(a_large_window_recovers_from_a_loss_within_ten_seconds),
         cmocka_unit_test(a_receiver_cannot_raise_the_rtt_without_limit),
         cmocka_unit_test(messages_of_one_turn_share_segments_and_acks),
+        cmocka_unit_test(a_long_line_with_random_loss_stays_fast),
+        cmocka_unit_test(tcp_keeps_its_share_of_a_shallow_queue),
+        cmocka_unit_test(tcp_keeps_its_share_of_a_policer),
+        cmocka_unit_test(a_stream_builds_no_queue_for_tcp_on_a_lossy_line),
+        cmocka_unit_test(heavy_loss_and_loss_on_a_lan_count_as_congestion),
+        cmocka_unit_test(only_losses_without_a_queue_make_a_path_lossy),
+        cmocka_unit_test(on_a_lossy_path_only_a_standing_queue_is_congestion),
+        cmocka_unit_test(jitter_is_not_taken_for_a_queue),
         cmocka_unit_test(a_flood_to_all_leaves_room_for_the_failure_detector),
         cmocka_unit_test(the_throttle_ends_with_its_cause),
         cmocka_unit_test(random_loss_does_not_throttle_a_flood),
