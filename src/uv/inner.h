@@ -14,6 +14,10 @@
 
 #define NEVER UINT64_MAX
 
+struct read_total {
+    size_t count, size; /* datagrams, and their bytes */
+};
+
 struct selkie_uv_inner {
     selkie_uv *handle;
     uv_timer_t timer;
@@ -44,7 +48,8 @@ struct selkie_uv_inner {
     enum selkie_uv_cause start_cause;
     struct send_batch outgoing;
     struct receive_batch incoming;
-    size_t buffer_size; /* of the socket, for receiving */
+    size_t buffer_size;            /* of the socket, for receiving */
+    struct read_total before_wake; /* what has been read so far for a selkie_node_wake that is due */
 };
 
 /* Formats a line as printf does, and passes it to the application's log callback. */

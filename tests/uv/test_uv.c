@@ -233,6 +233,53 @@ static bool got_a_datagram(const struct member *member) {
     return stats.datagrams_received > 0;
 }
 
+static unsigned slow_replies;
+
+static void on_slow_reply(void *ctx, const struct selkie_inet *from, uint64_t round_trip_us) {
+    (void)ctx, (void)from, (void)round_trip_us;
+    slow_replies++;
+    uv_sleep(10); /* the fault itself */
+}
+
+/* The node's timers become overdue meanwhile, so both ways of reading the socket take part. */
+static void slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams(void **state) {
+    enum { PINGS = 40 };
+    static const struct selkie_host slow_host = {.struct_size = sizeof slow_host, .ping_reply = on_slow_reply};
+    struct selkie_node_options node = {.struct_size = sizeof node, .host = &slow_host};
+    struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "127.0.0.1:0", .node = &node};
+    struct member first, second;
+    uv_loop_t loops[2];
+    (void)state;
+    uv_loop_init(&loops[0]);
+    uv_loop_init(&loops[1]);
+    prepare(&first, &loops[0]);
+    assert_int_equal(selkie_uv_start(&first.handle, &options), 0);
+    start(&second, &loops[1]);
+    assert_int_equal(selkie_node_join(first.handle.node, seed), 0);
+    for (uint64_t begin = selkie_clock_us(); !knows_another(&first) || !knows_another(&second);) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+        uv_run(&loops[0], UV_RUN_NOWAIT);
+        uv_run(&loops[1], UV_RUN_NOWAIT);
+    }
+    const struct selkie_inet address = selkie_uv_bound(&second.handle);
+    for (uint64_t begin = selkie_clock_us(); slow_replies < 2 * PINGS;) {
+        assert_true(selkie_clock_us() - begin < DEADLINE);
+        for (unsigned i = 0; i < PINGS; i++) {
+            assert_int_equal(selkie_node_ping(first.handle.node, &address), 0);
+        }
+        for (unsigned i = 0; i < PINGS; i++) {
+            const unsigned before = slow_replies;
+            uv_run(&loops[1], UV_RUN_NOWAIT);
+            uv_run(&loops[0], UV_RUN_NOWAIT);
+            assert_in_range(slow_replies - before, 0, 4); /* one for each phase of the iteration */
+        }
+    }
+    end(&first, &loops[0]);
+    end(&second, &loops[1]);
+    end_loop(&loops[0]);
+    end_loop(&loops[1]);
+}
+
 static void empty_datagrams_are_counted(void **state) {
     struct member member;
     uv_loop_t loop;
@@ -547,6 +594,7 @@ int main(void) {
         cmocka_unit_test(members_can_have_ipv6),
         cmocka_unit_test(seeds_can_be_names),
         cmocka_unit_test(waiting_answers_count_before_overdue_timers),
+        cmocka_unit_test(slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams),
         cmocka_unit_test(empty_datagrams_are_counted),
         cmocka_unit_test(a_member_is_suspect_when_its_machine_refuses_packets),
         cmocka_unit_test(an_embedded_loop_watches_the_socket_after_an_icmp_error),
