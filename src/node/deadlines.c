@@ -16,6 +16,9 @@
 #include "node/messages/messages.h"
 #include "node/transport/pairwise/pairwise.h"
 
+/* In a mass failure thousands of suspicions expire together, and the host gets a callback for each. */
+enum { TIMERS_PER_WAKE = 128 };
+
 uint64_t deadlines_next(const selkie_node *node) {
     uint64_t due = selkie_schedule_next_due(node->timers);
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
@@ -130,7 +133,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
 
 void deadlines_run(selkie_node *node) {
     struct selkie_timer timer;
-    while (selkie_schedule_pop(node->timers, node->now, &timer)) {
+    for (unsigned count = 0; count < TIMERS_PER_WAKE && selkie_schedule_pop(node->timers, node->now, &timer); count++) {
         node_check(node, selkie_handle_timer(node->engine, &timer));
     }
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {

@@ -14,6 +14,7 @@
 #define AWAIT_MAX_US SELKIE_S(10)
 
 enum { INITIAL_CAPACITY = 16 };
+enum { REPORTS_PER_WAKE = 128 }; /* of members without data: after a join, the wait can end for thousands at once */
 
 static struct reported_member *find_reported(const selkie_node *node, uint32_t slot) {
     struct member_slot *state = slots_find(node, slot);
@@ -393,16 +394,19 @@ void changes_run(selkie_node *node) {
         reconcile(node, &member);
     }
     cursor = (struct selkie_cursor){0};
-    while (selkie_next(node->engine, &cursor, &member)) {
+    for (unsigned count = 0; selkie_next(node->engine, &cursor, &member);) {
         const struct reported_member *reported = find_reported(node, member.slot);
         if (reported == NULL || !reported->waits_for_data) {
             continue;
         }
         uint64_t end = wait_ends_at(node, &member, reported);
-        if (end <= node->now) {
+        if (end > node->now) {
+            node_lower_deadline(node, DEADLINE_CHANGES, end);
+        } else if (count++ < REPORTS_PER_WAKE) {
             (void)stop_waiting(node, &member);
         } else {
-            node_lower_deadline(node, DEADLINE_CHANGES, end);
+            node_lower_deadline(node, DEADLINE_CHANGES, node->now);
+            return;
         }
     }
 }

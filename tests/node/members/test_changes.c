@@ -318,6 +318,45 @@ static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspec
     assert_int_equal(ledger[1], SELKIE_MEMBER_SUSPECT);
 }
 
+/* ---- Mass changes ---- */
+
+enum { MASS = 1000 };
+
+static void hear_of_many(enum selkie_state said) {
+    for (unsigned i = 0; i < MASS; i++) {
+        struct selkie_inet identity = network_address("10.1.0.1:1");
+        selkie_inet_set_port(&identity, (uint16_t)(i + 1));
+        const struct selkie_member member = {
+            .struct_size = sizeof member, .identity = &identity, .state = (uint8_t)said};
+        assert_int_equal(selkie_apply_many(network.members[0].node->engine, &member, 1, false), 0);
+    }
+}
+
+static void expect_in_parts(enum selkie_node_change change) {
+    const struct member *host = &network.members[0];
+    for (const uint64_t end = network.now + SELKIE_S(300); host->changes[change] < MASS;) {
+        const unsigned before = host->changes[change];
+        assert_true(network.now < end);
+        network.now = max_u64(network.now, host->wake_at);
+        selkie_node_wake(host->node);
+        assert_in_range(host->changes[change] - before, 0, MASS / 4);
+    }
+}
+
+static void a_mass_change_is_reported_over_several_calls(void **state) {
+    (void)state;
+    network_init(&network, 1, 1);
+    network_start(&network, 0, "");
+    hear_of_many(SELKIE_ALIVE);
+    selkie_node_wake(network.members[0].node);
+    const uint64_t heard_at = network.now;
+    expect_in_parts(SELKIE_NODE_JOINED);
+    assert_int_equal(network.now - heard_at, SELKIE_S(1));
+    hear_of_many(SELKIE_DOWN);
+    selkie_node_wake(network.members[0].node);
+    expect_in_parts(SELKIE_NODE_FAILED);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(each_change_of_tags_is_reported_once),
@@ -329,6 +368,7 @@ int main(void) {
         NETWORK_TEST(a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined),
         NETWORK_TEST(a_member_that_moved_is_not_updated_before_it_has_joined),
         NETWORK_TEST(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
+        NETWORK_TEST(a_mass_change_is_reported_over_several_calls),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
