@@ -22,16 +22,19 @@ bool waiting_is_about_election(const struct waiting *waiting, const char *electi
 
 /* ---- Index by name ---- */
 
-static uint64_t hash_name(const char *name) {
-    return fnv64_add(FNV64_INIT, name, strlen(name));
+/* After a join, thousands of members can lack a name. */
+static uint64_t hash_member(const struct selkie_node_member *member) {
+    return member->name[0] != '\0' ? fnv64_add(FNV64_INIT, member->name, strlen(member->name))
+                                   : fnv64_add(FNV64_INIT, &member->address, SELKIE_INET_ADDR_SIZE);
 }
 
-struct waiting *queue_next_of(const struct queue *queue, const char *name, const struct waiting *last) {
+struct waiting *queue_next_of(const struct queue *queue, const struct selkie_node_member *member,
+                              const struct waiting *last) {
     struct hash_link *link =
-        last != NULL ? hash_table_find_next(&last->name_link) : hash_table_find(&queue->by_name, hash_name(name));
+        last != NULL ? hash_table_find_next(&last->name_link) : hash_table_find(&queue->by_name, hash_member(member));
     for (; link != NULL; link = hash_table_find_next(link)) {
         struct waiting *waiting = CONTAINER_OF(link, struct waiting, name_link);
-        if (strcmp(waiting->event.member.name, name) == 0) {
+        if (strcmp(waiting->event.member.name, member->name) == 0) {
             return waiting;
         }
     }
@@ -53,7 +56,7 @@ struct waiting *queue_remove(struct queue *queue, struct waiting *waiting) {
 /* Finds the entry of the same type for the member with this name and address, or for the same service of that member.
  * Another name at that address is another member, whose departure must still be delivered. */
 static struct waiting *find_same(const struct queue *queue, const struct agent_event *event) {
-    for (struct waiting *old = NULL; (old = queue_next_of(queue, event->member.name, old)) != NULL;) {
+    for (struct waiting *old = NULL; (old = queue_next_of(queue, &event->member, old)) != NULL;) {
         if (strcmp(old->event.kind, event->kind) == 0 && agent_event_same_service(&old->event, event) &&
             selkie_inet_same_address(&old->event.member.address, &event->member.address)) {
             return old;
@@ -91,7 +94,7 @@ struct waiting *queue_add(struct queue *queue, const struct agent_event *event, 
     struct waiting *waiting = copy(event, number);
     if (event->name == NULL) {
         replace(queue, event);
-        hash_table_add(&queue->by_name, &waiting->name_link, hash_name(event->member.name), NULL);
+        hash_table_add(&queue->by_name, &waiting->name_link, hash_member(&event->member), NULL);
     } else if (queue->event_bytes + waiting->size > QUEUE_MAX) {
         free(waiting);
         return NULL;

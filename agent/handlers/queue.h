@@ -39,7 +39,9 @@ struct waiting *queue_add(struct queue *queue, const struct agent_event *event, 
 struct waiting *queue_remove(struct queue *queue, struct waiting *waiting);
 struct waiting *queue_take(struct queue *queue);
 
-/* Iterates over the entries for members with this name, in any order. Pass NULL as `last` to start. */
-struct waiting *queue_next_of(const struct queue *queue, const char *name, const struct waiting *last);
+/* Iterates over the entries for members with this member's name, in any order. Without a name, it may skip those at
+ * other addresses. Pass NULL as `last` to start. */
+struct waiting *queue_next_of(const struct queue *queue, const struct selkie_node_member *member,
+                              const struct waiting *last);
 
 #endif

@@ -354,6 +354,23 @@ static void what_waits_is_bounded_by_the_members(void **state) {
     hash_table_free(&queue.by_name, NULL);
 }
 
+static void the_event_of_a_nameless_member_is_found_without_a_search(void **state) {
+    struct queue queue = {0};
+    struct agent_event event;
+    (void)state;
+    for (unsigned i = 0; i < 200; i++) {
+        struct selkie_node_member member = member_at(i % 100, "", "", i + 1);
+        assert_true(agent_event_from_change(&event, SELKIE_NODE_JOINED, &member));
+        const struct waiting *added = queue_add(&queue, &event, i);
+        assert_ptr_equal(queue_next_of(&queue, &member, NULL), added);
+        assert_null(queue_next_of(&queue, &member, added));
+    }
+    while (queue_first(&queue) != NULL) {
+        free(queue_take(&queue));
+    }
+    hash_table_free(&queue.by_name, NULL);
+}
+
 static void events_wait_up_to_a_limit(void **state) {
     static char payload[1025];
     struct agent_event event = {.kind = "event", .name = "deploy", .payload = payload, .payload_size = 1024};
@@ -385,6 +402,7 @@ int main(void) {
         cmocka_unit_test(services_of_a_duplicate_name_are_delivered_again),
         cmocka_unit_test(lists_end_with_the_members_that_are_there),
         cmocka_unit_test(what_waits_is_bounded_by_the_members),
+        cmocka_unit_test(the_event_of_a_nameless_member_is_found_without_a_search),
         cmocka_unit_test(events_wait_up_to_a_limit),
     };
     return cmocka_run_group_tests(tests, start_node, stop_node);
