@@ -11,6 +11,7 @@
 
 #define SECOND_NS UINT64_C(1000000000)
 #define WAIT_PER_SECOND_NS (SECOND_NS / 20)
+#define LOOK_AGAIN_NS (SECOND_NS / 500)
 
 /* At exit, a slow reader first gets time for all lines, and then for the last ones. */
 #define FLUSH_ALL_NS (2 * SECOND_NS)
@@ -20,11 +21,16 @@ static struct list started;
 
 /* ---- With the mutex held ---- */
 
+/* `index` is below twice the capacity. A division for each byte would be most of the cost of a line. */
+static size_t wrap_index(const struct line_queue *queue, size_t index) {
+    return index < queue->capacity ? index : index - queue->capacity;
+}
+
 static size_t take_line(struct line_queue *queue, char line[QUEUED_LINE_MAX]) {
     size_t size = 0;
     do {
         line[size++] = queue->ring[queue->head];
-        queue->head = (queue->head + 1) % queue->capacity;
+        queue->head = wrap_index(queue, queue->head + 1);
         queue->size--;
     } while (queue->size > 0 && size < QUEUED_LINE_MAX && line[size - 1] != '\n');
     if (queue->size == 0) {
@@ -51,16 +57,32 @@ static void wait_until_drained(struct line_queue *queue, uint64_t deadline_ns) {
     }
 }
 
-static void wait_within_budget(struct line_queue *queue) {
+/* Returns false if the budget is used up. */
+static bool wait_within_budget(struct line_queue *queue) {
     const uint64_t now_ns = uv_hrtime();
     if (now_ns - queue->period_start_ns >= SECOND_NS) {
         queue->period_start_ns = now_ns;
         queue->waited_ns = 0;
     }
-    if (queue->waited_ns < WAIT_PER_SECOND_NS) {
-        wait_until_drained(queue, now_ns + WAIT_PER_SECOND_NS - queue->waited_ns);
-        queue->waited_ns += uv_hrtime() - now_ns;
+    if (queue->waited_ns >= WAIT_PER_SECOND_NS) {
+        return false;
     }
+    uv_cond_broadcast(&queue->changed);
+    wait_until_drained(queue, now_ns + WAIT_PER_SECOND_NS - queue->waited_ns);
+    queue->waited_ns += uv_hrtime() - now_ns;
+    return true;
+}
+
+/* In a burst, waking the thread for each line would cost more than writing the line. So the thread first looks again by
+ * itself. */
+static void wait_for_lines(struct line_queue *queue) {
+    uv_cond_broadcast(&queue->changed);
+    (void)uv_cond_timedwait(&queue->changed, &queue->mutex, LOOK_AGAIN_NS);
+    queue->is_asleep = true;
+    while (queue->size == 0) {
+        uv_cond_wait(&queue->changed, &queue->mutex);
+    }
+    queue->is_asleep = false;
 }
 
 /* ---- The thread ---- */
@@ -84,9 +106,8 @@ static void write_next_line(struct line_queue *queue) {
     char line[QUEUED_LINE_MAX];
     uv_mutex_lock(&queue->mutex);
     queue->is_writing = false;
-    while (queue->size == 0) {
-        uv_cond_broadcast(&queue->changed);
-        uv_cond_wait(&queue->changed, &queue->mutex);
+    if (queue->size == 0) {
+        wait_for_lines(queue);
     }
     const size_t size = take_line(queue, line);
     const uint64_t dropped = queue->dropped;
@@ -154,11 +175,11 @@ void line_queue_add(struct line_queue *queue, const char *lines) {
     const bool keeps_up = is_drained(queue);
     drop_oldest(queue, queue->capacity - size);
     for (size_t i = 0; i < size; i++) {
-        queue->ring[(queue->head + queue->size++) % queue->capacity] = lines[i];
+        queue->ring[wrap_index(queue, queue->head + queue->size++)] = lines[i];
     }
-    uv_cond_broadcast(&queue->changed);
-    if (keeps_up) {
-        wait_within_budget(queue);
+    const bool has_waited = keeps_up && wait_within_budget(queue);
+    if (!has_waited && queue->is_asleep) {
+        uv_cond_broadcast(&queue->changed);
     }
     uv_mutex_unlock(&queue->mutex);
 }

@@ -23,7 +23,7 @@ struct line_queue {
     void (*write_drop_notice)(uint64_t count);         /* called in place of the dropped lines; may be NULL */
 
     struct list_link link; /* among the queues with a thread */
-    bool has_thread, is_writing;
+    bool has_thread, is_writing, is_asleep;
     uv_mutex_t mutex;
     uv_cond_t changed;
     size_t head, size;

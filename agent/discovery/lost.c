@@ -389,7 +389,6 @@ static void follow_presence(struct lost_instances *lost, const struct selkie_ine
                             const struct instance_id *id, bool is_passing) {
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
     const bool by_client = is_self && is_of_client(lost, id);
-    format_key(key, member, id);
     service_name_lower(id->service, service);
     if (is_passing) {
         drop_older(lost, service, 0, by_client);
@@ -397,9 +396,9 @@ static void follow_presence(struct lost_instances *lost, const struct selkie_ine
             mark_obsolete(lost, service, by_client);
         }
     } else if (is_self) { /* the instance is back, and its own state says the rest */
-        mark_obsolete(lost, key, by_client);
+        mark_obsolete(lost, format_key(key, member, id), by_client);
     } else {
-        (void)json_object_del(json_object_get(lost->records, service), key);
+        (void)json_object_del(json_object_get(lost->records, service), format_key(key, member, id));
     }
 }
 

@@ -5,21 +5,24 @@
 #include "base/fnv.h"
 #include "cli/memory.h"
 
-#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 /* ---- Entries ---- */
 
-static int compare_entries(const void *a, const void *b) {
-    return strcmp(((const struct directory_entry *)a)->key, ((const struct directory_entry *)b)->key);
+static uint64_t hash_key(const struct directory *directory, const char *key) {
+    const uint64_t hash = fnv64_add(FNV64_INIT ^ directory->seed, key, strlen(key));
+    return hash ^ hash >> 32; /* so that the bucket depends on the whole seed */
 }
 
 struct directory_entry *directory_find(const struct directory *directory, const char *key) {
-    const struct directory_entry like = {.key = key};
-    void *const *node = tfind(&like, &directory->entries, compare_entries);
-    return node != NULL ? *node : NULL;
+    HASH_TABLE_EACH_MATCH (entry, &directory->entries, hash_key(directory, key), struct directory_entry, link) {
+        if (strcmp(entry->key, key) == 0) {
+            return entry;
+        }
+    }
+    return NULL;
 }
 
 static struct directory_entry *find_or_add_entry(struct directory *directory, const char *key) {
@@ -29,9 +32,7 @@ static struct directory_entry *find_or_add_entry(struct directory *directory, co
         entry = memory_zeroed(1, sizeof *entry + key_size);
         entry->key = memcpy(entry + 1, key, key_size);
         entry->listings = (struct sorted){.items = memory_zeroed(1, sizeof(void *)), .capacity = 1}; /* most need one */
-        if (tsearch(entry, &directory->entries, compare_entries) == NULL) {
-            memory_exhausted();
-        }
+        hash_table_add(&directory->entries, &entry->link, hash_key(directory, key), NULL);
     }
     return entry;
 }
@@ -63,7 +64,7 @@ static void unlink_listing(struct directory *directory, struct listing *listing,
     entry->live_count -= was_live;
     SELKIE_ASSERT(entry->live_count <= entry->listings.count);
     if (entry->listings.count == 0) {
-        (void)tdelete(entry, &directory->entries, compare_entries);
+        hash_table_remove(&directory->entries, &entry->link, NULL);
         free(entry->listings.items);
         free(entry);
     }
@@ -242,7 +243,8 @@ void directory_free(struct directory *directory) {
         free(member->names);
         member->names = NULL;
     }
-    SELKIE_ASSERT(directory->entries == NULL && directory->routable_count == 0);
+    SELKIE_ASSERT(directory->entries.count == 0 && directory->routable_count == 0);
+    hash_table_free(&directory->entries, NULL);
 }
 
 /* Elections see only member data, where the records of one address and port are one instance. */

@@ -5,13 +5,14 @@
 
 #include "agent/catalog/catalog.h"
 #include "agent/catalog/sorted.h"
+#include "base/hash_table.h"
 
 struct directory {
     struct catalog *catalog;
     struct catalog_observer observer;
-    uint64_t seed;         /* differs between agents, so that their ranks differ */
-    void *entries;         /* struct directory_entry, by key */
-    size_t routable_count; /* of the members whose address is not a loopback address */
+    uint64_t seed;             /* differs between agents, so that their ranks differ */
+    struct hash_table entries; /* struct directory_entry, by key */
+    size_t routable_count;     /* of the members whose address is not a loopback address */
 };
 
 /* A member or one of its instances, under one key. */
@@ -42,6 +43,7 @@ enum { ENTRY_SELECTIONS = 32 };
 
 /* The listings that share a key. */
 struct directory_entry {
+    struct hash_link link;
     const char *key;
     struct sorted listings;        /* by rank */
     size_t live_count;             /* of the listings whose members have not failed */
