@@ -42,6 +42,12 @@ class Tables(unittest.TestCase):
     def test_credentials_stay_within_their_simulated_limits(self):
         self.assertEqual(self.rows(BUILD / "bench/bench_credentials", 50)[-1][:3], ["50", "members,", "credentials:"])
 
+    def test_engines_agree_after_a_join_a_crash_and_a_partition(self):
+        rows = self.rows(BUILD / "bench/bench_sim", "--faults", 200, 20, separator=" | ")
+        seconds = {row[0]: float(row[1]) for row in rows[1:]}
+        self.assertTrue(0 < seconds["join"] < seconds["crash"] < seconds["partition"], seconds)
+        self.assertGreater(seconds["heal"], 0)
+
     def test_every_bulk_operation_is_measured_and_documented(self):
         rows = self.rows(SOURCE / "bench/bulk", "--entries", 100, "--runs", 2, separator=" | ")
         self.assertEqual(rows[-1][:2], ["merge", "receiving"])
