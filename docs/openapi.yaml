@@ -115,7 +115,7 @@ paths:
       summary: List the service instances for Prometheus's http_sd_configs
       parameters:
         - {name: name, in: query, schema: {type: string}}
-        - {name: tag, in: query, schema: {type: string}}
+        - {name: tag, in: query, schema: {type: array, items: {type: string}}}
       responses:
         '200':
           description: OK
