@@ -137,6 +137,9 @@ static const char *validate(struct options *options) {
     if (options->given.seed_port > UINT16_MAX) {
         return "seed_port: expected up to 65535";
     }
+    if (options->given.second_seed_port > UINT16_MAX) {
+        return "second_seed_port: expected up to 65535";
+    }
     if (!tags_is_name(options->given.name)) {
         return "name: expected up to 255 bytes of UTF-8 without control characters";
     }
@@ -384,6 +387,7 @@ static int create_node(selkie_node **created, const struct options *options) {
     candidate_cache_init(node);
     life_cycle_init(node, &options->given);
     node->seeds.default_port = (uint16_t)options->given.seed_port;
+    node->seeds.second_port = (uint16_t)options->given.second_seed_port;
     node->woken_at = node->last = NEVER;
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
         node->deadlines[i] = NEVER;

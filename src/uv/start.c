@@ -129,6 +129,15 @@ static int choose_address(struct selkie_uv_inner *inner, const struct selkie_uv_
     return 0;
 }
 
+/* With a published port, a seed may listen on the port that this node binds, or be published like this node. */
+static void choose_seed_ports(const struct selkie_uv_inner *inner, struct selkie_node_options *node) {
+    const uint16_t bound = selkie_inet_port(&inner->bound), advertised = selkie_inet_port(&node->address);
+    if (node->seed_port == 0 && node->second_seed_port == 0 && bound != advertised) {
+        node->seed_port = bound;
+        node->second_seed_port = advertised;
+    }
+}
+
 static int uv_error_of(int node_error) {
     switch (node_error) {
     case SELKIE_NODE_E_NO_MEMORY:
@@ -330,6 +339,7 @@ static int start(struct selkie_uv_inner *inner, const struct selkie_uv_options *
         error = open_kv_file(inner, options->kv_path, &node, &host);
     }
     if (error == 0) {
+        choose_seed_ports(inner, &node);
         error = make_node(inner, &node, options->snapshot_path);
     }
     if (error == 0 && options->kv_path != NULL) {

@@ -7,6 +7,7 @@ import threading
 import unittest
 
 import _agents
+import _loopback
 from _agents import _selkie
 
 NO_NAME = 64 * "x" + ".invalid"  # too long for the system to ask a name server
@@ -74,6 +75,20 @@ class Join(unittest.TestCase):
         joined = _selkie.run("join", "--socket", path, "host")
         self.assertEqual(joined, (0, "joined: the cluster has 2 members\n", ""))
         self.assertEqual(LateNames.asked, 3)
+
+
+class PublishedPort(unittest.TestCase):
+    def test_a_seed_without_a_port_is_asked_at_the_bound_and_at_the_advertised_port(self):
+        """Nothing forwards the advertised port, so the seed answers, but cannot reach the agent."""
+        parts = _loopback.HOST.split(".")
+        seed_host = "127.{}.{}.{}".format(int(parts[1]) + 64, *parts[2:])  # as much ours as HOST
+        agents = self.enterContext(_agents.Agents())
+        for index in range(2):
+            ports = bound, advertised = _loopback.free_port(), _loopback.free_port()
+            seed = agents.start(bind=f"{seed_host}:{ports[index]}")
+            flags = ("--advertise", f"{_loopback.HOST}:{advertised}", "--join", seed_host)
+            agent = agents.start(*flags, bind=f"{_loopback.HOST}:{bound}")
+            _agents.until(lambda agent=agent: "set `advertise`" in agent.text(), agent, seed)
 
 
 if __name__ == "__main__":

@@ -68,6 +68,7 @@ static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed
     if (!is_bare && !split_port(text, &seed->port)) {
         return false;
     }
+    seed->has_default_port = !seed->is_lan && strcmp(text, seed->text) == 0;
     snprintf(address, sizeof address, is_bare ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
     seed->is_address = selkie_inet_parse(&seed->address, address);
     if (seed->is_address) {

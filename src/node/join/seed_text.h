@@ -12,6 +12,7 @@ struct seed_text {
     bool is_source;             /* resolves to addresses with ports: srv:NAME or find:NAME */
     struct selkie_inet address; /* with is_address */
     char host[SEED_HOST_SIZE];  /* otherwise the name to resolve */
+    bool has_default_port;      /* it is a host without a port */
     uint16_t port;
     char text[SEED_HOST_SIZE]; /* the whole seed, as it was written */
 };

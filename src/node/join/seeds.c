@@ -8,6 +8,7 @@
 #include "node/core/state.h"
 #include "node/join/move.h"
 #include "node/join/seed_pacing.h"
+#include "node/join/seed_ports.h"
 #include "node/join/seed_text.h"
 #include "node/transport/who.h"
 
@@ -43,6 +44,7 @@ static void targets_add(selkie_node *node, uint32_t seed, const struct selkie_in
     struct target *target = &seeds->targets[seeds->target_count++];
     *target = (struct target){.address = *address, .seed = seed};
     node_random(node, &target->token, sizeof target->token);
+    seed_ports_note_own(node, target);
 }
 
 /* Keeps the order of the other targets. */
@@ -108,7 +110,7 @@ static void target_ask(selkie_node *node, struct target *target) {
     if (!target->left && target->asked++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
         problem_report(node, PROBLEM_SILENT_SEED, &target->address, explain_silence(node));
     }
-    who_ask(node, &target->address, target->token, NULL);
+    seed_ports_ask(node, target);
 }
 
 static struct target_summary targets_summarize(const selkie_node *node, uint32_t seed) {
@@ -419,7 +421,7 @@ static void recheck(selkie_node *node, uint32_t seed) {
     for (uint32_t i = 0; i < node->seeds.target_count; i++) {
         const struct target *target = &node->seeds.targets[i];
         if (target->seed == seed && !targets_is_own_address(node, &target->address)) {
-            who_ask(node, &target->address, target->token, NULL);
+            seed_ports_ask(node, target);
         }
     }
     resolve_start(node, &node->seeds.list[seed]);
@@ -542,11 +544,12 @@ static struct target *find_target(struct seeds *seeds, uint64_t token) {
 
 /* A seed may be unable to reach the address that we advertise, for example behind NAT. */
 static void report_unreachable(selkie_node *node, struct target *target) {
-    char details[60 + SELKIE_INET_TEXT_SIZE], address[SELKIE_INET_TEXT_SIZE];
+    char details[140 + SELKIE_INET_TEXT_SIZE], address[SELKIE_INET_TEXT_SIZE];
     if (target->asked == 0 || target->unjoined_answers++ % ASKED_UNTIL_REMINDER != ASKED_UNTIL_REPORT) {
         return;
     }
-    snprintf(details, sizeof details, "it answers, but perhaps cannot reach this node at %s",
+    snprintf(details, sizeof details,
+             "it answers, but perhaps cannot reach this node at %s: behind NAT or a published port, set `advertise`",
              selkie_inet_format(node_self(node), address));
     problem_report(node, PROBLEM_UNREACHED, &target->address, details);
 }
@@ -631,6 +634,7 @@ static void set_seeds(selkie_node *node, const char *text, char *buffer, size_t 
     while (seed_text_next(&text, node->seeds.default_port, &seed) > 0) {
         uint32_t number = seeds->count++;
         seeds->list[number] = (struct seed){.text = copy_text(&buffer, seed.text), .port = seed.port};
+        seeds->list[number].second_port = seed.has_default_port ? seeds->second_port : 0;
         if (seed.is_address) {
             targets_add(node, number, &seed.address);
         } else if (seed.is_lan && node->host.discover != NULL) {

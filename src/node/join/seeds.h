@@ -32,6 +32,7 @@ struct seed {
     bool is_source;   /* it resolves to addresses with ports */
     bool is_lan;      /* `lan`: its targets are the members that replied */
     uint16_t port;
+    uint16_t second_port;             /* at which its targets are asked too; 0: none */
     uint32_t lookup;                  /* id of the pending lookup; 0: none */
     uint32_t first_target;            /* where the next round of requests begins */
     uint32_t not_found;               /* consecutive failed lookups */
@@ -64,7 +65,7 @@ struct seeds {
     struct target targets[SEED_TARGETS_MAX + SEED_KNOWN_MAX];
     uint32_t count, target_count;
     uint32_t lookups; /* id of the latest lookup */
-    uint16_t default_port;
+    uint16_t default_port, second_port;
     uint64_t retry_us;
     struct lan lan;
 };

@@ -142,6 +142,31 @@ static void seeds_without_a_port_use_the_default_port(void **state) {
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
 }
 
+/* The second member binds port 7946, and is published at port 9000. */
+static void seeds_without_a_port_are_also_asked_at_the_second_port(void **state) {
+    static const struct {
+        const char *address, *seed;
+        bool joins;
+    } cases[] = {{"10.0.0.1:7946", "10.0.0.1", true},
+                 {"10.0.0.1:9000", "10.0.0.1", true},
+                 {"10.0.0.2:7946", "10.0.0.2", true},
+                 {"10.0.0.1:9000", "10.0.0.1:7946", false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        network_init(&network, 2, 9);
+        assert_true(selkie_inet_parse(&network.members[0].address, cases[i].address));
+        assert_true(selkie_inet_parse(&network.members[1].address, "10.0.0.2:9000"));
+        network_start(&network, 0, "");
+        network.options.seed_port = 7946;
+        network.options.second_seed_port = 9000;
+        network_start(&network, 1, cases[i].seed);
+        assert_int_equal(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10), cases[i].joins);
+        network_run(&network, SELKIE_S(60));
+        assert_int_equal(network_logged(&network, 1, "no answer from the seed"), !cases[i].joins);
+        network_free(&network);
+    }
+}
+
 static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     (void)state;
     network_init(&network, 2, 11);
@@ -189,7 +214,8 @@ static bool translate(struct network *where, struct datagram *datagram) {
 }
 
 static void a_node_that_others_cannot_reach_learns_why_it_is_alone(void **state) {
-    static const char complaint[] = "10.0.0.1:7946: it answers, but perhaps cannot reach this node at 10.0.0.2:7946";
+    static const char complaint[] = "10.0.0.1:7946: it answers, but perhaps cannot reach this node at 10.0.0.2:7946: "
+                                    "behind NAT or a published port, set `advertise`";
     (void)state;
     network_init(&network, 2, 12);
     network.on_datagram = translate;
@@ -436,6 +462,7 @@ int main(void) {
         NETWORK_TEST(a_node_reports_what_a_seed_resolved_to),
         NETWORK_TEST(an_srv_seed_resolves_to_addresses_with_ports),
         NETWORK_TEST(seeds_without_a_port_use_the_default_port),
+        NETWORK_TEST(seeds_without_a_port_are_also_asked_at_the_second_port),
         NETWORK_TEST(a_silent_seed_is_reported_soon_and_then_rarely),
         NETWORK_TEST(nodes_with_keys_join_quickly_despite_packet_loss),
         NETWORK_TEST(a_node_that_others_cannot_reach_learns_why_it_is_alone),
