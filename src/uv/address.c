@@ -51,7 +51,8 @@ bool address_is_self_assigned(const struct selkie_inet *address) {
 /* IPv4 ranks above IPv6, because not all members have IPv6. */
 unsigned address_rating(const struct selkie_inet *address) {
     const uint8_t *ip = address->ip, *v4 = ip + 12;
-    if (selkie_inet_member_validate(address) != NULL || selkie_inet_is_loopback(address)) {
+    if (selkie_inet_member_validate(address) != NULL || selkie_inet_is_loopback(address) ||
+        selkie_inet_is_placeholder(address)) {
         return 0;
     }
     if (!selkie_inet_is_v4(address)) {
