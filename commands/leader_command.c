@@ -265,14 +265,32 @@ static void step(struct leader *leader, struct error *error) {
     }
 }
 
-/* At first, a missing agent or election is an error. Later the supervisor waits, since agents restart and reload. */
+/* At boot, the agent may start after the supervisor. Returns NULL, and sets *code, if the supervisor has to exit. */
+static json_t *await_first_answer(struct leader *leader, int *code, struct error *error) {
+    struct error problem;
+    while (!send_report(leader, code, &problem)) {
+        if (*code != EXIT_NO_AGENT) {
+            *error = problem;
+            return NULL;
+        }
+        report_problem(leader, &problem);
+        if (wrapper_wait(&leader->command, -1, (int)(ASK_EVERY_US / 1000)) == WRAPPER_STOP_REQUEST) {
+            *code = EXIT_SUCCESS;
+            return NULL;
+        }
+    }
+    return receive_answer(leader, error);
+}
+
+/* At first, a missing election is an error. Later the supervisor waits, since agents reload. */
 static int supervise(struct leader *leader, struct error *error) {
     int code = EXIT_FAILURE;
-    json_t *answer = send_report(leader, &code, error) ? receive_answer(leader, error) : NULL;
+    wrapper_init(&leader->command, WRAPPER_EXCLUSIVE_SERVICE, leader->arguments, 0);
+    json_t *answer = await_first_answer(leader, &code, error);
     if (answer == NULL) {
+        wrapper_free(&leader->command);
         return code;
     }
-    wrapper_init(&leader->command, WRAPPER_EXCLUSIVE_SERVICE, leader->arguments, 0);
     use_answer(leader, answer, error);
     while (leader->state != STATE_DONE) {
         step(leader, error);

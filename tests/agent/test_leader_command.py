@@ -18,7 +18,7 @@ from _supervised import POLITE, STUBBORN, Election
 class OneMember(unittest.TestCase):
     """Each test has an election of its own, so that the agent starts only once."""
 
-    NAMES = ("exit", "signal", "kill", "freeze", "standby")
+    NAMES = ("exit", "signal", "kill", "freeze", "standby", "early")
 
     @classmethod
     def setUpClass(cls):
@@ -52,7 +52,19 @@ class OneMember(unittest.TestCase):
             code, out, err = self.agent.run("run", "--leader", name, "--", "nosuch-program")
             self.assertEqual((code, out, err.count("\n")), (status, "", 1), err)
             self.assertIn(complaint, err)
-        self.assertEqual(_selkie.run("run", "--socket", self.agents.folder / "nosuch", "--leader", "db", "true")[0], 4)
+
+    def test_it_waits_for_an_agent_that_starts_later(self):
+        socket = self.agents.folder / "later.link"
+        early, mistyped, stopped = (Election(self, self.agents.folder, name) for name in ("early", "erly", "stopped"))
+        later = types.SimpleNamespace(socket=socket)
+        supervisors = [election.supervise(later, name="m1") for election in (early, mistyped, stopped)]
+        for name in ("early", "erly", "stopped"):
+            until(lambda name=name: "waiting: no agent" in (self.agents.folder / f"{name}.log").read_text())
+        supervisors[2].terminate()
+        self.assertEqual(supervisors[2].wait(_agents.DEADLINE), 0)
+        socket.symlink_to(self.agent.socket)
+        self.assertEqual(supervisors[1].wait(_agents.DEADLINE), 1)
+        until(early.runs, self.agent)
 
     def test_a_second_sigterm_kills_the_command(self):
         supervisor = self.begin("signal", STUBBORN)
