@@ -14,6 +14,7 @@
 #include "cli/help.h"
 #include "cli/memory.h"
 #include "commands/commands.h"
+#include "commands/unit_user.h"
 #include "selkie/uv.h"
 
 #include <errno.h>
@@ -27,6 +28,8 @@
 /* What packaging/systemd/selkie.service.in reads. */
 #define PACKAGED_FILE "/etc/selkie/agent.conf"
 #define PACKAGED_DIRECTORY "/etc/selkie/conf.d"
+
+static struct unit_user unit_user; /* whom this process has become */
 
 enum { KV_HEAD_SIZE = 4096 /* enough of a kv-file to tell its format */ };
 
@@ -73,7 +76,7 @@ static bool collide(const struct listener *a, const struct listener *b) {
 
 static bool add_listener(struct listeners *all, struct listener listener, struct error *error) {
     const int failed = try_bind(&listener.address);
-    if (failed != 0) {
+    if (failed != 0 && !(failed == EACCES && unit_user.binds_any_port)) {
         return error_set(error, "%s%s", strerror(failed), tcp_socket_advice(failed));
     }
     for (size_t i = 0; i < all->count; i++) {
@@ -395,6 +398,17 @@ static struct command_line translate(const struct arguments *arguments, int argc
     return line;
 }
 
+/* Root also runs agents of its own, with other files. */
+static bool has_packaged_settings(struct command_line line) {
+    for (int i = 1; i < line.argc; i++) {
+        const char *path = line.argv[i] + (strncmp(line.argv[i], "--config=", 9) == 0 ? 9 : 0);
+        if (strcmp(path, PACKAGED_FILE) == 0 || strncmp(path, PACKAGED_DIRECTORY, strlen(PACKAGED_DIRECTORY)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int validate(const struct command *command, struct command_line line, struct error *error) {
     static struct agent agent; /* too large for the stack */
     struct origins origins = {.count = 0};
@@ -425,12 +439,16 @@ static int validate_main(const struct command *command, int argc, char **argv) {
     int code = EXIT_USAGE;
     if (arguments_parse(&arguments, &agent_settings, argc, argv, &error)) {
         struct command_line line = translate(&arguments, argc, argv);
-        code = validate(command, line, &error);
+        const bool has_user = !has_packaged_settings(line) || unit_user_become(&unit_user, &error);
+        code = has_user ? validate(command, line, &error) : EXIT_FAILURE;
         free(line.argv);
     }
     arguments_free(&arguments);
     if (code != EXIT_SUCCESS) {
         fprintf(stderr, "selkie validate: %s\n", error.text);
+    }
+    if (code != EXIT_SUCCESS && unit_user.name[0] != '\0') {
+        fprintf(stderr, "selkie validate: checked as the user %s, as which selkie.service runs\n", unit_user.name);
     }
     return code;
 }
@@ -443,4 +461,5 @@ const struct command validate_command = {
     .description =
         "Checks what `selkie agent` would check at startup on this machine, except whether its ports are free, and\n"
         "that handlers and other programs can run. It changes nothing and sends nothing. Each PATH is a file or a\n"
-        "directory, as for --config. Without arguments, it checks " PACKAGED_FILE " and " PACKAGED_DIRECTORY ".\n"};
+        "directory, as for --config. Without arguments, it checks " PACKAGED_FILE " and " PACKAGED_DIRECTORY ".\n"
+        "For root, it checks those two as the user of selkie.service.\n"};
