@@ -1,11 +1,14 @@
-"""A small Debian that systemd boots in a container, with selkie installed and no network. What a test changes there is
-forgotten when it ends. The Debian itself stays in build/debian for the next time."""
+"""A small Debian that systemd boots in a container, with selkie installed and no network. What a test changes there
+survives a reboot, and is forgotten when the test ends. The Debian itself stays in build/debian for the next time.
+`Network` connects several such machines."""
 
+import contextlib
 import fcntl
 import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import time
@@ -16,13 +19,33 @@ from _command import call
 
 ROOT = _selkie.SOURCE / "build/debian"
 PACKAGES = (
-    "systemd-sysv,dbus,iproute2,procps,nodejs,python3-minimal,rpm,"
+    "systemd-sysv,dbus,polkitd,iproute2,iputils-ping,procps,nodejs,python3-minimal,rpm,podman,crun,cron,redis-server,"
     "bind9-dnsutils,curl,dns-root-data,dnsmasq,haproxy,libnginx-mod-http-echo,nginx,systemd-resolved,unbound"
 )
-SERVICES = ("dnsmasq", "haproxy", "nginx", "systemd-resolved", "unbound")  # a test starts those that it needs
-LOCK = pathlib.Path(tempfile.gettempdir(), "selkie-debian.lock")  # two at a time would share their control groups
+# A test starts those that it needs.
+SERVICES = ("cron", "dnsmasq", "haproxy", "nginx", "redis-server", "systemd-resolved", "unbound")
+SERVICES += ("podman", "podman.socket", "podman-restart", "podman-auto-update", "podman-auto-update.timer")
+LOCK = ROOT.with_suffix(".lock")
 DEADLINE = 60
 KEY = "/var/lib/selkie/cluster.key"
+REBOOT = 133  # the exit status of systemd-nspawn
+
+# In a mount namespace of its own: DISK, ROOT, the control groups, `--`, and the arguments of systemd-nspawn.
+BOOT = """disk=$1 root=$2; shift 2
+while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift
+mount -t tmpfs run /run
+mount -t overlay overlay -o "lowerdir=$root,upperdir=$disk/upper,workdir=$disk/work" "$disk/root"
+exec systemd-nspawn --directory="$disk/root" --boot --register=no --keep-unit --resolv-conf=off "$@"
+"""
+
+# Nothing is ordered after it, so the network can come late.
+ADDRESS_UNIT = """[Unit]
+Before=network.target
+[Service]
+Type=exec
+RemainAfterExit=yes
+ExecStart=sh -c 'sleep $(cat /etc/network-delay); ip address add {}/24 brd + dev host0; ip link set host0 up'
+"""
 
 
 def codename():
@@ -81,23 +104,58 @@ def prepare():
             raise unittest.SkipTest(f"systemd-nspawn boots nothing here: {debian.console()}")
 
 
+def make_control_groups(name):
+    """Below those of this process, in the hierarchies that systemd manages. Two machines must not share them."""
+    paths = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
+    mounts = {"name=systemd": "systemd", "": "unified"} if "name=systemd" in paths else {"": ""}
+    parents = [pathlib.Path("/sys/fs/cgroup", mount, paths.get(key, "")[1:]) for key, mount in mounts.items()]
+    return [tempfile.mkdtemp(prefix=f"{name}-", dir=parent) for parent in parents if parent.exists()]
+
+
+def remove_control_group(group):
+    """The kernel needs a moment to end the processes of a machine that was killed."""
+    deadline = time.monotonic() + DEADLINE
+    while os.path.exists(group) and time.monotonic() < deadline:
+        with contextlib.suppress(OSError):
+            for directory, _, _ in os.walk(group, topdown=False):
+                os.rmdir(directory)
+        time.sleep(0.02)
+
+
 class Debian:
     """It runs until the end of its `with` block. A folder from here can be its /mnt."""
 
-    def __init__(self, settings, mounted=None):
-        self.settings = settings
-        self.mounted = mounted
+    def __init__(self, settings, mounted=None, name="selkie-test", network=None):
+        self.name, self.network, self.mounted = name, network, mounted
+        self.files = {"/etc/selkie/agent.conf": settings}  # what its disk has before the first boot
 
     def __enter__(self):
-        self.lock = open(LOCK, "a")
-        fcntl.flock(self.lock, fcntl.LOCK_EX)
-        (ROOT / "etc/selkie").mkdir(exist_ok=True)
-        (ROOT / "etc/selkie/agent.conf").write_text(self.settings)
-        self.log = ROOT.with_suffix(".log")
-        command = ["systemd-nspawn", f"--directory={ROOT}", "--boot", "--volatile=overlay", "--private-network"]
-        command += ["--register=no", "--keep-unit", "--resolv-conf=off", f"--machine=selkie-{os.getpid()}"]
+        with contextlib.ExitStack() as stack:
+            fcntl.flock(stack.enter_context(open(LOCK, "a")), fcntl.LOCK_SH)
+            self.disk = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
+            self.log = self.disk / "console"
+            for directory in ("upper", "work", "root"):
+                (self.disk / directory).mkdir()
+            for path, text in self.files.items():
+                file = self.disk / "upper" / path.lstrip("/")
+                file.parent.mkdir(parents=True, exist_ok=True)
+                file.write_text(text)
+            self.power_on()
+            stack.callback(self.power_off)
+            self.stack = stack.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self.stack.close()
+
+    def power_on(self):
+        self.groups = make_control_groups("selkie")
+        command = ["unshare", "--mount", "sh", "-ec", BOOT, "sh", self.disk, ROOT, *self.groups, "--"]
+        command += [f"--machine={self.name}", "--private-network"]
         if self.mounted:
             command.append(f"--bind-ro={self.mounted}:/mnt")
+        if self.network:
+            command = [*self.network.enter, *command, "--network-bridge=br0", f"--bind={self.network.shared}:/srv"]
         with open(self.log, "wb") as log:
             self.container = subprocess.Popen(
                 command,
@@ -106,16 +164,25 @@ class Debian:
                 stderr=log,
                 env={**os.environ, "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "no"},
             )
-        return self
 
-    def __exit__(self, *_):
+    def power_off(self):
         self.container.terminate()  # nspawn lets systemd end all
         try:
             self.container.wait(DEADLINE)
         except subprocess.TimeoutExpired:
-            self.container.kill()
+            os.kill(int(self.first_process()), signal.SIGKILL)
             self.container.wait()
-        self.lock.close()
+        for group in self.groups:
+            remove_control_group(group)
+
+    def reboot(self, command="systemctl reboot"):
+        self.run(command)
+        if self.container.wait(DEADLINE) != REBOOT:
+            raise AssertionError(self.console())
+        self.power_off()
+        self.power_on()
+        if not self.is_up():
+            raise AssertionError(self.console())
 
     def console(self):
         return self.log.read_text(errors="replace")[-1000:]
@@ -133,7 +200,11 @@ class Debian:
     def first_process(self):
         """The number of its systemd, as seen from here, or None if it does not run."""
         pid = self.container.pid
-        return next(iter(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()), None)
+        with contextlib.suppress(OSError):
+            for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+                if pathlib.Path(f"/proc/{child}/comm").read_text() == "systemd\n":
+                    return child
+        return None
 
     def path(self, path):
         """Of a file in there, as seen from here."""
@@ -155,6 +226,26 @@ class Debian:
         )
         return done.returncode, done.stdout
 
+    def succeed(self, script):
+        code, output = self.run(script)
+        if code != 0:
+            raise AssertionError(f"{self.name}: {script}: {output}{self.run('journalctl -n 40')[1]}")
+        return output
+
+    def write(self, path, text, mode=0o644):
+        file = self.path(path)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        if file.is_symlink():  # from here, it could lead out of the machine
+            file.unlink()
+        file.write_text(text)
+        file.chmod(mode)
+
+    def install(self, *blocks):
+        """Save files of the manual where it says."""
+        for block in blocks:
+            self.write(block.path, block, 0o755 if block.startswith("#!") else 0o644)
+        self.succeed("systemctl daemon-reload")
+
     def until(self, script, wanted):
         """Wait until the output of commands has this text."""
         deadline = time.monotonic() + DEADLINE
@@ -163,3 +254,35 @@ class Debian:
                 raise AssertionError(f"{script}: no {wanted!r} in {output}\n{self.run('journalctl -u selkie')[1]}")
             time.sleep(0.1)
         return output
+
+
+class Network(contextlib.ExitStack):
+    """The machines host1 at 10.0.0.1, host2 and so on, with the packaged settings and one key. The directory `shared`
+    is the /srv of all. After a boot, a machine waits for as many seconds as /etc/network-delay says for its address."""
+
+    def boot(self, count, mounted=None):
+        self.shared = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
+        self.shared.chmod(0o777)
+        script = "ip link add br0 up type bridge && echo && exec cat"
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        switch = self.enter_context(subprocess.Popen(["unshare", "--net", "sh", "-c", script], **pipes))
+        if not switch.stdout.readline():
+            raise AssertionError("cannot create a bridge")
+        self.enter = ["nsenter", "--net", f"--target={switch.pid}"]
+        numbers = range(1, count + 1)
+        settings = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
+        machines = [Debian(settings, mounted, f"host{number}", self) for number in numbers]
+        for number, machine in zip(numbers, machines):
+            machine.address = f"10.0.0.{number}"
+            machine.files |= {
+                "/etc/hostname": f"{machine.name}\n",
+                "/etc/hosts": "127.0.0.1 localhost\n" + "".join(f"10.0.0.{n} host{n}\n" for n in numbers),
+                "/etc/network-delay": "0\n",
+                "/etc/systemd/system/address.service": ADDRESS_UNIT.format(machine.address),
+                "/etc/systemd/system/multi-user.target.d/address.conf": "[Unit]\nWants=address.service\n",
+            }
+            self.enter_context(machine)
+        for machine in machines:
+            if not machine.is_up():
+                raise AssertionError(machine.console())
+        return machines

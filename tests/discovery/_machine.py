@@ -45,17 +45,6 @@ class Machine(_debian.Debian):
         self.succeed(f"for n in $(seq {count}); do ip address add 10.0.0.$n/24 dev eth0; done; systemctl daemon-reload")
         self.until("selkie members", "10.0.0.")
 
-    def succeed(self, script):
-        code, output = self.run(script)
-        if code != 0:
-            raise AssertionError(f"{script}: {output}")
-        return output
-
-    def write(self, path, text):
-        file = self.path(path)
-        file.parent.mkdir(exist_ok=True)
-        file.write_text(text)
-
     def use(self, example, service):
         """Follow the docs: add their example to the settings of a service, and start it with them."""
         file = self.path(example.path)
