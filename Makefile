@@ -8,6 +8,7 @@
 #   make check        the tests that find most, with sanitizers: a few minutes
 #   make test         the tests that have to pass before a merge: less than 10 minutes on 2 cores
 #   make slow         upgrades, platforms, containers, clang, mutants and more (PHASES="cross fuzz": only these phases)
+#   make deployment   the manifests on Kubernetes, the range of libuv, the first commands on a bare Debian (also PHASES)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
 #   make soak         let the swarm look at new seeds for SOAK_SECONDS
 #   make fuzz         run each fuzzer for FUZZ_SECONDS
@@ -34,7 +35,7 @@ TEST_ARGS ?=
 PHASES ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
-.PHONY: all lab demo check test slow mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy format amalgamation install uninstall packages release clean
+.PHONY: all lab demo check test slow deployment mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy format amalgamation install uninstall packages release clean
 
 all:
 	@scripts/build default --target product -j $(JOBS)
@@ -59,6 +60,10 @@ check-%:
 slow:
 	@scripts/setup slow
 	@JOBS=$(JOBS) scripts/test slow $(PHASES)
+
+deployment:
+	@scripts/setup deployment
+	@JOBS=$(JOBS) scripts/test deployment $(PHASES)
 
 mutants:
 	@scripts/setup --check test

@@ -13,6 +13,9 @@ selkie_test_set(manual 3600
     .*/shape/lint
     .*/determinism/.*) # scripts/cross runs it, with more machines
 selkie_test_set(packages 3600 "release/(packages|static)/.*") # make release
+selkie_test_set(kubernetes 3600 release/kubernetes/.*) # make deployment, like the next two
+selkie_test_set(libuv 3600 release/dependencies/test_libuv)
+selkie_test_set(bare 7200 release/dependencies/test_bare_debian)
 
 # ---- make slow ----
 

@@ -4,7 +4,8 @@
 #     kubectl create secret generic selkie --from-file=cluster.key
 #     kubectl apply -f daemonset.yaml
 #
-# Replace `registry.example.com/selkie:latest` with your copy of the selkie image.
+# Replace `registry.example.com/selkie:latest` with your copy of the selkie image. Give each installation its own key
+# and its own name in --cluster: agents that share both merge into one cluster.
 #
 # With a credential instead of the key, the agents are a group, and are called NODE.nodes. See docs/discovery.md.
 #
@@ -52,6 +53,7 @@ spec:
             - selkie
             - agent
             - --key=/etc/selkie/cluster.key
+            - --cluster=nodes
             - --join=selkie
             - --socket=/run/selkie/agent.sock
             - --http=127.0.0.1:9746

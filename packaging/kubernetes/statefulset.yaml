@@ -1,17 +1,19 @@
 # Three web server pods that form a selkie cluster, each with an agent as a sidecar.
 #
 #     selkie keygen >cluster.key
-#     kubectl create secret generic selkie --from-file=cluster.key
+#     kubectl create secret generic web-selkie --from-file=cluster.key
 #     kubectl apply -f statefulset.yaml
 #     kubectl exec web-0 -c selkie -- selkie members
 #
-# Replace `registry.example.com/selkie:latest` with your copy of the selkie image, and `web` with your application.
-# The volume of the key-value store needs a default StorageClass. See docs/discovery.md.
+# Replace `registry.example.com/selkie:latest` with your copy of the selkie image, and `web` with your application,
+# also in the Secret's name and in --cluster: applications that share a key and a cluster name merge into one cluster.
+# The volume of the key-value store needs a default StorageClass. The sidecar needs Kubernetes 1.29.
+# See docs/discovery.md.
 #
 # With a credential instead of the key, the agents are a group, and are called web-0.web and so on:
 #
 #     selkie credential new --group web --allow service:web,store-read >credential
-#     kubectl create secret generic selkie --from-file=credential
+#     kubectl create secret generic web-selkie --from-file=credential
 #
 # Replace the flag --key with: --credential=/etc/selkie/credential --revocations-file=/var/lib/selkie-store/revocations
 apiVersion: v1
@@ -44,12 +46,20 @@ spec:
       labels:
         app: web
     spec:
-      securityContext:
+      securityContext: # with those of the containers, this meets the Pod Security level "restricted"
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
         fsGroup: 65532 # the group `selkie` of the image: it may read the key, and use the socket
         fsGroupChangePolicy: OnRootMismatch # otherwise each start lets that group read the file of the store
       containers:
         - name: web
           image: registry.example.com/web:latest
+          securityContext:
+            runAsUser: 1000 # or any other user that your application runs as, except root
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
           ports:
             - containerPort: 8080
           volumeMounts:
@@ -59,16 +69,21 @@ spec:
             preStop:
               exec:
                 command: [sleep, "5"] # keep serving while the agent leaves and traffic drains
+      initContainers:
         - name: selkie
+          restartPolicy: Always # a sidecar: the application starts when the startup probe has passed
           securityContext:
-            runAsNonRoot: true
             runAsUser: 65532
             runAsGroup: 65532
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
           image: registry.example.com/selkie:latest
           command:
             - selkie
             - agent
             - --key=/etc/selkie/cluster.key
+            - --cluster=web
             - --join=web
             - --socket=/run/selkie/agent.sock
             - --kv-file=/var/lib/selkie-store/kv
@@ -89,6 +104,10 @@ spec:
             timeoutSeconds: 5
             periodSeconds: 10
             failureThreshold: 8640 # a day: a restart would only interrupt the catch-up of a large store
+          lifecycle:
+            preStop: # otherwise a sidecar stops after the application, which would get requests until then
+              exec:
+                command: [selkie, leave]
           livenessProbe:
             httpGet:
               path: /healthz
@@ -110,7 +129,7 @@ spec:
       volumes:
         - name: key
           secret:
-            secretName: selkie
+            secretName: web-selkie
             defaultMode: 0440
         - name: socket
           emptyDir: {}

@@ -15,12 +15,12 @@ os.environ["CHECKPOINT_DISABLE"] = "1"  # no update checks
 os.environ["PATH"] = f"{_lab.CONDA}:{os.environ['PATH']}"
 TRAEFIK_OFFLINE = "--global.checknewversion=false --global.sendanonymoususage=false"
 CONSUL = "exec consul agent -data-dir consul -config-dir /etc/consul.d -hcl disable_update_check=true -bind {} {}"
-SELKIE = "exec selkie agent --config /etc/selkie/agent.conf --snapshot $PWD/snapshot --kv-file $PWD/kv"
+SELKIE = "exec selkie agent --config /etc/selkie/conf.d --snapshot $PWD/snapshot --kv-file $PWD/kv"
 
 
 def write(block):
     path = pathlib.Path(block.path)
-    path.parent.mkdir(exist_ok=True)
+    path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(block)
 
 
@@ -35,10 +35,10 @@ class FromConsul(unittest.TestCase):
     @_lab.needs("traefik")
     def test_traefik_of_the_readme_follows_health(self):
         first, second = self.hosts("host1", "host2")
-        readme = _manual.block("README.md", "selkie agent --key cluster.key --consul-api")
+        readme = _manual.block("README.md", "selkie agent --key cluster.key --cluster demo --consul-api")
         agent, traefik, register, curl = readme.commands
         first.start(agent)
-        second.start_agent("join host1")
+        second.start_agent("join host1\ncluster demo")
         first.start(f"{traefik} {TRAEFIK_OFFLINE}")
         server = second.start("echo the shop >index.html; exec python3 -m http.server 8080")
         second.run(register)
@@ -56,7 +56,7 @@ class FromConsul(unittest.TestCase):
         return agents
 
     def move_services_and_dns(self, hosts):
-        write(_manual.file("docs/from-consul.md", "/etc/selkie/agent.conf"))
+        write(_manual.file("docs/from-consul.md", "/etc/selkie/conf.d/cluster.conf"))
         shutil.copy(self.network.key, "/var/lib/selkie/cluster.key")
         compare = _manual.block("docs/from-consul.md", "diff ")
         for host in hosts:
@@ -88,7 +88,7 @@ class FromConsul(unittest.TestCase):
         second.run("diff <(consul kv export app/) <(consul kv export -http-addr 127.0.0.1:8510 app/)")
 
     def restart_selkie(self, hosts, extra):
-        settings = _manual.file("docs/from-consul.md", "/etc/selkie/agent.conf")
+        settings = _manual.file("docs/from-consul.md", "/etc/selkie/conf.d/cluster.conf")
         pathlib.Path(settings.path).write_text(settings + extra)
         for host in hosts:
             stop(host.agent)

@@ -75,7 +75,10 @@ class Clients(unittest.TestCase):
         self.check_names()
 
     def test_systemd_resolved(self):
-        self.use(_manual.file("docs/dns.md", "/etc/systemd/resolved.conf.d/selkie.conf"), "systemd-resolved")
+        self.machine.install(_manual.file("docs/dns.md", "/etc/systemd/system/selkie-resolved.service"))
+        self.machine.succeed("systemctl start selkie-resolved")
+        self.addCleanup(self.machine.succeed, "systemctl stop systemd-resolved")
+        self.machine.use(_manual.file("docs/dns.md", "/etc/selkie/conf.d/resolved.conf"), "selkie")
         self.resolve_with("127.0.0.53")
         self.check_names()
 

@@ -65,6 +65,8 @@ class Manifests(unittest.TestCase):
                 machine.succeed(f"install -D {_debian.KEY} /etc/selkie/cluster.key")
                 machine.succeed("mkdir -p /run/selkie /var/lib/selkie-store")
                 machine.succeed(f"systemd-run --unit pod {command_of_agent(manifest)}")
+                cluster = re.search(r"- --cluster=(\w+)", manifest.read_text())[1]
+                machine.succeed(f"systemctl set-environment SELKIE_CLUSTER={cluster}")
                 machine.members("start", 2)
                 probe = re.search(r"\[(selkie, wait.*)\]", manifest.read_text()).group(1).replace(",", "")
                 machine.until(f"SELKIE_SOCKET=/run/selkie/agent.sock {probe} && echo ready", "ready")

@@ -127,7 +127,7 @@ class Case(unittest.TestCase):
         script = script.replace("/usr/local/bin", str(ROOT / "contrib/redis"))
         (folder / "redis-role").write_text(script)
         (folder / "redis-role").chmod(0o755)
-        settings = _manual.file("docs/failover.md", "/etc/selkie/agent.conf")
+        settings = "dns 127.0.0.1:8600\n" + _manual.file("docs/failover.md", "/etc/selkie/conf.d/db.conf")
         (folder / "agent.conf").write_text(settings.replace("/etc/selkie", str(folder)))
         self.start_machines()
         self.start_client(self.observer.namespace)

@@ -141,7 +141,7 @@ class Manual(unittest.TestCase):
         keygen, agent = block("docs/discovery.md", "selkie keygen").commands
         balancer.run(keygen)
         balancer.start(agent)
-        web.start(block("docs/discovery.md", "selkie agent --key cluster.key --join lb"))
+        web.start(block("docs/discovery.md", "selkie agent --key cluster.key --cluster demo --join lb"))
         balancer.until(block("docs/discovery.md", "selkie services"), "web +passing +web-1 +10.0.0.6:8080")
         balancer.run(block("docs/discovery.md", "dig "), r"A\s+10.0.0.6$.*SRV\s+\d+ 1 8080 web-1.node.selkie")
         balancer.run(block("docs/troubleshooting.md", "dig "), r"A\s+10.0.0.6$")
@@ -186,7 +186,7 @@ class Manual(unittest.TestCase):
         self.assertNotIn("172.17.0.5", host.run(f"{deregister} >/dev/null; selkie services"))
         for path in (host.home / "api-server", "/usr/local/bin/api-server"):
             install(path, f"#!/bin/sh\n{WEB_SERVER.format('$2')}\n")
-        in_unit = re.search("ExecStart=/usr/bin/(.*)", block("docs/registration.md", "[Service]"))[1]
+        in_unit = re.search("ExecStart=/usr/bin/(.*)", block("docs/registration.md", "[Unit]"))[1]
         for command in (block("docs/registration.md", "selkie register api:7000"), in_unit):
             wrapper = host.start(f"exec {command}")
             host.until("selkie services", "api +passing .*:7000")

@@ -13,7 +13,9 @@ import _selkie
 from _command import call
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "upgrade"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "systemd"))
 import _earlier  # noqa: E402
+import _leaders  # noqa: E402
 
 CONF = "/etc/selkie/agent.conf"
 SNAPSHOT = "/var/lib/selkie/snapshot"
@@ -29,18 +31,29 @@ OLD_CONF = """# Settings of the agent that systemd runs: `selkie help agent` lis
 CHANGED_CONF = OLD_CONF.replace("#key", "key").replace("#tag role=web", "tag role=db") + "bind 127.0.0.1:7950\n"
 
 
-def make_earlier(package, work):
-    """The same package with the program, unit and settings of the earlier version."""
-    tree = _earlier.source(work, EARLIER)
+def make_earlier(package, work, commit, version, settings=None):
+    """The same package with the program, unit and settings of an earlier version. Returns the name of its file."""
+    tree = _earlier.source(work, commit)
     _earlier.build(work / "build", tree, "selkie_program", "-DCMAKE_INSTALL_PREFIX=/usr")
     folder = work / "package"
     call("dpkg-deb", "--raw-extract", package, folder)
     shutil.copy(work / "build/selkie", folder / "usr/bin")
     shutil.copy(work / "build/selkie.service", next(folder.glob("**/selkie.service")))
-    (folder / CONF.lstrip("/")).write_text(OLD_CONF)
+    (folder / CONF.lstrip("/")).write_text(settings or (tree / "packaging/systemd/agent.conf").read_text())
     control = folder / "DEBIAN/control"
-    control.write_text(re.sub(r"^Version: .*", "Version: 0.1.0", control.read_text(), flags=re.M))
-    call("dpkg-deb", "--build", folder, package.parent)
+    control.write_text(re.sub(r"^Version: .*", f"Version: {version}", control.read_text(), flags=re.M))
+    call("dpkg-deb", "--build", folder, package.parent / f"earlier-{version}.deb")
+    return f"earlier-{version}.deb"
+
+
+def remove_selkie(debian):
+    """What the fixture has installed. The libraries that the package needs take its place."""
+    debian.succeed("systemctl disable --now selkie; userdel selkie; rm -r /etc/selkie /var/lib/selkie")
+    manifest = (_selkie.BUILD / "install_manifest_program.txt").read_text()
+    debian.succeed(f"rm {' '.join(manifest.split())}; systemctl daemon-reload")
+    needed = [path.name for path in Packages.folder.glob("lib*.deb") if "selkie" not in path.name]
+    if needed:
+        debian.succeed(f"cd /mnt && dpkg -i {' '.join(needed)}")
 
 
 def download_needed(package):
@@ -76,21 +89,15 @@ class Life(unittest.TestCase):
         _debian.prepare()
         package = next(Packages.folder.glob("selkie_*.deb"))
         cls.new = package.name
-        cls.old = package.name.replace(call("dpkg-deb", "--field", package, "Version").strip(), "0.1.0")
         with tempfile.TemporaryDirectory() as work:
-            make_earlier(package, pathlib.Path(work))
+            cls.old = make_earlier(package, pathlib.Path(work), EARLIER, "0.1.0", OLD_CONF)
         download_needed(package)
 
     def setUp(self):
         """A Debian without selkie."""
         self.debian = self.enterContext(_debian.Debian("", Packages.folder))
         self.assertTrue(self.debian.is_up(), self.debian.console())
-        self.succeed("systemctl disable --now selkie; userdel selkie; rm -r /etc/selkie /var/lib/selkie")
-        manifest = (_selkie.BUILD / "install_manifest_program.txt").read_text()
-        self.succeed(f"rm {' '.join(manifest.split())}; systemctl daemon-reload")
-        needed = [path.name for path in Packages.folder.glob("*.deb") if "selkie" not in path.name]
-        if needed:
-            self.succeed(f"cd /mnt && dpkg -i {' '.join(needed)}")
+        remove_selkie(self.debian)
 
     def succeed(self, script):
         code, output = self.debian.run(script)
@@ -136,6 +143,55 @@ class Life(unittest.TestCase):
         self.succeed("dpkg -P selkie")
         self.fail_to("systemctl is-active selkie")
         self.assertEqual(self.succeed("find /etc /var/lib -name '*selkie*' ! -path '/var/lib/dpkg/*'"), "")
+
+
+class Cluster(unittest.TestCase):
+    """dpkg has no input here, so it fails if it asks a question."""
+
+    @classmethod
+    def setUpClass(cls):
+        _debian.prepare()
+        package = next(Packages.folder.glob("selkie_*.deb"))
+        cls.upgrade = f"dpkg -i /mnt/{package.name} </dev/null"
+        with tempfile.TemporaryDirectory() as work:
+            cls.previous = make_earlier(package, pathlib.Path(work), _earlier.PREVIOUS, "0.0.previous")
+        download_needed(package)
+
+    def boot(self):
+        self.network = self.enterContext(_debian.Network())
+        machines, key = self.network.boot(3, Packages.folder), _selkie.run("keygen")[1]
+        for machine in machines:
+            remove_selkie(machine)
+            machine.succeed(f"dpkg -i /mnt/{self.previous}")
+            machine.write(_debian.KEY, key, 0o600)
+        _leaders.start_cluster(machines)
+        return machines
+
+    def test_an_unattended_upgrade_from_the_previous_release_keeps_the_store(self):
+        machines = self.boot()
+        machines[2].succeed(f"echo 'tag edited=yes' >>{CONF}")  # as its manual said
+        for machine in machines:
+            machine.succeed("for n in $(seq 20); do selkie kv set --wait $(hostname)/$n $n; done")
+        keys = "selkie kv list | grep -oE 'host[123]/[0-9]+' | sort -u | wc -l"
+        for machine in machines:
+            process = machine.succeed("systemctl show -p MainPID selkie")
+            self.assertNotIn("Configuration file", machine.succeed(self.upgrade))
+            self.assertNotEqual(machine.succeed("systemctl show -p MainPID selkie"), process)
+            machine.succeed("selkie wait --members 3 --synced")
+        for machine in machines:
+            self.assertEqual(machine.succeed(keys), "60\n")
+            self.assertEqual(machine.succeed("selkie kv get host3/20").strip(), "20")
+
+    def upgrade_leaders(self, use_recipe):
+        machines = self.boot()
+        voters = _leaders.Voters(self, self.network, machines, use_recipe)
+        voters.disturb_the_leader(lambda leader: leader.succeed(self.upgrade))
+
+    def test_an_upgrade_of_a_leader_with_a_supervisor(self):
+        self.upgrade_leaders(_leaders.use_supervisor)
+
+    def test_an_upgrade_of_a_leader_with_a_handler(self):
+        self.upgrade_leaders(_leaders.use_handler)
 
 
 if __name__ == "__main__":

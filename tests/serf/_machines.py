@@ -22,13 +22,13 @@ printf '127.0.0.1 localhost\\n%s\\n' "$2" >/run/etc/hosts
 cp "$3" /run/bin/systemctl
 mount --bind /run/etc /etc
 mount -t tmpfs none /var/lib
-mkdir /etc/serf /etc/selkie /var/lib/selkie /run/selkie
+mkdir /etc/serf /etc/selkie /etc/selkie/conf.d /var/lib/selkie /run/selkie
 echo started
 while sleep 1; do :; done # a shell also waits for orphans
 """
 SYSTEMCTL = """#!/bin/sh
 case $* in
-"enable --now selkie") setsid selkie agent --config /etc/selkie/agent.conf >>/run/selkie.log 2>&1 & ;;
+"enable --now selkie") setsid selkie agent --config /etc/selkie/conf.d >>/run/selkie.log 2>&1 & ;;
 "reload selkie") pkill -HUP -x selkie ;;
 "start serf") setsid serf agent -config-dir=/etc/serf >>/run/serf.log 2>&1 & ;;
 "disable --now serf") pkill -INT -x serf && while pgrep -x serf >/dev/null; do sleep 0.1; done ;;

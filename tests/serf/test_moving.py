@@ -70,7 +70,7 @@ class Moving(unittest.TestCase):
         key = self.machines[0].run("selkie keygen")
         for machine in self.machines:
             machine.write("/var/lib/selkie/cluster.key", key)
-            machine.write("/etc/selkie/agent.conf", settings)
+            machine.write("/etc/selkie/conf.d/cluster.conf", settings)
         self.everywhere("chmod 600 /var/lib/selkie/cluster.key", start)
         for machine in self.machines:
             _agents.until(lambda machine=machine: self.members(machine) == sorted(NAMES))
@@ -84,7 +84,7 @@ class Moving(unittest.TestCase):
         self.start_selkie(settings, start)
         for machine in self.machines:
             machine.write("/run/settings", handlers)
-            machine.run("cat /run/settings >>/etc/selkie/agent.conf")
+            machine.run("cat /run/settings >>/etc/selkie/conf.d/cluster.conf")
         self.everywhere("rm /run/backends", hand_over)
         self.until_all_have(NAMES)
         self.everywhere(stop)

@@ -8,12 +8,10 @@ import _tree
 
 # The page, the beginning of the blocks, and why no test runs them as they are written.
 NOT_RUN = [
-    ("README.md", "make demo", "installs on the machine, and runs the tests; see test_demo.py and tests/install"),
-    ("docs/getting-started.md", "make packages", "installs on the machine; tests/packages does it in a container"),
     ("docs/getting-started.md", "scripts/setup build", "installs on the machine; see tests/install and tests/systemd"),
     ("docs/platforms.md", "scripts/setup static", "installs on the machine; tests/static runs scripts/static"),
     ("docs/platforms.md", "tar -C /", "unpacks into the machine's root directory"),
-    ("docs/platforms.md", "skopeo copy", "needs a registry and podman; tests/static unpacks and runs the image"),
+    ("docs/platforms.md", "skopeo copy", "needs a registry; tests/static/test_podman.py runs the second line"),
     ("docs/from-serf.md", "serf agent", "Serf's command, with a placeholder for its key"),
     ("docs/interop.md", "udp_agent", "needs foca's agent, a Rust program"),
     ("docs/protocol.md", "", "diagrams, formulas, and the vectors that the tests of the codecs read"),

@@ -85,7 +85,7 @@ class Image(unittest.TestCase):
 
     def test_the_only_pod_of_the_stateful_set_starts_and_shares_its_socket(self):
         manifest = (_selkie.SOURCE / "packaging/kubernetes/statefulset.yaml").read_text()
-        user, group, shared = (re.search(rf"{key}: (\d+)", manifest)[1] for key in ("AsUser", "AsGroup", "fsGroup"))
+        user, group, shared = (re.findall(rf"{key}: (\d+)", manifest)[-1] for key in ("AsUser", "AsGroup", "fsGroup"))
         flags = re.findall(r"^ +- (--.*)", manifest, re.M)
         probe = re.search(r"\[(selkie, wait.*)\]", manifest)[1].split(", ")
         _network.run("sh", "-ec", POD_NETWORK)

@@ -74,6 +74,22 @@ class Service(unittest.TestCase):
         self.assertIn("role=db", self.succeed(debian, "selkie members"))
         self.assertIn("is overridden by /etc/selkie/conf.d/db.conf:1", self.succeed(debian, "selkie validate 2>&1"))
 
+    def test_root_validates_as_the_user_of_the_unit(self):
+        debian = self.boot(LOCAL)
+        debian.write("/etc/selkie/conf.d/a.conf", "on event=/etc/selkie/handler\n")
+        debian.write("/etc/selkie/handler", "#!/bin/sh\n", 0o755)
+        debian.succeed("groupadd operators && selkie validate")
+        for path in ("/etc/selkie/conf.d/a.conf", "/etc/selkie/handler", "/var/lib/selkie/snapshot", _debian.KEY):
+            debian.succeed(f"systemctl stop selkie && cp -a {path} /good && chown root: {path} && chmod 700 {path}")
+            for command in ("selkie validate", f"selkie validate {CONF} --config=/etc/selkie/conf.d"):
+                self.assertRegex(debian.succeed(f"! {command}"), f"(?s){path}.*as the user selkie")
+            debian.succeed(f"mv /good {path} && selkie validate")
+        debian.succeed("chgrp operators /etc/selkie/handler && chmod 750 /etc/selkie/handler && ! selkie validate")
+        debian.succeed("selkie validate --on event=/etc/selkie/handler")  # for an agent that root runs
+        for line in ("SupplementaryGroups=adm operators", "Group=operators", "User=root"):
+            debian.write("/etc/systemd/system/selkie.service.d/user.conf", f"[Service]\n{line}\n")
+            debian.succeed("systemctl daemon-reload && selkie validate")
+
     def test_ordinary_programs_work_as_handlers(self):
         programs = {
             "uptime": ("/usr/bin/uptime", "load average"),
