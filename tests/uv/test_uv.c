@@ -4,6 +4,7 @@
 #include "selkie/uv.h"
 #include "uv/inner.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -565,7 +566,7 @@ static void a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out(vo
     assert_int_equal(selkie_node_join(exempt.handle.node, seed), 0);
     until(knows_another, &exempt, &loop);
     for (unsigned i = 0; i < 2; i++) {
-        uv_sleep(4500); /* a pause counts from the time at which the node wanted to wake */
+        (void)poll(NULL, 0, 4500); /* a pause counts from the time at which the node wanted to wake */
         uv_run(&loop, UV_RUN_NOWAIT);
     }
     until(has_seen_impairment, &exempt, &loop);
