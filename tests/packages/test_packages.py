@@ -38,7 +38,8 @@ def make_earlier(package, work, commit, version, settings=None):
     folder = work / "package"
     call("dpkg-deb", "--raw-extract", package, folder)
     shutil.copy(work / "build/selkie", folder / "usr/bin")
-    shutil.copy(work / "build/selkie.service", next(folder.glob("**/selkie.service")))
+    unit = next(tree.glob("**/selkie.service.in")).read_text()
+    next(folder.glob("**/selkie.service")).write_text(re.sub(r"@\w+@", "/usr/bin", unit))
     (folder / CONF.lstrip("/")).write_text(settings or (tree / "packaging/systemd/agent.conf").read_text())
     control = folder / "DEBIAN/control"
     control.write_text(re.sub(r"^Version: .*", f"Version: {version}", control.read_text(), flags=re.M))
