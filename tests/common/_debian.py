@@ -105,11 +105,15 @@ def prepare():
 
 
 def make_control_groups(name):
-    """Below those of this process, in the hierarchies that systemd manages. Two machines must not share them."""
+    """Below those of this process, in the hierarchies that systemd manages. Two machines must not share them.
+    systemd-nspawn copies the path from one hierarchy to the other, so both have the same name."""
     paths = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
     mounts = {"name=systemd": "systemd", "": "unified"} if "name=systemd" in paths else {"": ""}
     parents = [pathlib.Path("/sys/fs/cgroup", mount, paths.get(key, "")[1:]) for key, mount in mounts.items()]
-    return [tempfile.mkdtemp(prefix=f"{name}-", dir=parent) for parent in parents if parent.exists()]
+    groups = [parent / name for parent in parents if parent.exists()]
+    for group in groups:
+        group.mkdir()
+    return groups
 
 
 def remove_control_group(group):
@@ -149,7 +153,7 @@ class Debian:
         self.stack.close()
 
     def power_on(self):
-        self.groups = make_control_groups("selkie")
+        self.groups = make_control_groups(f"selkie-{self.disk.name}")
         command = ["unshare", "--mount", "sh", "-ec", BOOT, "sh", self.disk, ROOT, *self.groups, "--"]
         command += [f"--machine={self.name}", "--private-network"]
         if self.mounted:
