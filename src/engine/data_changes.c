@@ -100,7 +100,7 @@ void data_gossip(selkie *engine, uint32_t members) {
         }
         const void *to = members_identity(&engine->members, slot);
         told += spread_changes(engine, to);
-        if (members == 1 && told < queued) {
+        if (members == 1 && (told < queued || queued == DATA_CHANGES_MAX)) { /* a full queue drops changes */
             turn_to_requests(engine, to);
         }
     }

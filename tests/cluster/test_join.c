@@ -60,7 +60,27 @@ static void two_clusters_become_one_when_a_member_joins_the_other(void **state) 
     finish(sim);
 }
 
+/* Rules: P17.25 */
+static void a_member_learns_of_a_missed_newcomer_that_it_cannot_reach(void **state) {
+    (void)state;
+    struct watch watch;
+    selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 3));
+    selkie_sim_start(sim, 0);
+    selkie_sim_join(sim, 1, 0);
+    selkie_sim_run(sim, SELKIE_S(30));
+    selkie_sim_cut(sim, 1, 2);
+    selkie_sim_isolate(sim, 1);
+    selkie_sim_join(sim, 2, 0);
+    selkie_sim_run(sim, SELKIE_S(4));
+    selkie_sim_put_on_side(sim, 1, 0);
+    check_between(sim, selkie_sim_until_all_know_all(sim, SELKIE_S(60)), 1, SELKIE_S(15));
+    selkie_sim_run(sim, SELKIE_S(60));
+    check(sim, watch.wrong_downs == 0);
+    finish(sim);
+}
+
 SCENARIOS(cmocka_unit_test(two_members_find_each_other_in_one_round_trip),
           cmocka_unit_test(members_that_join_through_one_know_each_other),
+          cmocka_unit_test(a_member_learns_of_a_missed_newcomer_that_it_cannot_reach),
           cmocka_unit_test(a_chain_of_joins_makes_one_cluster),
           cmocka_unit_test(two_clusters_become_one_when_a_member_joins_the_other))

@@ -100,6 +100,12 @@ const struct row cases[] = {
 
     {"changes",
      play_changes,
+     {.members = 100, .part_percent = 100, .data_size = 20},
+     false,
+     3,
+     {SECONDS(1.2), COPIES(14)}},
+    {"changes",
+     play_changes,
      {.members = 100, .part_percent = 100, .data_size = 780},
      false,
      3,
