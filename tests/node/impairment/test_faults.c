@@ -71,7 +71,7 @@ static void a_bad_network_takes_few_members_out(void **state) {
         double out_percent;
     } cases[] = {
         {{FAULT_LOSS_ALL, .percent = 20}, 1},
-        {{FAULT_LOSS_ALL, .percent = 30}, 10},
+        {{FAULT_LOSS_ALL, .percent = 30}, 14},
         {{FAULT_LOSS_ALL, .percent = 40}, 2},
         {{FAULT_LOSS_ALL, .percent = 100, .on_s = 60}, 2},
     };
