@@ -161,7 +161,7 @@ class Table(Case):
         _kv.until_synced(reader)
         until(lambda: request(reader, "GET", "targets")[0] == 200, reader)
         register(owner, "web:80", id="too-large-for-the-reader", tags=["=" * 1000 + letter for letter in "abcdefg"])
-        self.check("has a record that has not arrived", reader, "web")
+        self.check("has an instance record that has not arrived", reader, "web")
 
     def test_every_cell_of_the_table_holds(self):
         self.unchecked = {state: row for state, row in TABLE.items() if "impaired" not in state}  # test_impaired.py
