@@ -30,7 +30,6 @@ static bool unseal(const unsigned char *key, unsigned char *packet, const unsign
                                                                           size - NONCE, NULL, 0, sealed, key) == 0;
 }
 
-/* example: use */
 static void send_sealed(int udp, const unsigned char *key, const struct selkie_queue_item *send) {
     unsigned char sealed[ROOM];
     seal(key, sealed, send->bytes, send->size); /* it fits: max_packet_size is far below ROOM */
@@ -43,7 +42,6 @@ static void receive_sealed(int udp, const unsigned char *key, selkie *engine) {
     if (unseal(key, packet, sealed, size))
         selkie_handle_data(engine, packet, size - OVERHEAD);
 }
-/* end: use */
 
 static selkie *make_engine(const struct selkie_inet *self, struct selkie_queue *queue) {
     struct selkie_codec codec;

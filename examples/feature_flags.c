@@ -17,7 +17,6 @@ static void set_flag(selkie_thread *cluster, const char *key, const char *value)
 }
 /* end: set */
 
-/* example: watch */
 static void print_flags(selkie_thread *cluster) {
     selkie_kv_watch *watch;
     struct selkie_kv_entry *flag;
@@ -31,7 +30,6 @@ static void print_flags(selkie_thread *cluster) {
     }
     errx(1, "%s", selkie_node_strerror(error));
 }
-/* end: watch */
 
 int main(int argc, char **argv) {
     char error[SELKIE_ERRMSG_SIZE];

@@ -19,7 +19,6 @@ struct hello {
 static const struct selkie_field hello_fields[] = {
     {SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U64, 0}, {SELKIE_FIELD_STRING, 128}, {SELKIE_FIELD_END, 0}};
 
-/* example: identity */
 /* struct ID { addr: SocketAddr, bump: u64 } */
 static const struct selkie_field identity_fields[] = {
     {SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U64, 0}, {SELKIE_FIELD_END, 0}};
@@ -35,7 +34,6 @@ static inline bool codec_by_name(struct selkie_codec *codec, const char *name) {
     selkie_codec_packed(codec, sizeof(struct selkie_inet));
     return strcmp(name, "packed") == 0;
 }
-/* end: identity */
 
 /* Returns the initial generation: seconds for foca's agents, and milliseconds for selkie's. */
 static inline uint64_t first_generation(const struct selkie_codec *codec) {

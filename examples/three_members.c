@@ -21,6 +21,7 @@ static struct member {
     struct identity identity;
     selkie *engine; /* NULL while it does not run */
     struct selkie_schedule *timers;
+    /* selkie_memory_size and selkie_timers_max say what the options need */
     _Alignas(SELKIE_MEMORY_ALIGN) unsigned char engine_memory[12288], timer_memory[5120];
 } members[MEMBERS];
 

@@ -64,7 +64,6 @@ static int join_election(selkie_node *node) {
 }
 /* end: election */
 
-/* example: start */
 static void on_change(void *ctx, enum selkie_node_change change, const struct selkie_node_member *other) {
     char address[SELKIE_INET_TEXT_SIZE];
     (void)ctx;
@@ -83,7 +82,6 @@ static void start(uv_loop_t *loop, selkie_uv *member, const char *key_file, cons
     if (selkie_uv_init(loop, member) != 0 || selkie_uv_start(member, &options) != 0)
         errx(1, "%s", selkie_uv_errmsg(member));
 }
-/* end: start */
 
 int main(int argc, char **argv) {
     if (argc < 3)
