@@ -114,6 +114,7 @@ int main(void) {
     measure_loss(20, 0.1);
     measure_loss(20, 1);
     measure_loss(20, 2);
+    measure_loss(100, 0.1);
     measure_loss(100, 1);
     for (unsigned loss_percent = 0; loss_percent <= 1; loss_percent++) {
         measure_fairness(loss_percent, 1);

@@ -1,6 +1,7 @@
 /* How fast channels are, on simulated lines with real limits. bench_line measures larger clusters. */
 #include "common/line.h"
 
+#include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/messages/congestion.h"
 #include "node/messages/wire.h"
@@ -156,6 +157,36 @@ static void a_long_line_with_random_loss_stays_fast(void **state) {
     }
 }
 
+/* Rules: P34.33 */
+static void a_long_line_with_rare_loss_stays_fast(void **state) {
+    struct line_options options = line_of(100, SELKIE_MS(100));
+    (void)state;
+    options.loss = 0.001;
+    line_init(&options);
+    (void)line_stream(&one_stream, SELKIE_S(8));
+    assert_in_range(kb_per_s(&one_stream, SELKIE_S(4)), 6000, 12000);
+    line_free();
+}
+
+/* Rules: P34.33 */
+static void the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer(void **state) {
+    struct line_options options = line_of(10, SELKIE_MS(100));
+    (void)state;
+    for (options.seed = 1; options.seed <= 3; options.seed++) {
+        options.loss = 0.015;
+        line_init(&options);
+        (void)line_stream(&one_stream, SELKIE_S(4));
+        assert_in_range(kb_per_s(&one_stream, SELKIE_S(4)), 800, 1250);
+        options.loss = 1;
+        line_change(&options);
+        (void)line_stream(&one_stream, SELKIE_MS(100));
+        options.loss = 0.015;
+        line_change(&options);
+        assert_in_range(kb_per_s(&one_stream, SELKIE_S(8)), 800, 1250);
+        line_free();
+    }
+}
+
 /* Returns the KB/s of a TCP flow beside a stream. */
 static unsigned tcp_kb_per_s(struct line_options options) {
     line_init(&options);
@@ -173,6 +204,15 @@ static void tcp_keeps_its_share_of_a_shallow_queue(void **state) {
     (void)state;
     options.queue_bytes /= 10;
     assert_in_range(tcp_kb_per_s(options), 2500, 4000);
+}
+
+/* The line carries 11 MB/s, and its queue lasts for 1 ms. */
+/* Rules: P34.33 */
+static void tcp_keeps_its_share_of_a_queue_that_does_not_show(void **state) {
+    struct line_options options = line_of(100, SELKIE_MS(20));
+    (void)state;
+    options.queue_bytes /= 20;
+    assert_in_range(tcp_kb_per_s(options), 5000, 8000);
 }
 
 /* The line carries 2.3 MB/s. */
@@ -202,13 +242,14 @@ struct path {
     bool has_jitter; /* of 0 to 4 ms */
 };
 
-/* Acks 1,000 segments after the clean ones, 100 per RTT, and returns how often the window shrank. */
+/* Acks 100 segments per RTT: the clean ones, then 1,000 or until the third loss. Counts reductions of the window. */
 static unsigned count_reductions(struct path path) {
     const uint64_t rtt_us = SELKIE_MS(path.rtt_ms);
+    const uint64_t segments = path.clean_segments + max_u64(1000, UINT64_C(3) * path.loss_every);
     struct congestion cc;
     unsigned count = 0;
     congestion_init(&cc, 0);
-    for (uint64_t i = 0, now = SELKIE_S(1); i < path.clean_segments + 1000; i++, now += rtt_us / 100) {
+    for (uint64_t i = 0, now = SELKIE_S(1); i < segments; i++, now += rtt_us / 100) {
         const bool is_clean = i < path.clean_segments, is_queued = !is_clean && !(path.drains && i % 50 == 25);
         const uint64_t delay_ms = (is_queued ? path.queue_ms : 0) + (path.has_jitter ? (2 + 2 * i) % 5 : 0);
         congestion_sample_rtt(&cc, rtt_us + SELKIE_MS(delay_ms), now);
@@ -236,6 +277,15 @@ static void only_losses_without_a_queue_make_a_path_lossy(void **state) {
     assert_int_equal(count_reductions(path), 1);
     path.queue_ms = 2;
     assert_int_equal(count_reductions(path), 5);
+}
+
+/* Rules: P34.33 */
+static void rare_losses_are_random_only_if_the_rtt_is_flat(void **state) {
+    struct path path = {.rtt_ms = 20, .loss_every = 2000, .clean_segments = 2000};
+    (void)state;
+    assert_int_equal(count_reductions(path), 1);
+    path.queue_ms = 1;
+    assert_int_equal(count_reductions(path), 3);
 }
 
 /* Rules: P34.33 */
@@ -314,11 +364,15 @@ int main(void) {
         cmocka_unit_test(a_receiver_cannot_raise_the_rtt_without_limit),
         cmocka_unit_test(messages_of_one_turn_share_segments_and_acks),
         cmocka_unit_test(a_long_line_with_random_loss_stays_fast),
+        cmocka_unit_test(a_long_line_with_rare_loss_stays_fast),
+        cmocka_unit_test(the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer),
         cmocka_unit_test(tcp_keeps_its_share_of_a_shallow_queue),
+        cmocka_unit_test(tcp_keeps_its_share_of_a_queue_that_does_not_show),
         cmocka_unit_test(tcp_keeps_its_share_of_a_policer),
         cmocka_unit_test(a_stream_builds_no_queue_for_tcp_on_a_lossy_line),
         cmocka_unit_test(heavy_loss_and_loss_on_a_lan_count_as_congestion),
         cmocka_unit_test(only_losses_without_a_queue_make_a_path_lossy),
+        cmocka_unit_test(rare_losses_are_random_only_if_the_rtt_is_flat),
         cmocka_unit_test(on_a_lossy_path_only_a_standing_queue_is_congestion),
         cmocka_unit_test(jitter_is_not_taken_for_a_queue),
         cmocka_unit_test(a_flood_to_all_leaves_room_for_the_failure_detector),
