@@ -36,7 +36,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "43e69f99": "0.2"}  # oldest first
+SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "43e69f99": "0.2", "0.5": "0.2"}  # oldest first
 *OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 FORMER_NAMES = """
@@ -339,10 +339,13 @@ class Examples(Api):
 class Agents(Api):
     """Scripts of earlier versions, which use the program of now."""
 
+    directory = "agent"
+
     def test_each_script_works(self):
         environment = {**os.environ, "SELKIE": str(self.prefix / "bin" / "selkie")}
-        versions = [version for version in VERSIONS if (version / "agent").is_dir()]
-        self.for_each("agent/*.py", lambda script: must(sys.executable, script, environment=environment), versions)
+        versions = [version for version in VERSIONS if (version / self.directory).is_dir()]
+        pattern = f"{self.directory}/*.py"
+        self.for_each(pattern, lambda script: must(sys.executable, script, environment=environment), versions)
 
 
 if __name__ == "__main__":

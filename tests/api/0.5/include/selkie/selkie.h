@@ -69,10 +69,14 @@ struct selkie_identity_type {
     uint16_t size;      /* bytes, 1 to SELKIE_IDENTITY_MAX */
     uint16_t addr_size; /* bytes of the address, 1 to size */
 
-    /* Called after the cluster declared this member down, if it cannot refute that: see refutable_down. Write the new
-     * identity to *identity and return true, or return false if there is none. The new identity must win over the old
-     * one. NULL: there is never one. If refutable_down is off, too, a member that is told that it is down cannot
-     * return. So turn notify_down_members off. */
+    /* Called if this member is down and cannot refute that (see refutable_down), or if another identity with its
+     * address wins, as after a restart with a lower generation. *identity is the winning identity, which may be that of
+     * an earlier run. Change it to one that wins over it, restore your other fields from ctx, and return true:
+     *
+     *     id->generation++; memcpy(id->name, ((struct my_identity *)ctx)->name, sizeof id->name);
+     *
+     * Return false if there is no new identity. NULL: there is never one. If refutable_down is off, too, a member that
+     * is told that it is down cannot return. So turn notify_down_members off. */
     bool (*renew)(void *ctx, void *identity);
 
     /* Returns whether `a` replaces `b`. Called only for different identities with the same address. Exactly one of the
@@ -90,9 +94,8 @@ struct selkie_identity_type {
     uint64_t reserved_numbers[2];
 };
 
-/* A `renew` for types that use the default `wins`: adds one to the big-endian number after the address. Returns false
- * if there is no such number or it is at its maximum. If you call it yourself, pass the identity type as ctx; the
- * engine does so, too. */
+/* A `renew` for the default `wins`, if all bytes after the address are a big-endian generation: adds one to it. Returns
+ * false if there is none or it is at its maximum. If you call it yourself, pass the identity type as ctx. */
 SELKIE_API bool selkie_renew_by_one(void *ctx, void *identity);
 
 /* ---- 3 Members --------------------------------------------------------------------------------------------------- */
@@ -389,7 +392,7 @@ struct selkie_config {
 
     /* Members that crashed are down within seconds. Needs refutable_down, confirmations, and SELKIE_CAN_ACCUSER.
      *   confirmed_down_after_us  a suspicion with all confirmations ends after this time, unless the suspect shows a
-     *                            sign of life: members may be silent that long. The cluster's lowest value wins. 0: off
+     *                            sign of life: members may be silent that long, whatever the values of others. 0: off
      *   confirmed_most_percent   but not while more members than this are suspect or fail; 0 to 100
      *   neighbour_probes         this many probes in a row go to a fixed neighbour, then one to another member. 0: off
      *   refusal_checks           this many members check a new suspect at once: see selkie_unreachable. 0: off */
@@ -508,8 +511,7 @@ SELKIE_API int selkie_new_in(selkie **engine, void *memory, size_t size,
 /* Returns how many bytes selkie_new_in needs; 0 if the options are invalid or lack a limit. */
 SELKIE_API size_t selkie_memory_size(const struct selkie_options *options);
 
-/* Returns how many timers can exist at once, for a schedule of fixed size; 0 if the options are invalid or max_members
- * is 0. */
+/* Returns how many timers can exist at once, for a fixed schedule; 0 if the options are invalid or lack max_members. */
 SELKIE_API uint32_t selkie_timers_max(const struct selkie_options *options);
 
 /* Returns NULL if the options are valid, otherwise a static error message. */
@@ -518,8 +520,7 @@ SELKIE_API const char *selkie_options_validate(const struct selkie_options *opti
 /* Fills `seed` with random bytes of the operating system. Returns false if it has none. */
 SELKIE_API bool selkie_seed(uint8_t seed[16]) SELKIE_CHECK;
 
-/* Frees an engine. NULL is allowed. Other members are not told: call selkie_leave before. You may drop its timers.
- * REENTRANT. */
+/* Frees an engine; NULL is allowed. You may drop its timers. To tell the others, call selkie_leave first. REENTRANT. */
 SELKIE_API int selkie_free(selkie *engine);
 
 /* Changes the configuration. Work in progress (timers, the current probe, queued updates) keeps its old values. A
@@ -593,8 +594,7 @@ SELKIE_API int selkie_leave(selkie *engine);
  * fit into a packet. INVALID_CONFIG: no member can have its address. NO_MEMORY, ENCODE. */
 SELKIE_API int selkie_change_identity(selkie *engine, const void *identity) SELKIE_CHECK;
 
-/* Continues under the identity that was declared down, after the cluster has forgotten it (remove_down_after_us).
- * NOT_UNDEAD. */
+/* Continues under the identity that is down, after the cluster has forgotten it (remove_down_after_us). NOT_UNDEAD. */
 SELKIE_API int selkie_reuse_down_identity(selkie *engine) SELKIE_CHECK;
 
 /* Applies what is known of `count` members, as if it came in a packet, for example from a snapshot. Uses identity,

@@ -67,7 +67,11 @@
     X(sessions_opened, "pairwise sessions that were established")                                                      \
     X(kv_replays_refused, "relayed records that the store refused because they are old and may be replays")            \
     X(revocations_ignored, "revocations that were not valid, or beyond the limit")                                     \
-    X(revoked_names_returned, "times that a revoked name came back with a newer certificate")
+    X(revoked_names_returned, "times that a revoked name came back with a newer certificate")                          \
+    X(kv_catch_ups_cut_short, "times that the store went on without entries that it may lack")                         \
+    X(kv_link_timeouts, "times that a link of the store to a live member made no progress")                            \
+    X(impairments, "times that this node became impaired: it lost most packets, was cut off, or kept pausing")         \
+    X(address_conflicts, "times that two members with one address replaced each other: the log names it")
 
 struct selkie_node_stats {
     size_t struct_size;

@@ -348,7 +348,7 @@ SELKIE_API void selkie_kv_list_free(struct selkie_kv_list *list);
 SELKIE_API int selkie_thread_kv_get_status_(selkie_thread *thread, struct selkie_kv_status *status, size_t struct_size);
 
 /* Merges a store's file, such as the kv_path.aside of an earlier key, into the store: see selkie_node_kv_merge. The
- * node pauses while the file is read. On failure, writes an error message to `message`, which may be NULL. BAD_KV_FILE,
+ * node keeps running meanwhile. On failure, writes an error message to `message`, which may be NULL. BAD_KV_FILE,
  * KV_FULL, INVALID, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_thread_kv_merge(selkie_thread *thread, const char *path,
                                       char message[SELKIE_ERRMSG_SIZE]) SELKIE_CHECK;

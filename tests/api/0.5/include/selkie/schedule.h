@@ -25,7 +25,7 @@ struct selkie_schedule;
 
 /* Creates an empty schedule with capacity for `reserve` timers. The capacity doubles when the schedule is full; with
  * selkie_timers_max of an engine that has max_members, it never has to. The allocator is copied; NULL means malloc and
- * free. It is only asked to allocate and to free, never to resize. NO_MEMORY. */
+ * free, or NO_MEMORY on bare metal. It is only asked to allocate and to free, never to resize. NO_MEMORY. */
 SELKIE_API int selkie_schedule_new(struct selkie_schedule **schedule, const struct selkie_allocator *allocator,
                                    uint32_t reserve) SELKIE_CHECK;
 

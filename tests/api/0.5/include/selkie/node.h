@@ -80,9 +80,9 @@ struct selkie_node_member {
     const char *certified_name;       /* the name in its certificate: "db-1" or "*.web". NULL: its data is unsigned */
     const char *reported_by;          /* the certified name of the peer that first reported the status, or NULL */
 
-    /* Reserved for future fields. Must be zero. */
-    const void *reserved_pointers[1];
-    uint64_t reserved_numbers[8];
+    const void *reserved_pointers[1]; /* for future fields. Must be zero */
+    uint64_t is_impaired;         /* not 0: it is alive or suspect, and says that it loses packets or keeps pausing */
+    uint64_t reserved_numbers[7]; /* for future fields. Must be zero */
 };
 
 /* Returns the value of a member's tag, or NULL if it has no such tag. */
@@ -105,6 +105,7 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  *   MOVED       it failed at its former address, and runs at another one. It may be this node itself
  *   ACCUSED     another member, `accuser`, got no answer from the suspect. Follows SUSPECTED once per accuser, if
  *               selkie_node_options.config asks for it: SELKIE_OBSERVE_MEMBER_ACCUSED
+ *   IMPAIRMENT  its `is_impaired` changed, but not by a restart or failure. With wants_moves, also of this node
  *
  * A program that restarts at another address, as containers do, replaces the failed member with its name. Members
  * that were both alive for over 30 s do not replace each other.
@@ -123,7 +124,8 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
     X(FORGOTTEN, "forgotten")                                                                                          \
     X(MOVED, "moved")                                                                                                  \
     X(SERVICES, "services")                                                                                            \
-    X(ACCUSED, "accused")
+    X(ACCUSED, "accused")                                                                                              \
+    X(IMPAIRMENT, "impairment")
 
 enum selkie_node_change {
 #define SELKIE_X(name, text) SELKIE_NODE_##name,
@@ -292,10 +294,10 @@ struct selkie_host {
     /* Stores the cluster's new keys, so that this node has them after a restart. Returns NULL on success. Otherwise
      * returns an error message, which goes to the requesting member, and the node keeps its old keys. Without this
      * callback the node refuses key changes, because it would be locked out after a restart. *change is valid during
-     * the call. */
+     * the call. To write in the background, see SELKIE_KEYS_PENDING in selkie/key_file.h. */
     const char *(*store_keys)(void *ctx, const struct selkie_node_key_change *change);
 
-    bool wants_moves; /* `changed` gets MOVED, instead of FAILED, FORGOTTEN and UPDATED */
+    bool wants_moves; /* `changed` gets MOVED instead of FAILED, FORGOTTEN and UPDATED, and our own IMPAIRMENT */
 
     /* Sends a LAN discovery datagram to all machines on the local network, at a port on which nodes listen for
      * discovery. Pass datagrams from that port to selkie_node_receive. Returns like `send`. NULL: the seed `lan` is an
@@ -376,6 +378,9 @@ struct selkie_host {
      * last one. After false, the node reports the lines again later. `selkie revoke` names the members that have not
      * stored it. *revocation is valid during the call. */
     bool (*revoked)(void *ctx, const struct selkie_revocation *revocation);
+
+    /* The member at this address answered selkie_node_ping_full_size. It may call any function. */
+    void (*full_size_reply)(void *ctx, const struct selkie_inet *address);
 };
 
 /* ---- 4 Life ------------------------------------------------------------------------------------------------------ */
@@ -440,8 +445,7 @@ struct selkie_node_options {
     bool replay_events;
 
     /* How long another member may be silent, for example because its process is paused, before it is considered failed.
-     * Use the same value everywhere, because the lowest value wins. From probe_period_us of `config` to
-     * SELKIE_NODE_FAILED_AFTER_MAX. 0: confirmed_down_after_us of `config`. */
+     * From probe_period_us of `config` to SELKIE_NODE_FAILED_AFTER_MAX. 0: confirmed_down_after_us of `config`. */
     uint64_t failed_after_us;
 
     /* Memory for messages, in bytes, including some 100 to 400 bytes of bookkeeping for each. 0: 16 MiB; at least
@@ -476,6 +480,8 @@ struct selkie_node_options {
      * the certified name. With `keys` too, the node accepts both, as a migration needs. NULL: none. */
     const char *credential;
     const char *revocations; /* the lines that host.revoked has stored. Invalid lines are logged. NULL: none */
+
+    bool never_impaired; /* this node does not test itself, and keeps its keys and its rank despite loss and pauses */
 };
 
 #define SELKIE_NODE_FAILED_AFTER_MAX SELKIE_S(3600) /* the limit of failed_after_us */
@@ -532,6 +538,9 @@ SELKIE_API int selkie_node_force_leave(selkie_node *node, const struct selkie_in
  * members, a ping tests the direct path in both directions. It is a single packet and can be lost, so retry. INVALID,
  * LEAVING. */
 SELKIE_API int selkie_node_ping(selkie_node *node, const struct selkie_inet *address);
+
+/* The same with packets as large as those of a long message, to test the MTU. Version 0.4 sends a small reply. */
+SELKIE_API int selkie_node_ping_full_size(selkie_node *node, const struct selkie_inet *address);
 
 /* Sends an event to all live members, including this node: host.event. The name is text. Name and payload take
  * up to 1,024 bytes together, or less if max_datagram_size is below its default; about 820 with a certificate.
@@ -591,7 +600,8 @@ SELKIE_API void selkie_node_unreachable(selkie_node *node, const struct selkie_i
  * clocks. */
 SELKIE_API void selkie_node_stored(selkie_node *node);
 
-/* Runs all timers that are due. Extra calls are harmless. */
+/* Runs the timers that are due. If there are hundreds, it runs some and is due again at once, so that your loop can do
+ * other work in between. Extra calls are harmless. */
 SELKIE_API void selkie_node_wake(selkie_node *node);
 
 /* Returns how long the loop may sleep until selkie_node_wake is due, in milliseconds for poll(2); -1: there is no

@@ -36,6 +36,10 @@ SELKIE_API int selkie_keys_read(struct selkie_keys *keys, const char *text, size
 SELKIE_API size_t selkie_keys_write(char *out, size_t out_size, const char *text, size_t size,
                                     const struct selkie_node_key_change *change);
 
+/* What host.store_keys returns while it writes in the background. The node keeps its keys, and repeats the call every
+ * 20 ms until it gets another result, or the request times out. Calls for other requests can come in between. */
+#define SELKIE_KEYS_PENDING "the keys are still being written"
+
 #ifdef __cplusplus
 }
 #endif

@@ -93,8 +93,9 @@ struct selkie_uv_options {
     const char *credential_file;
 
     /* The file that keeps revocations across restarts, instead of those in `node`. selkie_uv_start reads it if it
-     * exists. New revocations are appended, and the loop waits until they are on disk. A failed write is logged once and
-     * retried. host.revoked is called too, once for each, but its result is not used. NULL: none. */
+     * exists. A thread appends new revocations, and the loop waits up to 50 ms for it. The node confirms them once they
+     * are on disk. A failed write is logged once and retried. host.revoked is called too, once for each, but its result
+     * is not used. NULL: none. */
     const char *revocations_path;
 };
 
@@ -105,8 +106,8 @@ SELKIE_API int selkie_uv_init(uv_loop_t *loop, selkie_uv *handle) SELKIE_CHECK;
  * call can be repeated with other options. UV_EACCES: others can reach the address, and there is no key. */
 SELKIE_API int selkie_uv_start(selkie_uv *handle, const struct selkie_uv_options *options) SELKIE_CHECK;
 
-/* Returns the error message of the last selkie_uv_start, which names the option, or of the last
- * selkie_uv_kv_merge. Valid until the next such call. */
+/* Returns the error message of the last selkie_uv_start, which names the option, or of the last merge. Valid
+ * until the next start or merge. */
 SELKIE_API const char *selkie_uv_errmsg(const selkie_uv *handle);
 
 /* Tells apart failures of selkie_uv_start that return the same libuv error, such as UV_EACCES. Later versions may add
@@ -142,13 +143,23 @@ SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
  * deleted or replaced, this first appends what it lacks, as the handle does every 5 seconds and when it closes. */
 SELKIE_API int selkie_uv_revocations_status(const selkie_uv *handle);
 
+/* The same, but waits at most 50 ms for the disk. UV_EBUSY: the file is still being written. */
+SELKIE_API int selkie_uv_revocations_poll(const selkie_uv *handle);
+
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
  * file stays locked until the child has ended, too. */
 SELKIE_API int selkie_uv_kv_lock_fd(const selkie_uv *handle);
 
 /* Merges a store's file, such as PATH.aside, into the running store, whatever its cluster is: see selkie_node_kv_merge.
- * It blocks the loop while it reads the file. Returns 0, or a libuv error with a message in selkie_uv_errmsg. */
+ * It blocks the loop until it is done. Returns 0, or a libuv error with a message in selkie_uv_errmsg. */
 SELKIE_API int selkie_uv_kv_merge(selkie_uv *handle, const char *path) SELKIE_CHECK;
+
+/* The same without blocking the loop: a thread reads the file, and the loop merges it in steps. Merges run one after
+ * the other. Returns 0, or UV_EINVAL or UV_ENOMEM with a message in selkie_uv_errmsg. After 0, `done` is called once
+ * from the loop, before the callback of selkie_uv_close, and selkie_uv_errmsg explains its error. UV_ECANCELED: the
+ * node began to leave, or the handle was closed, and what was merged until then stays. */
+SELKIE_API int selkie_uv_kv_start_merge(selkie_uv *handle, const char *path,
+                                        void (*done)(selkie_uv *handle, int error, void *ctx), void *ctx) SELKIE_CHECK;
 
 /* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may
  * be NULL, runs after the last snapshot and the last changes of the key-value store have been written. Pending DNS

@@ -1,7 +1,7 @@
 /* The replicated key-value store. selkie/node.h includes this file.
  *
  * A node has the store if selkie_node_options.kv_size is not 0. It then holds all entries, reads them from its own
- * memory, and can always write:
+ * memory, and writes without waiting for other members. A write can fail, for example if the store is full:
  *
  *     struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "flags/new", .value = "on", .value_size = 2};
  *     int error = selkie_node_kv_set(node, &entry);
@@ -61,7 +61,7 @@ struct selkie_kv_entry {
     uint64_t time;             /* of the write; the higher time wins. It can be ahead of every wall clock */
     uint64_t writer;           /* deprecated: always 1 */
     const char *author;        /* the member that wrote or deleted it. NULL: it was not signed, or it ended by itself */
-    const char *endorser;      /* the certified name that has signed this copy, and vouches for `author`. NULL: none */
+    const char *endorser;      /* the certified name that has signed it, or NULL. Without `store:*` it is `author` */
     uint64_t is_orphan;        /* 1: its signer is revoked or not trusted, so it is not replicated */
 
     /* 1: the write replaces an ephemeral entry of the previous run. Only for selkie's own programs. */
@@ -136,26 +136,31 @@ struct selkie_kv_record {
 SELKIE_API bool selkie_node_kv_next_record_(const struct selkie_node *node, const char *after,
                                             struct selkie_kv_record *record, size_t struct_size);
 
-/* Signs a copy of the key's record if it needs an endorsement, and otherwise does nothing. The copy keeps the value,
- * the time and the author, so it replaces no later write. It takes about 0.05 ms, so return to your loop after a
- * few hundred. BAD_CREDENTIAL: this node has no certificate. INVALID, NO_KV, NOT_ALLOWED, REVOKED, LEAVING,
- * NO_MEMORY. */
+/* Signs a copy of the key's record if it needs an endorsement, and otherwise does nothing. The copy keeps the value
+ * and the time, so it replaces no later write. It keeps the author if this node has `store:*`. It takes about 0.05 ms,
+ * so return to your loop after a few hundred. BAD_CREDENTIAL: this node has no certificate. INVALID, NO_KV,
+ * NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_kv_endorse(struct selkie_node *node, const char *key) SELKIE_CHECK;
 
 /* ---- Status ------------------------------------------------------------------------------------------------------ */
 
-/* Returns true once this node has caught up with the cluster, or has been alone for 15 s. Until then, entries may be
- * missing or outdated. It never becomes false again. A node that has no shared entries, apart from reserved keys, does
- * not become synced by itself while its seeds are silent (selkie_kv_status.are_seeds_silent). While a member has a file
- * aside, only a node whose own file matched does (selkie_node_kv_set_aside). */
+/* Returns true once this node has caught up with a synced member, or has found that there is none to wait for, which
+ * takes about 15 s if it is alone. Until then, entries may be missing or outdated. It never becomes false again.
+ * docs/kv.md lists the states in which a node keeps waiting. */
 SELKIE_API bool selkie_node_kv_is_synced(const struct selkie_node *node);
+
+/* Says that this node will get no seeds, and that no cluster is looking for it. If it knows no other member, also from
+ * its snapshot, it then becomes synced without the wait of 15 s. It calls no callback. */
+SELKIE_API void selkie_node_kv_expect_no_cluster(struct selkie_node *node);
 
 /* Returns true if the member with this address is known to have no store. False also if there is no
  * such member, or its data has not arrived yet. */
 SELKIE_API bool selkie_node_kv_is_off_at(const struct selkie_node *node, const struct selkie_inet *address);
 
-/* Returns true if the member with this address has the store of version 0.3. This node receives the writes of that
- * member, but that member does not receive the writes of this node. */
+/* Returns true if the member with this address announces that it has orphans. */
+SELKIE_API bool selkie_node_kv_has_orphans_at(const struct selkie_node *node, const struct selkie_inet *address);
+
+/* Deprecated: always false. A member of version 0.3 counts as a member without a store. */
 SELKIE_API bool selkie_node_kv_is_outdated_at(const struct selkie_node *node, const struct selkie_inet *address);
 
 /* All zero if the node has no store. The counters kv_* are in selkie/node_stats.h. */
@@ -175,7 +180,7 @@ struct selkie_kv_status {
     bool is_flushed;       /* all changes of this run are synced to the file, or there is no file */
     bool are_seeds_silent; /* no seed has ever been a member. The snapshot's members count; itself and `lan` do not */
     bool has_met_member;   /* it has compared its store with that of another member, in this run */
-    bool is_incomplete;    /* it counts as synced, but its catch-up was cut short, or came from a partial store */
+    bool is_incomplete;    /* deprecated: always false. See the counter kv_catch_ups_cut_short */
     bool is_file_aside;    /* see selkie_node_kv_set_aside */
 
     /* After selkie_node_kv_load, the host should keep a copy of the loaded file, with this suffix: ".v1" if version 0.3
@@ -185,7 +190,7 @@ struct selkie_kv_status {
     /* Reserved for future fields. Must be zero. */
     const void *reserved_pointers[1];
 
-    uint64_t outdated_members;   /* other live members that have the store of version 0.3 */
+    uint64_t outdated_members;   /* deprecated: always 0 */
     uint64_t file_aside_members; /* other live members that have a file aside */
     uint64_t other_limit_links;  /* links to members that have another limit than this node */
 
@@ -194,8 +199,8 @@ struct selkie_kv_status {
     uint64_t unsigned_records;   /* that have no signer */
     uint64_t unendorsed_records; /* that have needs_endorsement. This includes the other two counts */
 
-    /* Reserved for future fields. Must be zero. */
-    uint64_t reserved_numbers[2];
+    uint64_t reserved_size;     /* like `size`, for the reserved keys. They have their own space, of `limit` bytes */
+    uint64_t waits_for_orphans; /* 1: it is not synced, because it is empty and the others have only orphans */
 };
 
 /* Reads the status of the store. Without a store, all its values are 0. */
@@ -298,9 +303,9 @@ SELKIE_API int selkie_node_kv_load(struct selkie_node *node, const void *bytes, 
                                    enum selkie_kv_file *state) SELKIE_CHECK;
 
 /* A file of another cluster may be the only copy of this cluster's data, if the key was replaced while all members were
- * off. So after SELKIE_KV_FILE_OTHER_CLUSTER the node has a file *aside*: it tells the other members, and no member
- * without a matching file becomes synced by itself. The new file keeps that state over restarts. The state ends when
- * the node becomes synced from another member whose store is not empty, and with selkie_node_kv_merge.
+ * off. So after SELKIE_KV_FILE_OTHER_CLUSTER the node has a file *aside*: it does not become synced by itself. The
+ * new file keeps that state over restarts. The state ends when the node has caught up with a synced member that has
+ * shared entries apart from reserved keys, and with selkie_node_kv_merge. No other member waits for that.
  *
  * The node does not write until the host has kept the old file under another name, and called this function with true.
  * Call it with false to end the state, because the old file was discarded. It calls no callback. */
@@ -313,6 +318,13 @@ SELKIE_API void selkie_node_kv_set_aside(struct selkie_node *node, bool is_aside
  * were skipped, because this node may not write their keys. */
 SELKIE_API int selkie_node_kv_merge(struct selkie_node *node, const void *bytes, size_t size, bool any_cluster,
                                     enum selkie_kv_file *state) SELKIE_CHECK;
+
+/* The same in steps of a few milliseconds. While it returns 1, let your loop poll, and call it again with the same
+ * arguments: the bytes must stay valid and unchanged until then, unless the node is freed. A node that is not synced
+ * stays so until the last step. LEAVING ends the merge, and what was merged stays. BUSY: the steps of another merge
+ * have not ended. */
+SELKIE_API int selkie_node_kv_merge_step(struct selkie_node *node, const void *bytes, size_t size, bool any_cluster,
+                                         enum selkie_kv_file *state) SELKIE_CHECK;
 
 #ifdef __cplusplus
 }

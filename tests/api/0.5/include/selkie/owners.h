@@ -31,8 +31,9 @@ struct selkie_node_member;
  *   role          members with this tag, whatever its value
  *   NULL          all members
  *
- * Members that accept messages rank before members that do not, such as agents. A member's tag `weight`, 0 to 100,
- * sets its relative share of the keys. The default is 1.
+ * Members that accept messages rank before members that do not, such as agents. In each of the two groups, unavailable
+ * and impaired members come last. A member's tag `weight`, 0 to 100, sets its relative share of the keys. The default
+ * is 1.
  *
  * Keys stay with an address, or with the tag `owner-id` if the member has it. Of two candidates with the same ID, the
  * later generation counts.
