@@ -26,8 +26,8 @@ groups:
           summary: 'the service {{ $labels.service }} has no instance in use'
           description: >-
             All instances are lost, failing, starting or draining. Run `selkie services --name {{ $labels.service }}` to
-            see why, and `selkie undrain` where an instance was left draining. If the service is gone for good, run
-            `selkie deregister {{ $labels.service }}`.
+            see why, and `selkie undrain` where an instance was left draining. If the service is gone for good, remove
+            its `service` lines and reload, or run `selkie deregister {{ $labels.service }}`.
 
       - alert: SelkieServiceFails
         expr: selkie_instance_state{state="failing"} == 1
@@ -208,8 +208,8 @@ groups:
         annotations:
           summary: '{{ $labels.name }} ({{ $labels.address }}) is impaired'
           description: >-
-            Its machine loses most of its packets, or its agent keeps pausing, so other members take over its services
-            and keys. The log of that agent has the reason.
+            Its machine loses most of its packets, or its agent keeps pausing, so its instances are out of rotation
+            if others can replace them. The log of that agent has the reason.
 
       - alert: SelkieHandlersFail
         expr: increase(selkie_handlers_failed_total[15m]) > 0

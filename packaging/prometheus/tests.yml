@@ -337,8 +337,8 @@ tests:
             exp_annotations:
               summary: web-1 (10.0.0.1:7946) is impaired
               description: >-
-                Its machine loses most of its packets, or its agent keeps pausing, so other members take over its
-                services and keys. The log of that agent has the reason.
+                Its machine loses most of its packets, or its agent keeps pausing, so its instances are out of
+                rotation if others can replace them. The log of that agent has the reason.
       - {alertname: SelkieAgentImpaired, eval_time: 16m}
 
   - name: the store is nearly full, not synced, stalled, or without its file; a recent start is fine
