@@ -452,6 +452,18 @@ static bool check_line_rolled(const struct revoking *revoking, const struct ledg
     return good;
 }
 
+/* Returns true if a later line revokes the kept credential too. */
+static bool is_superseded(const struct numbered_line *lines, size_t count) {
+    for (size_t i = 1; i < count; i++) {
+        if (!lines[i].has_keep && lines[i].line.number > lines->line.number &&
+            strcmp(lines[i].line.name, lines->line.name) == 0 &&
+            strcmp(lines[i].line.authority, lines->line.authority) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A ledger keeps the line of a change of rights that was given up. That line must not hold up the others. */
 static void skip_premature_lines(struct importing *importing, struct revoking *revoking) {
     const size_t count = importing->count;
@@ -460,7 +472,8 @@ static void skip_premature_lines(struct importing *importing, struct revoking *r
     for (size_t i = 0; i < count; i++) {
         const struct numbered_line next = importing->lines[i];
         struct error refusal;
-        if (next.has_keep && !check_line_rolled(revoking, &next.line, &refusal)) {
+        if (next.has_keep && !is_superseded(&importing->lines[i], count - i) &&
+            !check_line_rolled(revoking, &next.line, &refusal)) {
             struct error reason;
             error_set(&reason, "%s. If you have given up this change, delete it from the ledger", refusal.text);
             skip_line(importing, next.number, reason.text);

@@ -33,11 +33,12 @@ json_t *revocations_single(json_t *plan);
 /* Returns true if the revocation was issued with --keep. */
 bool revocation_has_keep(const json_t *revocation);
 
-/* Fails if a plan from --keep covers a live member, or if no member has the credential that it keeps. */
-bool revoke_check_keep(const struct revoking *revoking, const json_t *plan, struct error *error);
+/* Fails if the one revocation of a plan from --keep covers a live member, or no known member has what it keeps. */
+bool revoke_check_keep(const struct revoking *revoking, json_t *plan, struct error *error);
 
-/* Adds `not_revoked` to the report: the members of this view that a revocation names, but neither covers nor keeps. */
-void revoke_find_misses(struct revoking *revoking, const json_t *view);
+/* Adds `not_revoked` to the report: the members of this view that a revocation names, but neither covers nor keeps.
+ * `holders` are those that other members know, with a certificate if it is missed. Warns of names that nobody knows. */
+void revoke_find_misses(struct revoking *revoking, const json_t *view, const json_t *holders);
 
 /* Fails if the plan needs --force. `has_old_times`: the revocations may have been issued long ago. */
 bool revoke_check(struct revoking *revoking, bool has_old_times, struct error *error);

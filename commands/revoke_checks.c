@@ -55,9 +55,9 @@ json_t *revocations_single(json_t *plan) {
     return json_object_size(plan) == 1 ? json_object_iter_value(json_object_iter(plan)) : NULL;
 }
 
-/* Returns the part of the plan that the agent lacks. */
-static json_t *select_new(const struct revoking *revoking) {
-    json_t *plan = json_copy(revoking->plan);
+/* Returns the part of a plan that the agent lacks. */
+static json_t *select_new(const struct revoking *revoking, json_t *whole) {
+    json_t *plan = json_copy(whole);
     size_t i;
     const json_t *held;
     json_array_foreach(json_object_get(revoking->view, "revocations"), i, held) {
@@ -89,7 +89,7 @@ static bool has_spared_member(const json_t *plan, const json_t *view, const json
 }
 
 /* A member that is away may be a group's replaced machine. It is not if no member has the new credential. */
-bool revoke_check_keep(const struct revoking *revoking, const json_t *plan, struct error *error) {
+bool revoke_check_keep(const struct revoking *revoking, json_t *plan, struct error *error) {
     size_t i;
     const json_t *member, *away = NULL;
     if (!credential_view_check_joined(revoking->options, error)) {
@@ -106,9 +106,19 @@ bool revoke_check_keep(const struct revoking *revoking, const json_t *plan, stru
         }
         away = revocations_cover(plan, member) && !view_member_is_revoked(member) ? member : away;
     }
-    return away == NULL ||
-           has_spared_member(plan, revoking->view, revocations_find(plan, json_object_get(away, "certificate"))) ||
-           error_set(error,
+    json_t *added = select_new(revoking, plan);
+    const bool is_held = json_object_size(added) == 0;
+    json_decref(added);
+    if (has_spared_member(plan, revoking->view, revocations_single(plan))) {
+        return true;
+    }
+    if (away == NULL) {
+        return is_held || error_set(error,
+                                    "this agent knows no member with the kept credential of %s, which may be unable to "
+                                    "rejoin: wait until it runs with the new one, or add --force",
+                                    json_text_of(revocations_single(plan), "name"));
+    }
+    return error_set(error,
                      "%s has %s with an older credential, and could not rejoin: wait until it runs with the new one, "
                      "or add --force",
                      view_member_title(away), json_text_of(away, "status"));
@@ -135,18 +145,52 @@ static bool is_missed(const json_t *plan, const json_t *view, const json_t *memb
     return false;
 }
 
-void revoke_find_misses(struct revoking *revoking, const json_t *view) {
-    json_t *misses = json_array(), *member;
+static void add_misses(json_t *misses, const json_t *plan, const json_t *view, const json_t *members) {
     size_t i;
-    json_array_foreach(json_object_get(view, "members"), i, member) {
-        if (is_missed(revoking->plan, view, member)) {
+    json_t *member;
+    json_t *listed = json_object();
+    json_array_foreach(misses, i, member) {
+        json_put(listed, json_text_of(member, "address"), json_true());
+    }
+    json_array_foreach(members, i, member) {
+        if (!json_flag_of(listed, json_text_of(member, "address")) && is_missed(plan, view, member)) {
+            json_put(listed, json_text_of(member, "address"), json_true());
             json_append(misses,
                         json_pack("{sOsOsOsO}", "name", json_object_get(member, "name"), "address",
                                   json_object_get(member, "address"), "status", json_object_get(member, "status"),
                                   "certificate", json_object_get(member, "certificate")));
         }
     }
+    json_decref(listed);
+}
+
+static void warn_of_unknown_names(json_t *plan, const json_t *view) {
+    json_t *unknown = json_object(), *item;
+    const char *key;
+    size_t i;
+    json_object_foreach(plan, key, item) {
+        json_put(unknown, json_text_of(item, "name"), json_true());
+    }
+    json_array_foreach(json_object_get(view, "members"), i, item) {
+        (void)json_object_del(unknown, json_text_of(json_object_get(item, "certificate"), "name"));
+    }
+    if (json_object_size(unknown) > 0) {
+        fprintf(stderr, "selkie revoke: warning: the credential of %s%s could not be checked, because %s\n",
+                json_object_iter_key(json_object_iter(unknown)), json_object_size(unknown) > 1 ? " and others" : "",
+                json_object_size(plan) > 1 ? "this agent does not know it: import one line at a time to ask all members"
+                                           : "no member reports that name: a credential with a later date still works");
+    }
+    json_decref(unknown);
+}
+
+void revoke_find_misses(struct revoking *revoking, const json_t *view, const json_t *holders) {
+    json_t *misses = json_array();
+    add_misses(misses, revoking->plan, view, json_object_get(view, "members"));
+    add_misses(misses, revoking->plan, view, holders);
     json_put(revoking->report, "not_revoked", misses);
+    if (json_array_size(holders) == 0 && !revoking->is_ledger) {
+        warn_of_unknown_names(revoking->plan, view);
+    }
 }
 
 /* ---- Records ---- */
@@ -272,7 +316,7 @@ static json_t *endorse_records(struct revoking *revoking, const json_t *revocati
 }
 
 bool revoke_endorse(struct revoking *revoking, struct error *error) {
-    json_t *added = select_new(revoking), *single = revocations_single(revoking->plan);
+    json_t *added = select_new(revoking, revoking->plan), *single = revocations_single(revoking->plan);
     const bool is_needed = has_store(revoking) && (single != NULL || json_object_size(added) > 0);
     json_t *records = is_needed ? endorse_records(revoking, single, error) : json_array();
     json_put(revoking->report, "endorsed", select_keys(records, true));
@@ -353,7 +397,7 @@ static bool check_count(const struct revoking *revoking, json_t *plan, struct er
 }
 
 bool revoke_check(struct revoking *revoking, bool has_old_times, struct error *error) {
-    json_t *plan = select_new(revoking);
+    json_t *plan = select_new(revoking, revoking->plan);
     const bool good = check_members(revoking, plan, error) && check_clock(revoking, plan, has_old_times, error) &&
                       check_count(revoking, plan, error) && check_records(revoking, plan, error);
     json_decref(plan);

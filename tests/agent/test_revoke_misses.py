@@ -48,6 +48,40 @@ class Misses(CertifiedCase):
         self.assertEqual([member["name"] for member in json.loads(result[1])["not_revoked"]], ["db-1"])
         self.refuse(import_text(self.ops, line + self.printed("other-1", "--force")), "db-1 (left) stays a member")
 
+    def start_newcomer(self):
+        """Like an agent that has restarted, it does not list a member that left before."""
+        new = self.start("ops-2", join=self.ops)
+        until_joined(self.ops, new)
+        self.assertNotIn("db-1", self.succeed(new.run("credentials")))
+        return new
+
+    def test_a_miss_that_only_another_member_knows_fails(self):
+        self.ledger.write_text(FUTURE)
+        self.stop(self.start_db())
+        self.ledger.write_text("")
+        self.refuse(import_text(self.start_newcomer(), self.printed("db-1", "--force")), "db-1 (left) stays a member")
+
+    def test_it_warns_only_if_no_member_knows_the_name(self):
+        self.stop(self.start_db())
+        new = self.start_newcomer()
+        status, _, errors = import_text(new, self.printed("db-1"))
+        self.assertEqual((status, "could not be checked" in errors), (0, False))
+        self.refuse(import_text(new, self.printed("db-2", "--force")), "credential of db-2 could not be checked", 0)
+
+    def test_keep_needs_a_known_member_with_the_kept_credential(self):
+        self.authority.text("db-1", "none")
+        line = self.printed("db-1", "--keep", "latest")
+        self.refuse(import_text(self.ops, line), "knows no member with the kept credential of db-1")
+        self.assertEqual(revoked_names(self.ops), [])
+        self.succeed(import_text(self.ops, line, "--force"))
+        self.succeed(import_text(self.ops, line))
+
+    def test_a_ledger_may_have_keep_for_a_machine_that_was_revoked_later(self):
+        self.authority.text("db-1", "none")
+        self.printed("db-1", "--keep", "latest")
+        self.printed("db-1")
+        self.succeed(self.ops.run("revoke", "--import", self.ledger))
+
     def test_a_credential_from_another_authority_is_missed(self):
         db, other = self.start_db(), Authority(self.folder, "other")
         for agent in (self.ops, db):

@@ -147,27 +147,54 @@ static const char *describe_set(const selkie_node *node, const struct revocation
     return "stored";
 }
 
-static const char *describe_revocation(const selkie_node *node, const char *text) {
+/* Of the members with this certified name, describes one that the revocation misses, or else any. */
+static size_t describe_holder(const selkie_node *node, uint64_t authority, const char *name, uint64_t before,
+                              char *text, size_t capacity) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    struct selkie_credential_info info;
+    char address[SELKIE_INET_TEXT_SIZE];
+    size_t size = 0;
+    for (bool is_missed = false; !is_missed && selkie_node_next(node, &cursor, &member);) {
+        if (member.certified_name == NULL || strcmp(member.certified_name, name) != 0 ||
+            !selkie_node_find_credential(node, &member.address, &info)) {
+            continue;
+        }
+        const uint64_t issuer = strtoull(info.authority, NULL, 16);
+        is_missed = !info.is_revoked && trust_find_authority(node, issuer) != NULL &&
+                    (issuer != authority || info.serial > before);
+        if (is_missed || size == 0) {
+            size = (size_t)snprintf(text, capacity, "holder %s %s %s %s %" PRIu64 "\n", is_missed ? "missed" : "known",
+                                    selkie_inet_format(&member.address, address),
+                                    selkie_member_status_name(member.status), info.authority, info.serial);
+        }
+    }
+    return size;
+}
+
+static size_t describe_revocation(const selkie_node *node, const char *payload, char *text, size_t capacity) {
     char name[CERTIFIED_NAME_MAX + 1] = "", *end;
-    const struct authority *authority = trust_find_authority(node, strtoull(text, &end, 16));
+    const struct authority *authority = trust_find_authority(node, strtoull(payload, &end, 16));
     if (authority == NULL) {
-        return "untrusted";
+        return (size_t)snprintf(text, capacity, "revocation untrusted\n");
     }
     const char *word = end + strspn(end, " ");
     const size_t length = strcspn(word, " ");
     if (length < sizeof name) {
         memcpy(name, word, length);
     }
+    const uint64_t before = strtoull(word + length, NULL, 10);
     const struct held_revocation *held = revocation_set_find(&authority->revocations, name);
-    if (held == NULL || held->revocation.before < strtoull(word + length, NULL, 10)) {
-        return "missing";
-    }
-    return revocation_is_stored(node, held) ? "stored" : "held";
+    const char *state = held == NULL || held->revocation.before < before ? "missing"
+                        : revocation_is_stored(node, held)               ? "stored"
+                                                                         : "held";
+    const size_t size = (size_t)snprintf(text, capacity, "revocation %s\n", state);
+    return size + describe_holder(node, authority->id, name, before, text + size, capacity - size);
 }
 
 size_t credential_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                                size_t capacity) {
-    char text[80 * (SELKIE_AUTHORITIES_MAX + 4 + 2 * REFUSALS_PER_KIND)]; /* no line has 80 bytes */
+    char text[80 * (SELKIE_AUTHORITIES_MAX + 4 + 2 * REFUSALS_PER_KIND)]; /* only `holder` can exceed 80 bytes */
     char fingerprint[SELKIE_FINGERPRINT_SIZE], address[SELKIE_INET_TEXT_SIZE];
     size_t size = (size_t)snprintf(text, sizeof text, "key %s\n", trust_accepts_unsigned(node) ? "yes" : "no");
     if (trust_own(node) != NULL) {
@@ -182,8 +209,7 @@ size_t credential_query_answer(const selkie_node *node, const struct selkie_node
                                  fingerprint, set->count, set->digest, describe_set(node, set));
     }
     if (incoming->payload_size > 0) {
-        size += (size_t)snprintf(text + size, sizeof text - size, "revocation %s\n",
-                                 describe_revocation(node, incoming->payload));
+        size += describe_revocation(node, incoming->payload, text + size, sizeof text - size);
     }
     for (unsigned i = 0; incoming->payload_size == 0 && i < 2 * REFUSALS_PER_KIND; i++) {
         const struct refusal *refusal = &node->problems.refusals[i];
