@@ -209,7 +209,10 @@ static void check_records(struct migration *migration, const json_t *view) {
         json_append(migration->blockers, json_text(line.text));
     }
     if (json_is_null(json_object_get(view, "unendorsed_records")) && json_array_size(migration->notes) > 0) {
-        json_append(migration->notes, json_string("this agent has no store, so it cannot check the records"));
+        json_append(
+            migration->notes,
+            json_string(
+                "this agent has no store, so it cannot check the records: run the check on a member with the store"));
     }
 }
 

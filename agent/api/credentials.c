@@ -92,7 +92,7 @@ void get_credentials(struct agent *agent, struct http_request *request) {
     struct selkie_kv_status store;
     selkie_node_kv_get_status(agent->member.node, &store);
     json_t *object = json_object();
-    json_put(object, "unendorsed_records", store.limit > 0 ? json_count(store.unendorsed_records) : json_null());
+    json_put(object, "unendorsed_records", kv_is_on(&agent->kv) ? json_count(store.unendorsed_records) : json_null());
     json_put(object, "clock", json_count(credential_clock_us()));
     json_put(object, "trusted", list_trusted(agent->member.node));
     respond_with_listing(agent, request, object, "members", list_next_member);

@@ -64,6 +64,14 @@ class Check(CertifiedCase):
         self.succeed(install(ops, new.text("ops-1")))
         self.expect(ops, 1, "from another authority: 1:")
 
+    def test_a_member_that_has_lost_the_store_does_not_judge_its_records(self):
+        self.key_file()
+        db = self.start_with_key("db-1")
+        self.succeed(db.run("kv", "set", "flag", "on"))
+        self.trust_authority(db)
+        self.succeed(install(db, self.authority.text("db-1", "none")))
+        self.expect(db, 0, "note: this agent has no store.*on a member with the store")
+
     def test_it_is_not_complete_while_a_member_that_was_off_is_shut_out(self):
         """Only db-1 gets the packets of that member."""
         self.key_file()
