@@ -316,12 +316,24 @@ static bool find_agent(const struct issuing *issuing, struct revoking *revoking,
                      issuing->authority.fingerprint);
 }
 
+static bool choose_name(char certified[AUTHORITY_NAME_SIZE], const char *name, const char *group, struct error *error) {
+    const char *dot = strchr(name, '.');
+    if (authority_choose_name(certified, name, group, error)) {
+        return true;
+    }
+    if (group[0] == '\0' && dot != NULL && authority_choose_name(certified, "", dot + 1, &(struct error){0})) {
+        error_set(error, "\"%s\" is a member of a group, whose members are revoked together: use --group %s", name,
+                  dot + 1);
+    }
+    return false;
+}
+
 static bool revoke_name(const struct revoke_options *options, struct revoking *revoking, const char *name,
                         struct error *error) {
     struct issuing issuing = {.options = options};
     struct ledger ledger = {0};
     revoking->code = EXIT_USAGE;
-    if (!authority_choose_name(issuing.name, name, options->group, error) ||
+    if (!choose_name(issuing.name, name, options->group, error) ||
         !authority_open(&issuing.authority, options->authority, error) || !read_kept(&issuing, error)) {
         return false;
     }

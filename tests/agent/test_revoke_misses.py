@@ -82,6 +82,9 @@ class Misses(CertifiedCase):
         self.printed("db-1")
         self.succeed(self.ops.run("revoke", "--import", self.ledger))
 
+    def test_a_member_of_a_group_is_revoked_with_its_group(self):
+        self.refuse(self.authority.revoke(self.ops, "worker-1.worker"), "use --group worker", 2)
+
     def test_a_credential_from_another_authority_is_missed(self):
         db, other = self.start_db(), Authority(self.folder, "other")
         for agent in (self.ops, db):
