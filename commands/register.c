@@ -303,15 +303,17 @@ static bool check_lifetime(const struct register_options *options, const struct 
 
 /* ---- The commands ---- */
 
-/* Takes ownership of the definition. A renewal repeats no warning, unless it may stand for other services of a file. */
+/* Takes ownership of the definition. Warns only once, and of a renewal only if it may stand for others of a file. */
 static int register_once(const struct register_options *options, json_t *definition, bool is_of_file,
                          struct error *error) {
+    static bool has_warned;
     int code;
     json_t *answer = client_request(&options->common, "POST", "/v1/register", definition, &code, error);
     if (answer == NULL) {
         return code;
     }
-    if (*json_text_of(answer, "warning") != '\0' && (is_of_file || !json_flag_of(answer, "renewed"))) {
+    if (!has_warned && *json_text_of(answer, "warning") != '\0' && (is_of_file || !json_flag_of(answer, "renewed"))) {
+        has_warned = true;
         fprintf(stderr, "selkie register: warning: %s is registered, but may not survive a restart of the agent: %s\n",
                 json_text_of(answer, "id"), json_text_of(answer, "warning"));
     }

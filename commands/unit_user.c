@@ -71,6 +71,11 @@ bool unit_user_become(struct unit_user *user, struct error *error) {
     char properties[PROPERTIES_SIZE] = "";
     if (geteuid() == 0 && access("/run/systemd/system", F_OK) == 0) {
         read_properties(properties);
+        if (strstr(properties, "\nUser=") == NULL) {
+            fputs("selkie validate: warning: `systemctl show` gave no answer, so this checks as root, and not as the "
+                  "user of selkie.service\n",
+                  stderr);
+        }
     }
     char *name = copy_property(properties, "\nUser=");
     snprintf(user->name, sizeof user->name, "%s", name);
