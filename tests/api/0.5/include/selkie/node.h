@@ -482,6 +482,8 @@ struct selkie_node_options {
     const char *revocations; /* the lines that host.revoked has stored. Invalid lines are logged. NULL: none */
 
     bool never_impaired; /* this node does not test itself, and keeps its keys and its rank despite loss and pauses */
+
+    uint32_t second_seed_port; /* seeds that are given without a port are also asked at this port. 0: none */
 };
 
 #define SELKIE_NODE_FAILED_AFTER_MAX SELKIE_S(3600) /* the limit of failed_after_us */
