@@ -3,6 +3,7 @@
 #include "agent/catalog/catalog.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -85,6 +86,22 @@ const char *credential_answer_find(const char *answer, const char *start) {
         answer++;
     }
     return answer + strlen(start);
+}
+
+json_t *credential_answer_holder(const char *answer, const char *name) {
+    const char *line = credential_answer_find(answer, "holder ");
+    char verdict[8], address[64], status[16], authority[17], serial[21];
+    if (line == NULL || sscanf(line, "%7s %63[][0-9a-f.:] %15[a-z] %16[0-9a-f] %20[0-9]", verdict, address, status,
+                               authority, serial) != 5) {
+        return NULL;
+    }
+    json_t *certificate = json_null();
+    if (strcmp(verdict, "missed") == 0) {
+        certificate = json_pack("{sososssb}", "name", json_text(name), "serial", json_count(strtoull(serial, NULL, 10)),
+                                "authority", authority, "revoked", false);
+    }
+    return json_pack("{sossssso}", "name", json_text(name), "address", address, "status", status, "certificate",
+                     certificate);
 }
 
 const char *serial_format(char text[SERIAL_TEXT_SIZE], uint64_t serial) {

@@ -32,6 +32,9 @@ const char *view_member_title(const json_t *member);
 /* Returns what follows `start` in the first line of an answer to CREDENTIAL_QUERY that begins with it, or NULL. */
 const char *credential_answer_find(const char *answer, const char *start);
 
+/* Returns the member of the line `holder` as in a view, with a certificate if it is missed, or NULL. */
+json_t *credential_answer_holder(const char *answer, const char *name);
+
 /* Formats a serial as a time: "2026-01-31T12:00:00Z". */
 const char *serial_format(char text[SERIAL_TEXT_SIZE], uint64_t serial);
 

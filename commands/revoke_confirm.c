@@ -6,7 +6,6 @@
 #include "selkie/schedule.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define CONFIRM_TIMEOUT_US SELKIE_S(10)
@@ -173,19 +172,8 @@ static json_t *collect_holders(const struct confirmations *all, const json_t *si
     const char *sender, *name = json_text_of(single, "name");
     const json_t *answer;
     json_object_foreach(all->answers, sender, answer) {
-        const char *line = credential_answer_find(json_string_value(answer), "holder ");
-        char verdict[8], address[64], status[16], authority[17], serial[21];
-        if (line != NULL && sscanf(line, "%7s %63s %15s %16s %20s", verdict, address, status, authority, serial) == 5) {
-            json_t *holder = json_object(), *certificate = json_object();
-            json_put(certificate, "name", json_text(name));
-            json_put(certificate, "serial", json_count(strtoull(serial, NULL, 10)));
-            json_put(certificate, "authority", json_text(authority));
-            json_put(certificate, "revoked", json_boolean(false));
-            json_put(holder, "name", json_text(name));
-            json_put(holder, "address", json_text(address));
-            json_put(holder, "status", json_text(status));
-            json_put(holder, "certificate", strcmp(verdict, "missed") == 0 ? json_incref(certificate) : json_null());
-            json_decref(certificate);
+        json_t *holder = credential_answer_holder(json_string_value(answer), name);
+        if (holder != NULL) {
             json_append(holders, holder);
         }
     }

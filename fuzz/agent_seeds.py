@@ -382,6 +382,8 @@ def program_output() -> Seeds:
 def answers() -> Seeds:
     refusals = b"refused 10.0.0.5:1 down\nrefused [::1]:2 other\nrefused \x1b\n"
     yield "credentials", b"\4key no\ncertificate 1\nserial 2\nauthority 1\n" + refusals + b"\n---\n" + refusals
+    yield "holder-missed", b"\4revocation held\nholder missed [::1]:2 failed 0123456789abcdef 7\n"
+    yield "holder-known", b"\4holder known 10.0.0.5:1 alive 0123456789abcdef 7\n"
     yield "query", b"\0one line\x1b[2J" + RESTART.encode() + b"two\nlines\xff\n"
     yield "services", b"\1db: x\nweb: connection refused\n"
     yield "services-other", b"\1db: x"

@@ -10,6 +10,7 @@
 
 #include "commands/client.h"
 #include "commands/commands.h"
+#include "commands/credential_view.h"
 #include "fuzz/input.h"
 
 enum { WORDS_MAX = 4, MEMBERS = 2 };
@@ -146,6 +147,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         *second = '\0';
         second += strlen(separator);
     }
+    json_decref(credential_answer_holder(text, "web-1")); /* of `selkie revoke`, which needs a signed revocation */
     struct mock_agent agent = {.answers = {text, second}};
     (void)signal(SIGPIPE, SIG_IGN); /* a command may stop reading before the agent has written all */
     pthread_t thread = start_agent(&agent);

@@ -146,6 +146,7 @@ PARTLY = {
     "agent/checks/attempt.c": "",
     "agent/checks/check_list.c": "check_list_add",
     "agent/checks/connection.c": "evaluate_response",
+    "commands/credential_view.c": "",
     "commands/credentials_check.c": "",
     "commands/keys.c": "keys_of keep_common add_away add_all_away",
     "commands/query.c": "",
