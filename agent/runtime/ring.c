@@ -9,8 +9,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-enum { CHUNK_PAGES = 8 };
-
 static const struct ring_record *record_at(const struct ring *ring, size_t number) {
     return &ring->records[(ring->first + number) % RING_RECORDS];
 }
@@ -25,15 +23,14 @@ static bool overlaps(const struct ring_record *record, size_t offset, size_t siz
 }
 
 /* Returns the pages to the system that the oldest record has left behind since it was at offset `before`. Otherwise
- * small records would make the process grow for a long time, until the ring had gone round once. Each system
- * call releases several pages, because a mass change adds thousands of records. */
+ * small records would make the process grow for a long time, until the ring had gone round once. */
 static void release_pages(const struct ring *ring, size_t before) {
-    size_t chunk = CHUNK_PAGES * (size_t)sysconf(_SC_PAGESIZE), oldest = record_at(ring, 0)->offset;
-    size_t skew = (uintptr_t)ring->memory % chunk, free_from = ring->end <= oldest ? ring->end : 0;
-    size_t first_free = (skew + free_from + chunk - 1) / chunk, first_left = (skew + before) / chunk;
-    size_t first = max_size(first_free, first_left), end = (skew + oldest) / chunk;
+    size_t page = (size_t)sysconf(_SC_PAGESIZE), oldest = record_at(ring, 0)->offset;
+    size_t skew = (uintptr_t)ring->memory % page, free_from = ring->end <= oldest ? ring->end : 0;
+    size_t first_free = (skew + free_from + page - 1) / page, first_left = (skew + before) / page;
+    size_t first = max_size(first_free, first_left), end = (skew + oldest) / page;
     if (first < end) {
-        (void)madvise(ring->memory + (first * chunk - skew), (end - first) * chunk, MADV_DONTNEED);
+        (void)madvise(ring->memory + (first * page - skew), (end - first) * page, MADV_DONTNEED);
     }
 }
 

@@ -72,7 +72,7 @@ static void only_the_kept_records_occupy_pages(void **state) {
     for (size_t i = 0; i < SIZE / page; i++) {
         resident += is_resident[i] & 1U;
     }
-    assert_in_range(resident, 1, ring_used(&ring) / page + 5 + 24); /* three partial chunks of 8 pages */
+    assert_in_range(resident, 1, ring_used(&ring) / page + 5);
     assert_int_equal(munmap(pages, SIZE), 0);
 }
 
