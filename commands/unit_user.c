@@ -12,6 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
+/* setgroups and initgroups take an int on some systems, and an unsigned type on others. */
+#pragma GCC diagnostic ignored "-Wsign-conversion"
+
 #define SHOW_UNIT "systemctl show selkie.service -p User,Group,SupplementaryGroups,AmbientCapabilities 2>/dev/null"
 
 enum { PROPERTIES_SIZE = 8192 };
@@ -37,7 +40,7 @@ static bool add_group(const char *name, struct error *error) {
     gid_t *groups = memory_zeroed((size_t)(capacity > 0 ? capacity : 0) + 1, sizeof *groups);
     const int count = getgroups(capacity, groups + 1);
     const bool good = control_socket_find_group(name, &groups[0], error) &&
-                      ((count >= 0 && setgroups((unsigned)count + 1, groups) == 0) ||
+                      ((count >= 0 && setgroups(count + 1, groups) == 0) ||
                        error_set(error, "cannot join the group %s: %s", name, strerror(errno)));
     free(groups);
     return good;
