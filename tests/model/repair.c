@@ -575,6 +575,17 @@ bool is_doubtful(struct model *model, const struct update *update) {
     if (is_active(update) && has_room(model)) {
         expect_introduction(model, &update->id);
         model->repair.introduced = true;
+        if (model->repair.fruitless >= FRUITLESS_MOST && model->strangers < 16) {
+            model->strangers++;
+            expect_send(model, SELKIE_PING_REQ, model->source, &update->id, (uint8_t)(model->probe_number + 128));
+        }
     }
     return true;
+}
+
+/* Does a helper say that an unknown member has answered? */
+bool is_introduced_by_helper(struct model *model, const struct header *header) {
+    unsigned late = (unsigned)(model->probe_number + 128 - header->number) % 256;
+    return header->message == SELKIE_FORWARDED_ACK && doubts_unknown_members(model) && late < 16 &&
+           !same_address(model, &header->peer, &model->self) && !model_find(model, &header->peer);
 }
