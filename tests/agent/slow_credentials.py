@@ -39,7 +39,8 @@ class Procedures(CertifiedCase):
         self.succeed(agent.run("reload"))
 
     def test_restricted_members_work_and_rolling_their_group_fails_nobody(self):
-        ops, rights = self.start("ops-1", "all", *PATIENT), "service:web,job:backup"
+        ops = self.start("ops-1", "store:*,operate", *PATIENT)  # with `all`, it could own the job
+        rights = "service:web,job:backup"
         old = self.authority.text("*.web", rights)
         group = [self.start_in_group(label, old, "--service", "web:80", *PATIENT, join=ops) for label in "abc"]
         until_joined(ops, *group)

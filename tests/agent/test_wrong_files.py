@@ -33,11 +33,12 @@ class WrongFiles(CertifiedCase):
         self.assertEqual(agent.text().count(TOO_DENSE), 2, agent.text())
 
     def test_revoke_names_only_the_first_bad_lines(self):
-        agent, junk = self.start("ops-1"), "junk\n" * 200_000
+        count = 200_000 if _selkie.QUICK else 2_000  # sanitizers check the whole rest of the text for each line
+        agent, junk = self.start("ops-1"), "junk\n" * count
         status, _, errors = import_text(agent, junk)
         self.assertEqual((status, errors.count("\n"), "has no revocation" in errors), (1, 1, True))
         status, _, errors = import_text(agent, junk + self.authority.revocation("db-1"))
-        self.assertEqual((status, errors.count("damaged"), "not imported: 200000" in errors), (1, 10, True))
+        self.assertEqual((status, errors.count("damaged"), f"not imported: {count}" in errors), (1, 10, True))
         self.assertEqual(revoked_names(agent), ["db-1"])
 
 
