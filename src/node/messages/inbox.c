@@ -417,8 +417,9 @@ static enum progress process_segment(selkie_node *node, struct inbox *inbox, uin
         inbox->hash = wire_hash(before, bytes, size);
         inbox->processed = 0;
         inbox->up_to++;
-    } else if (progress == BLOCKED) {
+    } else if (progress == BLOCKED) { /* after a failed allocation, no confirmation may come to resume it */
         node->messages.intakes[inbox->kind].is_blocked = true;
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + INTAKE_RETRY_US);
     }
     return progress;
 }

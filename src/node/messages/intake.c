@@ -5,8 +5,6 @@
 #include "node/messages/owners.h"
 #include "node/transport/envelope.h"
 
-#define RETRY_US SELKIE_MS(100) /* after an allocation failed */
-
 /* ---- Messages that wait for the host ---- */
 
 static size_t description_offset(const selkie_node *node) {
@@ -145,7 +143,7 @@ static void admit_next_own(selkie_node *node) {
     const struct certified_sender self = certified_sender_of(node, trust_own(node), node_self(node));
     struct received *received = new_received(node, node_self(node), &head, message, &self);
     if (received == NULL) {
-        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RETRY_US);
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + INTAKE_RETRY_US);
         return;
     }
     message->references++;

@@ -9,6 +9,8 @@
 #include "node/messages/peers.h"
 #include "node/messages/wire.h"
 
+#define INTAKE_RETRY_US SELKIE_MS(100) /* after an allocation failed */
+
 enum { INTAKE_REQUEST_COST = 112 }; /* what requests/responder.c needs for an open request */
 
 /* A received message, which may still be incomplete. */

@@ -296,6 +296,7 @@ void messages_run(selkie_node *node) {
     outbox_run_all(node);
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
         inbox_reclaim(node, kind);
+        inbox_resume(node, kind);
     }
 }
 
