@@ -13,13 +13,13 @@ static const char usage[] = "usage: bench_mass [-c] [-p BYTES] [-l PERCENT] [-s 
                             "  -c: credentials instead of a key; -p: a further tag of this size; -l: packet loss\n"
                             "  events, after all have joined: rest, change, rolling, crash, restart, split, heal";
 
-enum { IP_AND_UDP_HEADERS = 28, PADDING_MAX = 900, SETTLE_S = 10 };
+enum { IP_AND_UDP_HEADERS = 28, MEMBERS_MAX = 10000, PADDING_MAX = 900, SETTLE_S = 10 };
 
 static struct {
     uint32_t size, padding, loss_percent, seed;
     bool has_credentials, is_split;
     selkie_sim *sim;
-    selkie_node **nodes; /* NULL: the member does not run */
+    selkie_node *nodes[MEMBERS_MAX]; /* NULL: the member does not run */
     uint64_t bytes_sent;
 } cluster = {.seed = 1};
 
@@ -197,15 +197,13 @@ static void read_options(int argc, char **argv) {
         }
     }
     require(optind < argc, usage);
-    cluster.size = number(argv[optind++], 10, 10000);
+    cluster.size = number(argv[optind++], 10, MEMBERS_MAX);
 }
 
 int main(int argc, char **argv) {
     const struct selkie_sim_nodes program = {
         .struct_size = sizeof program, .start = start, .stop = stop, .sent = count_datagram};
     read_options(argc, argv);
-    cluster.nodes = calloc(cluster.size, sizeof(selkie_node *));
-    require(cluster.nodes != NULL, "out of memory");
     cluster.sim = selkie_sim_new_nodes(
         SELKIE_SIM_OPTIONS(.members = cluster.size, .seed = cluster.seed, .checks_off = UINT32_MAX), &program);
     selkie_sim_loss(cluster.sim, SELKIE_SIM_PERCENT(cluster.loss_percent));
@@ -220,6 +218,5 @@ int main(int argc, char **argv) {
     (void)selkie_member_data(selkie_node_engine(cluster.nodes[0]), selkie_sim_identity(cluster.sim, 1), &data_size);
     printf("\nA member has %zu bytes of data.\n", data_size);
     selkie_sim_free(cluster.sim);
-    free(cluster.nodes);
     return 0;
 }

@@ -21,7 +21,7 @@ def unlocked_regions(agent):
                     yield name, memory.read(int(end, 16) - int(start, 16))
 
 
-@unittest.skipUnless(_selkie.QUICK, "sanitizers do not lock memory")
+@unittest.skipUnless(_selkie.QUICK or _selkie.PORTABLE, "sanitizers do not lock memory")
 class LockedMemory(CertifiedCase):
     def test_a_reload_leaves_no_copy_of_the_secret(self):
         agent, path = self.start("db-1"), self.folder / "db-1.credential"
