@@ -13,6 +13,7 @@ BUILT = ["build/packages/selkie.deb", "build/static/selkie-linux-amd64"]
 COMMIT = "git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -qm test"
 
 
+@unittest.skipUnless(shutil.which("git"), "git is not installed")
 class Release(unittest.TestCase):
     def test_it_has_the_amalgamation_with_checksums(self):
         tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
