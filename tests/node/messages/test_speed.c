@@ -187,6 +187,26 @@ static void the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer(void
     }
 }
 
+/* The retransmissions after an outage give no RTT samples, so the queue of its beginning must be forgotten. */
+/* Rules: P34.33 */
+static void a_long_lossy_line_is_fast_again_soon_after_an_outage(void **state) {
+    struct line_options options = line_of(50, SELKIE_MS(100));
+    (void)state;
+    for (options.seed = 1; options.seed <= 3; options.seed++) {
+        options.loss = 0.01;
+        line_init(&options);
+        (void)line_stream(&one_stream, SELKIE_S(3));
+        options.loss = 1;
+        line_change(&options);
+        (void)line_stream(&one_stream, SELKIE_MS(500));
+        options.loss = 0.01;
+        line_change(&options);
+        (void)line_stream(&one_stream, SELKIE_S(3));
+        assert_in_range(kb_per_s(&one_stream, SELKIE_S(2)), 3000, 6250);
+        line_free();
+    }
+}
+
 /* Returns the KB/s of a TCP flow beside a stream. */
 static unsigned tcp_kb_per_s(struct line_options options) {
     line_init(&options);
@@ -280,6 +300,24 @@ static void only_losses_without_a_queue_make_a_path_lossy(void **state) {
 }
 
 /* Rules: P34.33 */
+static void losses_that_go_on_in_a_much_smaller_window_are_no_policer(void **state) {
+    struct congestion cc;
+    uint64_t now = SELKIE_S(1);
+    (void)state;
+    congestion_init(&cc, 0);
+    congestion_sample_rtt(&cc, SELKIE_MS(100), now);
+    congestion_on_ack(&cc, 1000, true);
+    congestion_on_loss(&cc, 12, now, now); /* by chance, random losses reach the rate of a policer */
+    congestion_on_loss(&cc, 12, now, now);
+    for (unsigned losses = 0; losses < 30; losses++) {
+        now += SELKIE_MS(100);
+        congestion_on_ack(&cc, 100, false);
+        congestion_on_loss(&cc, 1, now, now);
+    }
+    assert_in_range(cc.window, 100, 400);
+}
+
+/* Rules: P34.33 */
 static void rare_losses_are_random_only_if_the_rtt_is_flat(void **state) {
     struct path path = {.rtt_ms = 20, .loss_every = 2000, .clean_segments = 2000};
     (void)state;
@@ -366,12 +404,14 @@ int main(void) {
         cmocka_unit_test(a_long_line_with_random_loss_stays_fast),
         cmocka_unit_test(a_long_line_with_rare_loss_stays_fast),
         cmocka_unit_test(the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer),
+        cmocka_unit_test(a_long_lossy_line_is_fast_again_soon_after_an_outage),
         cmocka_unit_test(tcp_keeps_its_share_of_a_shallow_queue),
         cmocka_unit_test(tcp_keeps_its_share_of_a_queue_that_does_not_show),
         cmocka_unit_test(tcp_keeps_its_share_of_a_policer),
         cmocka_unit_test(a_stream_builds_no_queue_for_tcp_on_a_lossy_line),
         cmocka_unit_test(heavy_loss_and_loss_on_a_lan_count_as_congestion),
         cmocka_unit_test(only_losses_without_a_queue_make_a_path_lossy),
+        cmocka_unit_test(losses_that_go_on_in_a_much_smaller_window_are_no_policer),
         cmocka_unit_test(rare_losses_are_random_only_if_the_rtt_is_flat),
         cmocka_unit_test(on_a_lossy_path_only_a_standing_queue_is_congestion),
         cmocka_unit_test(jitter_is_not_taken_for_a_queue),
