@@ -245,6 +245,14 @@ static bool choose_before(const struct issuing *issuing, const struct name_histo
         return error_set(error, "--keep: neither the ledger nor the agent knows a certificate of \"%s\"",
                          history->name);
     }
+    /* A fast clock may have dated that credential, so the one in the ledger can be the later one. */
+    if (issuing->kept.name[0] == '\0' && history->ledger_serial != 0 && history->ledger_serial < history->serial &&
+        !options->force) {
+        return error_set(error,
+                         "--keep: a member has a credential of \"%s\" that the ledger lacks, so it is not known "
+                         "which is the latest: use the current ledger, or --keep FILE",
+                         history->name);
+    }
     return *before >= history->before || error_set(error, "--keep: that credential is already revoked");
 }
 

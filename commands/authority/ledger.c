@@ -235,6 +235,7 @@ struct name_history name_history_find(const char *name, const struct ledger *led
     size_t i;
     const json_t *item;
     add_ledger(&history, ledger);
+    history.ledger_serial = history.serial;
     json_array_foreach(json_object_get(view, "members"), i, item) {
         const json_t *certificate = json_object_get(item, "certificate");
         if (is_about(certificate, name, fingerprint)) {

@@ -9,9 +9,10 @@
 /* What the ledger and the agent know about one certified name. */
 struct name_history {
     const char *name;
-    bool is_known;   /* it has a certificate or a revocation */
-    uint64_t serial; /* the highest of its certificates */
-    uint64_t before; /* the highest of its revocations */
+    bool is_known;          /* it has a certificate or a revocation */
+    uint64_t serial;        /* the highest of its certificates */
+    uint64_t ledger_serial; /* the same for the ledger alone */
+    uint64_t before;        /* the highest of its revocations */
 };
 
 struct ledger {

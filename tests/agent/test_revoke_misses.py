@@ -38,6 +38,14 @@ class Misses(CertifiedCase):
         self.assertRegex(result[1], r"^the revocation covers only credentials of db-1 from before 20\S+Z: ")
         self.assertEqual(revoked_names(db), ["db-1"])
 
+    def test_keep_latest_does_not_keep_an_old_credential_from_a_fast_clock(self):
+        self.ledger.write_text(FUTURE)
+        self.start_db()
+        self.ledger.write_text("")
+        self.authority.text("db-1", "none")
+        self.refuse(self.authority.revoke(self.ops, "db-1", "--keep", "latest"), "that the ledger lacks")
+        self.assertEqual(revoked_names(self.ops), [])
+
     def test_a_credential_from_a_fast_clock_is_missed_also_if_its_machine_is_off(self):
         self.ledger.write_text(FUTURE)
         self.stop(self.start_db())
