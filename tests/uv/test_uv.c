@@ -239,7 +239,7 @@ static unsigned slow_replies;
 static void on_slow_reply(void *ctx, const struct selkie_inet *from, uint64_t round_trip_us) {
     (void)ctx, (void)from, (void)round_trip_us;
     slow_replies++;
-    uv_sleep(10); /* the fault itself */
+    (void)poll(NULL, 0, 10); /* the fault itself */
 }
 
 /* The node's timers become overdue meanwhile, so both ways of reading the socket take part. */
