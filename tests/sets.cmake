@@ -33,7 +33,7 @@ set(large agent/slow_recipes_authority agent/slow_recipes_machines
     agent/slow_credential_cluster agent/slow_credentials agent/slow_instance_ids agent/slow_processes
     agent/test_revoke cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning
     lab/test_help node/impairment/test_large node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
-    agent/slow_consul_hostile agent/test_consul_connections
+    agent/slow_consul_hostile agent/test_consul_connections node/impairment/test_faults
     agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
@@ -59,7 +59,7 @@ set(simulations
     node/events/test_log node/join/test_absent node/join/test_life_cycle node/kv/test_waits node/leader/test_leader
     node/members/test_duplicate_names node/events/test_signed_events node/kv/test_access node/kv/test_file
     node/kv/test_partial node/kv/test_synced node/kv/test_tombstones node/leader/test_handover node/leader/test_named
-    node/kv/test_sick_member node/leader/test_doubtful
+    node/kv/test_sick_member node/leader/test_doubtful node/join/test_dead_seeds node/members/test_duplicate_addresses
     discovery_swarm/first_seeds discovery_swarm/credential_seeds discovery_swarm/same_seed_same_trace
     discovery_swarm/regression_seeds
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
@@ -88,7 +88,7 @@ endforeach()
 set(optimised
     agent/test_kv_bulk agent/test_locked_memory cluster/test_codecs convergence/.*
     examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
-    lab/test_manual node/impairment/test_faults node/.*test_owner_changes sim_node/test_nodes)
+    lab/test_manual node/messages/test_speed node/.*test_owner_changes sim_node/test_nodes)
 foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(manual 900 "(asan|clang)/${test}")
