@@ -250,7 +250,7 @@ static bool choose_before(const struct issuing *issuing, const struct name_histo
         !options->force) {
         return error_set(error,
                          "--keep: a member has a credential of \"%s\" that the ledger lacks, so it is not known "
-                         "which is the latest: use the current ledger, or --keep FILE",
+                         "which is the latest: name the file, as in --keep FILE",
                          history->name);
     }
     return *before >= history->before || error_set(error, "--keep: that credential is already revoked");
