@@ -314,7 +314,23 @@ static void losses_that_go_on_in_a_much_smaller_window_are_no_policer(void **sta
         congestion_on_ack(&cc, 100, false);
         congestion_on_loss(&cc, 1, now, now);
     }
-    assert_in_range(cc.window, 100, 400);
+    congestion_on_ack(&cc, 500, true);
+    assert_in_range(cc.window, 600, 1000);
+}
+
+/* Rules: P34.33 */
+static void a_random_loss_does_not_end_the_slow_start_after_an_outage(void **state) {
+    struct congestion cc;
+    (void)state;
+    congestion_init(&cc, 0);
+    congestion_sample_rtt(&cc, SELKIE_MS(100), SELKIE_S(1));
+    congestion_on_ack(&cc, 2000, true);
+    congestion_on_timeout(&cc, SELKIE_S(2));
+    congestion_on_timeout(&cc, SELKIE_S(3));
+    congestion_on_ack(&cc, 28, true);
+    congestion_on_loss(&cc, 1, SELKIE_S(4), SELKIE_S(4));
+    congestion_on_ack(&cc, 32, true);
+    assert_int_equal(cc.window, 64);
 }
 
 /* Rules: P34.33 */
@@ -412,6 +428,7 @@ int main(void) {
         cmocka_unit_test(heavy_loss_and_loss_on_a_lan_count_as_congestion),
         cmocka_unit_test(only_losses_without_a_queue_make_a_path_lossy),
         cmocka_unit_test(losses_that_go_on_in_a_much_smaller_window_are_no_policer),
+        cmocka_unit_test(a_random_loss_does_not_end_the_slow_start_after_an_outage),
         cmocka_unit_test(rare_losses_are_random_only_if_the_rtt_is_flat),
         cmocka_unit_test(on_a_lossy_path_only_a_standing_queue_is_congestion),
         cmocka_unit_test(jitter_is_not_taken_for_a_queue),
