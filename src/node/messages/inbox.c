@@ -12,6 +12,7 @@
 #define ACK_DELAY SELKIE_MS(10) /* of the ack for a single segment */
 #define STALE_US SELKIE_S(60)   /* how long datagrams of a former process may be on the network */
 #define RECEIPT_OVERDUE_US SELKIE_S(2)
+#define SILENCE_WHEN_FULL_US SELKIE_S(5) /* all others wait meanwhile, and a sender retransmits every second */
 
 enum {
     ACK_EVERY = 2,              /* segments: then the ack waits only for the datagrams that are already in the socket */
@@ -310,10 +311,12 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
 
 /* ---- Memory that failed senders hold ---- */
 
-/* The rest of a message always gets a window, so a sender that is silent for so long has probably timed out. */
+/* The rest of a message always gets a window, so a sender that is silent for so long has probably given up. */
 static bool has_sender_gone(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    return (inbox->unfinished != NULL && node->now - inbox->awaited_at >= node->messages.timeout_us) ||
+    const bool is_full = node->messages.intakes[inbox->kind].bytes >= node->messages.incoming_max;
+    const uint64_t patience_us = min_u64(node->messages.timeout_us, is_full ? SILENCE_WHEN_FULL_US : NEVER);
+    return (inbox->unfinished != NULL && node->now - inbox->awaited_at >= patience_us) ||
            (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
 }
 

@@ -213,6 +213,27 @@ static void a_message_that_has_timed_out_does_not_fill_the_queue(void **state) {
     assert_int_equal(ledger_node(1)->messages.intakes[CHANNEL_MESSAGES].bytes, 0);
 }
 
+/* Rules: P34.9 */
+static void silent_senders_do_not_keep_a_queue_full_until_their_timeout(void **state) {
+    static const char payload[SELKIE_NODE_MESSAGE_MAX];
+    const struct selkie_node_message large = {
+        .struct_size = sizeof large, .payload = payload, .payload_size = sizeof payload};
+    (void)state;
+    ledger_init(3);
+    ledger.network.options.max_incoming_bytes = 128 << 10;
+    ledger_start();
+    const struct selkie_inet *receiver = &ledger.network.members[1].address;
+    ledger.network.on_datagram = drop_later_segments;
+    for (unsigned sender = 0; sender <= 2; sender += 2) {
+        captured_count = 0;
+        assert_int_equal(selkie_node_send(ledger_node(sender), receiver, &large), 0);
+        ledger_run(SELKIE_MS(100));
+    }
+    assert_int_equal(selkie_node_send(ledger_node(1), receiver, &large), SELKIE_NODE_E_BUSY);
+    ledger_run(SELKIE_S(7));
+    assert_int_equal(selkie_node_send(ledger_node(1), receiver, &large), 0);
+}
+
 /* Rules: P34.9, P34.21 */
 static void a_pause_of_both_ends_loses_no_unfinished_message(void **state) {
     (void)state;
@@ -532,6 +553,7 @@ int main(void) {
         LEDGER_TEST(a_paused_sender_loses_nothing_at_a_full_queue),
         LEDGER_TEST(a_sender_is_told_when_its_memory_was_reclaimed),
         LEDGER_TEST(a_message_that_has_timed_out_does_not_fill_the_queue),
+        LEDGER_TEST(silent_senders_do_not_keep_a_queue_full_until_their_timeout),
         LEDGER_TEST(a_pause_of_both_ends_loses_no_unfinished_message),
         LEDGER_TEST(a_sender_that_moves_delivers_nothing_twice),
         LEDGER_TEST(a_move_is_complete_although_the_engine_loses_a_timer),
