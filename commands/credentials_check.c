@@ -174,9 +174,12 @@ static void check_member(struct migration *migration, const json_t *member) {
     const bool is_refused = json_object_del(migration->refused, json_text_of(member, "address")) == 0;
     const bool is_migrated = has_new_certificate(migration, member);
     const bool has_failed = strcmp(json_text_of(member, "status"), "failed") == 0;
+    if (view_member_is_revoked(member)) {
+        return;
+    }
     if (view_member_is_live(member)) {
         check_live_member(migration, member);
-    } else if (is_refused && migration->pass == 3 && !view_member_is_revoked(member)) {
+    } else if (is_refused && migration->pass == 3) {
         add_line(migration->blockers, member, SHUT_OUT_TEXT);
     } else if (has_failed && !is_migrated) {
         add_line(migration->blockers, member, "has failed: wait for it to return, or run `selkie force-leave`");
