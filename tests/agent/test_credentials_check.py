@@ -37,7 +37,8 @@ class Check(CertifiedCase):
     def test_a_revoked_member_blocks_nothing_while_it_is_still_listed_as_live(self):
         ops = self.start("ops-1")
         until_joined(ops, self.start("db-1", join=ops))
-        self.succeed(self.authority.revoke(ops, "db-1"))
+        self.authority.text("db-1", "none")  # with --keep, the others first wait for its new credential
+        self.succeed(self.authority.revoke(ops, "db-1", "--keep", "latest", "--force"))
         self.assertNotIn("db-1", self.succeed(ops.run("credentials", "--check")))
 
     def test_it_names_what_blocks_each_pass_from_a_key(self):
