@@ -57,6 +57,7 @@ static void send_segment(struct input *input, unsigned to) {
     selkie_inet_set_generation(&head.sender, selkie_inet_generation(&head.sender) - (what >> 7));
     head.number += 1 + (what & 16 ? input_u8(input) : 0);
     head.is_at_start = (what & 32) == 0;
+    head.is_close = (what & 48) == 48;
     wire_put_frame(contents, &frame);
     size_t given = size;
     const uint8_t *bytes = input_bytes(input, &given);
@@ -75,6 +76,7 @@ static void send_ack(struct input *input, unsigned to) {
     unsigned what = input_u8(input);
     struct ack ack = {.channel = world.latest.channel + (what & 1),
                       .is_reset = (what & 14) == 14,
+                      .is_probe = (what & 32) != 0,
                       .up_to = world.latest.number - 1 + input_u8(input) % 4,
                       .hash = world.latest.before,
                       .handled = input_u8(input),

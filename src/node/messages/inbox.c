@@ -12,13 +12,12 @@
 #define ACK_DELAY SELKIE_MS(10) /* of the ack for a single segment */
 #define STALE_US SELKIE_S(60)   /* how long datagrams of a former process may be on the network */
 #define RECEIPT_OVERDUE_US SELKIE_S(2)
-#define SILENCE_WHEN_FULL_US SELKIE_S(5) /* all others wait meanwhile, and a sender retransmits every second */
+#define SEGMENT_OVERDUE_US SELKIE_S(2) /* a sender retransmits every second */
 
 enum {
     ACK_EVERY = 2,              /* segments: then the ack waits only for the datagrams that are already in the socket */
     ACK_LATEST = SHARE_MAX / 2, /* and then not even for those, so that the sender works while we do */
-    CLOSED_MAX = 4,             /* former channels: the epoch is lost when the sender renews its identity */
-    CAPACITY_FIRST = 1024       /* bytes of a message */
+    CLOSED_MAX = 4              /* former channels: the epoch is lost when the sender renews its identity */
 };
 
 /* An out-of-order segment, or a segment that is waiting for memory. */
@@ -61,31 +60,6 @@ struct inbox {
 
 /* ---- Reassembly ---- */
 
-/* Appends bytes and a terminating zero. The buffer grows to at most twice the bytes received, whatever size the sender
- * has announced. */
-static bool append_bytes(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size) {
-    size_t needed = received->filled + size + 1;
-    if (received->bytes == NULL || needed > received->capacity) {
-        size_t capacity = max_size(2 * needed, CAPACITY_FIRST);
-        capacity = min_size(capacity, received->size + 1u);
-        char *larger = node_allocate(node, capacity);
-        if (larger == NULL) {
-            return false;
-        }
-        if (received->bytes != NULL) {
-            memcpy(larger, received->bytes, received->filled);
-        }
-        node_release(node, received->bytes, received->capacity);
-        received->bytes = larger;
-        received->capacity = (uint32_t)capacity;
-    }
-    SELKIE_ASSERT(received->filled + size <= received->size && needed <= received->capacity);
-    memcpy(received->bytes + received->filled, bytes, size);
-    received->filled += (uint32_t)size;
-    received->bytes[received->filled] = '\0';
-    return true;
-}
-
 enum progress { PROCESSED, BLOCKED, INVALID };
 
 /* Returns true if this process may have received messages under another identity. Each identity has a new
@@ -94,21 +68,13 @@ static bool was_renamed(const selkie_node *node) {
     return node->messages.first_generation != selkie_inet_generation(node_self(node));
 }
 
-/* Returns the size of a frame without name, key and payload. */
-static uint32_t empty_size_of(enum frame_kind kind) {
-    if (kind == FRAME_MESSAGE || kind == FRAME_LINK) {
-        return 1;
-    }
-    return kind == FRAME_REQUEST ? 1 + FRAME_REQUEST_FIELDS : 1 + FRAME_QUERY;
-}
-
 /* P34.5 */
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     struct frame_header head = wire_get_frame(inbox->head);
     if (inbox->kind != CHANNEL_MESSAGES && head.kind == FRAME_MESSAGE) {
         head.kind = inbox->kind == CHANNEL_ANSWERS ? FRAME_ANSWER : FRAME_LINK;
     }
-    uint32_t min = empty_size_of(head.kind);
+    uint32_t min = wire_empty_size_of(head.kind);
     if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX || wire_channel_of(head.kind) != inbox->kind) {
         return INVALID;
     }
@@ -152,7 +118,7 @@ static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const
         struct received *received = inbox->unfinished;
         size_t rest = received->size - received->filled;
         size_t next = min_size(size - *used, rest);
-        if (!append_bytes(node, received, bytes + *used, next)) {
+        if (!intake_append(node, received, bytes + *used, next)) {
             return BLOCKED;
         }
         *used += (uint32_t)next;
@@ -172,10 +138,15 @@ static void transmit_ack(selkie_node *node, const struct inbox *inbox, const str
     envelope_send(node, &inbox->sender, payload, (size_t)(writer.next - payload));
 }
 
+static bool is_segment_overdue(const selkie_node *node, const struct inbox *inbox) {
+    return inbox->unfinished != NULL && node->now - inbox->awaited_at >= SEGMENT_OVERDUE_US;
+}
+
 /* Until the first segment has arrived, we do not know whether the channel is for this process or for its
  * predecessor. */
 static void send_ack(selkie_node *node, struct inbox *inbox) {
     struct ack ack = {.channel = inbox->channel,
+                      .is_probe = is_segment_overdue(node, inbox),
                       .up_to = inbox->up_to,
                       .hash = inbox->hash,
                       .is_leaving = node_is_leaving(node),
@@ -314,9 +285,7 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
 /* The rest of a message always gets a window, so a sender that is silent for so long has probably given up. */
 static bool has_sender_gone(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    const bool is_full = node->messages.intakes[inbox->kind].bytes >= node->messages.incoming_max;
-    const uint64_t patience_us = min_u64(node->messages.timeout_us, is_full ? SILENCE_WHEN_FULL_US : NEVER);
-    return (inbox->unfinished != NULL && node->now - inbox->awaited_at >= patience_us) ||
+    return (inbox->unfinished != NULL && node->now - inbox->awaited_at >= node->messages.timeout_us) ||
            (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
 }
 
@@ -374,6 +343,21 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
             close_channel(node, inbox);
         } else {
             kept += bytes;
+        }
+        if (inbox != NULL && bytes == 0 && is_segment_overdue(node, inbox)) { /* P34.34 */
+            send_ack(node, inbox);
+        }
+    }
+}
+
+/* The answer to our probe. It does not name the kind of the channel, since the sender no longer knows it. */
+static void receive_close(selkie_node *node, const struct segment_header *head) {
+    struct selkie_member member;
+    const struct peer *peer = selkie_find(node->engine, &head->sender, &member) ? peers_find(node, member.slot) : NULL;
+    for (unsigned kind = 0; peer != NULL && kind < CHANNEL_KINDS; kind++) {
+        if (peer->inboxes[kind] != NULL && peer->inboxes[kind]->channel == head->channel) {
+            close_channel(node, peer->inboxes[kind]);
+            inbox_resume(node, kind);
         }
     }
 }
@@ -643,8 +627,15 @@ void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsi
     (void)from;
     struct selkie_reader reader = {payload, size, false};
     struct segment_header head;
-    if (!wire_get_segment(&reader, &head) || (head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node)) ||
-        (head.kind == CHANNEL_LINKS && node->kv == NULL) || is_from_other_peer(node, &head.sender)) {
+    if (!wire_get_segment(&reader, &head) || is_from_other_peer(node, &head.sender)) {
+        return;
+    }
+    if (head.is_close) { /* P34.34 */
+        receive_close(node, &head);
+        return;
+    }
+    if ((head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node)) ||
+        (head.kind == CHANNEL_LINKS && node->kv == NULL)) {
         return;
     }
     struct inbox *inbox = find_inbox(node, &head.sender, head.kind);

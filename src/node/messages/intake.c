@@ -5,6 +5,8 @@
 #include "node/messages/owners.h"
 #include "node/transport/envelope.h"
 
+enum { CAPACITY_FIRST = 1024 }; /* bytes of a message */
+
 /* ---- Messages that wait for the host ---- */
 
 static size_t description_offset(const selkie_node *node) {
@@ -50,6 +52,30 @@ size_t intake_cost(const selkie_node *node, const struct received *received) {
     size_t contents = received->own != NULL ? message_cost(received->own) : heap_cost(received->size + 1u);
     size_t bookkeeping = received->kind == FRAME_REQUEST ? INTAKE_REQUEST_COST : 0;
     return heap_cost(size_with_sender(node, received->kind, received->is_certified)) + contents + bookkeeping;
+}
+
+/* The buffer grows to at most twice the bytes received, whatever size the sender has announced. */
+bool intake_append(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size) {
+    size_t needed = received->filled + size + 1;
+    if (received->bytes == NULL || needed > received->capacity) {
+        size_t capacity = max_size(2 * needed, CAPACITY_FIRST);
+        capacity = min_size(capacity, received->size + 1u);
+        char *larger = node_allocate(node, capacity);
+        if (larger == NULL) {
+            return false;
+        }
+        if (received->bytes != NULL) {
+            memcpy(larger, received->bytes, received->filled);
+        }
+        node_release(node, received->bytes, received->capacity);
+        received->bytes = larger;
+        received->capacity = (uint32_t)capacity;
+    }
+    SELKIE_ASSERT(received->filled + size <= received->size && needed <= received->capacity);
+    memcpy(received->bytes + received->filled, bytes, size);
+    received->filled += (uint32_t)size;
+    received->bytes[received->filled] = '\0';
+    return true;
 }
 
 void intake_free_message(selkie_node *node, struct received *received) {

@@ -44,6 +44,9 @@ const struct certified_sender *intake_sender(const selkie_node *node, const stru
 /* The rest of a message has arrived from this sender, whose certificate may have been reissued meanwhile. */
 void intake_set_sender(const selkie_node *node, struct received *received, const struct certified_sender *certified);
 
+/* Appends bytes and a terminating zero to an incomplete message. Returns false if out of memory. */
+bool intake_append(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size);
+
 /* Frees a message that is not in the queue. */
 void intake_free_message(selkie_node *node, struct received *received);
 

@@ -4,7 +4,7 @@
 #include "node/core/codec.h"
 #include "node/transport/envelope.h"
 
-enum { ACK_RESET = 1, ACK_IS_LEAVING = 2, ACK_HAS_REJECTED = 4, ACK_HAS_SHARE = 8 };
+enum { ACK_RESET = 1, ACK_IS_LEAVING = 2, ACK_HAS_REJECTED = 4, ACK_HAS_SHARE = 8, ACK_PROBE = 16 };
 enum {
     FRAME_FOR_ALL = 1,
     FRAME_MAY_BE_RENAMED = 2,
@@ -23,6 +23,7 @@ void wire_put_segment(struct selkie_writer *writer, const struct segment_header 
     flags |= head->is_at_start ? SEGMENT_AT_START : 0u;
     flags |= head->kind == CHANNEL_ANSWERS ? SEGMENT_OF_ANSWERS : 0u;
     flags |= head->kind == CHANNEL_LINKS ? SEGMENT_OF_LINKS : 0u;
+    flags |= head->is_close ? SEGMENT_CLOSE : 0u;
     selkie_put_u8(writer, PAYLOAD_SEGMENT);
     selkie_put_u8(writer, (uint8_t)flags);
     codec_put_identity(writer, &head->sender);
@@ -37,6 +38,7 @@ bool wire_get_segment(struct selkie_reader *reader, struct segment_header *head)
         return false;
     }
     head->is_at_start = (flags & SEGMENT_AT_START) != 0;
+    head->is_close = (flags & SEGMENT_CLOSE) != 0;
     head->kind = (flags & SEGMENT_OF_ANSWERS) != 0 ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
     head->kind = (flags & SEGMENT_OF_LINKS) != 0 ? CHANNEL_LINKS : head->kind;
     return codec_get_identity(reader, &head->sender, (flags & SEGMENT_V6) != 0) &&
@@ -55,6 +57,7 @@ void wire_put_ack(struct selkie_writer *writer, const struct ack *ack) {
     flags |= ack->is_leaving ? ACK_IS_LEAVING : 0u;
     flags |= ack->rejected != 0 ? ACK_HAS_REJECTED : 0u;
     flags |= ack->share != 0 ? ACK_HAS_SHARE : 0u;
+    flags |= ack->is_probe ? ACK_PROBE : 0u;
     selkie_put_u8(writer, PAYLOAD_SEGMENT_ACK);
     selkie_put_u8(writer, (uint8_t)flags);
     selkie_put_u64(writer, ack->channel);
@@ -80,6 +83,7 @@ bool wire_get_ack(struct selkie_reader *reader, struct ack *ack) {
     }
     ack->is_reset = (flags & ACK_RESET) != 0;
     ack->is_leaving = (flags & ACK_IS_LEAVING) != 0;
+    ack->is_probe = (flags & ACK_PROBE) != 0;
     selkie_get_u64(reader, &ack->channel);
     selkie_get_u64(reader, &ack->up_to);
     selkie_get_u32(reader, &ack->hash);

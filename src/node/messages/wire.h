@@ -28,6 +28,7 @@ struct segment_header {
     uint64_t number;  /* from 1; 0: an empty probe that only elicits an ack */
     uint32_t before;  /* hash of the channel before this segment */
     bool is_at_start; /* the sender has received no ack yet */
+    bool is_close;    /* the sender no longer has the channel; the answer to an ack with `is_probe` */
 
     enum channel_kind kind;
 };
@@ -38,6 +39,7 @@ struct ack {
     uint64_t channel;
     bool is_reset;                        /* the receiver no longer has this channel */
     bool is_leaving;                      /* the receiver is leaving, and may not have announced it yet */
+    bool is_probe;                        /* the receiver asks whether the sender still has the channel */
     uint64_t up_to;                       /* cumulative ack: all segments up to this number have arrived */
     uint32_t hash;                        /* of the channel up to `up_to` */
     uint64_t handled;                     /* messages that the program has handled */
@@ -50,6 +52,7 @@ struct ack {
 
 enum { SEGMENT_V6 = 1, SEGMENT_AT_START = PAYLOAD_AT_START, SEGMENT_OF_ANSWERS = 4, SEGMENT_HAS_EPOCH = 8 };
 enum { SEGMENT_OF_LINKS = 16 }; /* link_channel.h */
+enum { SEGMENT_CLOSE = 32 };
 
 /* A channel's ID is its epoch, followed by the slot that the receiver has at the sender. Later channels of a sender
  * have higher epochs. */
@@ -94,6 +97,14 @@ static inline enum channel_kind wire_channel_of(enum frame_kind kind) {
         return CHANNEL_LINKS;
     }
     return kind == FRAME_RESPONSE || kind == FRAME_ANSWER ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
+}
+
+/* Returns the size of a frame without name, key and payload. */
+static inline uint32_t wire_empty_size_of(enum frame_kind kind) {
+    if (kind == FRAME_MESSAGE || kind == FRAME_LINK) {
+        return 1;
+    }
+    return kind == FRAME_REQUEST ? 1 + FRAME_REQUEST_FIELDS : 1 + FRAME_QUERY;
 }
 
 struct frame_header {

@@ -213,12 +213,11 @@ static void a_message_that_has_timed_out_does_not_fill_the_queue(void **state) {
     assert_int_equal(ledger_node(1)->messages.intakes[CHANNEL_MESSAGES].bytes, 0);
 }
 
-/* Rules: P34.9 */
-static void silent_senders_do_not_keep_a_queue_full_until_their_timeout(void **state) {
+/* Members 0 and 2 fill the queue of member 1 with the beginnings of their messages. */
+static void fill_queue_with_unfinished_messages(void) {
     static const char payload[SELKIE_NODE_MESSAGE_MAX];
-    const struct selkie_node_message large = {
+    struct selkie_node_message large = {
         .struct_size = sizeof large, .payload = payload, .payload_size = sizeof payload};
-    (void)state;
     ledger_init(3);
     ledger.network.options.max_incoming_bytes = 128 << 10;
     ledger_start();
@@ -226,12 +225,40 @@ static void silent_senders_do_not_keep_a_queue_full_until_their_timeout(void **s
     ledger.network.on_datagram = drop_later_segments;
     for (unsigned sender = 0; sender <= 2; sender += 2) {
         captured_count = 0;
+        large.number++;
         assert_int_equal(selkie_node_send(ledger_node(sender), receiver, &large), 0);
         ledger_run(SELKIE_MS(100));
     }
     assert_int_equal(selkie_node_send(ledger_node(1), receiver, &large), SELKIE_NODE_E_BUSY);
-    ledger_run(SELKIE_S(7));
-    assert_int_equal(selkie_node_send(ledger_node(1), receiver, &large), 0);
+}
+
+/* Rules: P34.9, P34.34 */
+static void an_outage_loses_no_unfinished_message_at_a_full_queue(void **state) {
+    (void)state;
+    fill_queue_with_unfinished_messages();
+    ledger_run(SELKIE_S(20));
+    ledger.network.on_datagram = NULL;
+    ledger_run(SELKIE_S(10));
+    assert_int_equal(ledger.lost_count, 0);
+    assert_int_equal(ledger.processes[1].count, 2);
+}
+
+/* Rules: P34.34 */
+static void abandoned_messages_do_not_keep_a_queue_full(void **state) {
+    (void)state;
+    for (int restarts = 0; restarts < 2; restarts++) {
+        fill_queue_with_unfinished_messages();
+        if (restarts) {
+            ledger_restart(0);
+        } else {
+            outbox_close(ledger_node(0), outbox(), SELKIE_NODE_E_MEMBER_DOWN);
+        }
+        ledger.network.on_datagram = drop_large;
+        ledger_run(SELKIE_S(5));
+        const size_t bytes = ledger_node(1)->messages.intakes[CHANNEL_MESSAGES].bytes;
+        assert_in_range(bytes, SELKIE_NODE_MESSAGE_MAX, 2 * SELKIE_NODE_MESSAGE_MAX); /* member 2 keeps its message */
+        ledger_free();
+    }
 }
 
 /* Rules: P34.9, P34.21 */
@@ -553,7 +580,8 @@ int main(void) {
         LEDGER_TEST(a_paused_sender_loses_nothing_at_a_full_queue),
         LEDGER_TEST(a_sender_is_told_when_its_memory_was_reclaimed),
         LEDGER_TEST(a_message_that_has_timed_out_does_not_fill_the_queue),
-        LEDGER_TEST(silent_senders_do_not_keep_a_queue_full_until_their_timeout),
+        LEDGER_TEST(an_outage_loses_no_unfinished_message_at_a_full_queue),
+        LEDGER_TEST(abandoned_messages_do_not_keep_a_queue_full),
         LEDGER_TEST(a_pause_of_both_ends_loses_no_unfinished_message),
         LEDGER_TEST(a_sender_that_moves_delivers_nothing_twice),
         LEDGER_TEST(a_move_is_complete_although_the_engine_loses_a_timer),

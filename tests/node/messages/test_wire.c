@@ -107,12 +107,24 @@ static void the_flags_of_version_0_3_have_their_format(void **state) {
     assert_int_equal(wire_get_frame(bytes).redeliveries, 15);
 }
 
+/* Rules: P34.34 */
+static void the_flags_for_abandoned_messages_have_their_format(void **state) {
+    unsigned char bytes[64];
+    (void)state;
+    wire_put_ack(&(struct selkie_writer){bytes, sizeof bytes, false}, &(struct ack){.is_probe = true});
+    assert_int_equal(bytes[1], 16);
+    wire_put_segment(&(struct selkie_writer){bytes, sizeof bytes, false},
+                     &(struct segment_header){.sender = sender, .is_close = true});
+    assert_int_equal(bytes[1], 8 | 32);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(segments_have_their_format),
         cmocka_unit_test(acks_have_their_format),
         cmocka_unit_test(messages_and_hashes_have_their_format),
         cmocka_unit_test(the_flags_of_version_0_3_have_their_format),
+        cmocka_unit_test(the_flags_for_abandoned_messages_have_their_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
