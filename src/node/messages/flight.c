@@ -88,7 +88,7 @@ static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_bef
 
 struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack, const struct congestion *cc,
                                     uint64_t now) {
-    uint64_t echo_before = now > cc->min_rtt ? now - cc->min_rtt : 0;
+    uint64_t echo_before = now - min_u64(now, congestion_earliest_ack(cc, flight->in_flight));
     struct newly_acked newly = {0};
     while (flight->acked < ack->up_to) {
         mark_acked(flight, ++flight->acked, echo_before, &newly);

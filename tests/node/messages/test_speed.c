@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/messages/congestion.h"
+#include "node/messages/flight.h"
 #include "node/messages/wire.h"
 
 #include "common/test.h"
@@ -94,6 +95,35 @@ static void a_channel_follows_a_path_that_becomes_longer(void **state) {
     (void)line_stream(&one_stream, SELKIE_S(10));
     assert_in_range(kb_per_s(&one_stream, SELKIE_S(1)), 400, 2500); /* one share per RTT is 180 */
     line_free();
+}
+
+/* Two retransmissions are acked sooner than the lowest RTT. Returns how many other segments then count as lost. */
+static uint32_t count_lost_after_early_acks(uint32_t sent) {
+    struct segment segments[32];
+    struct flight flight = {.segments = segments, .capacity = 32};
+    struct congestion cc;
+    uint64_t now = SELKIE_S(1);
+    congestion_init(&cc, 0);
+    congestion_sample_rtt(&cc, SELKIE_MS(100), now);
+    while (flight.sent < sent) {
+        (void)flight_add(&flight, now);
+    }
+    for (uint64_t number = 1; number <= 2; number++) {
+        assert_int_equal(flight_detect_losses(&flight, &cc, now).count, 0);
+        now += congestion_probe_timeout(&cc);
+        congestion_on_timeout(&cc, now);
+        (void)flight_retransmit(&flight, number, now);
+        now += SELKIE_MS(20);
+        congestion_on_ack(&cc, flight_apply_ack(&flight, &(struct ack){.up_to = number}, &cc, now).count, true);
+    }
+    return flight_detect_losses(&flight, &cc, now).count;
+}
+
+/* Rules: P34.23 */
+static void early_acks_reveal_losses_if_no_new_segment_can(void **state) {
+    (void)state;
+    assert_int_equal(count_lost_after_early_acks(20), 18);
+    assert_int_equal(count_lost_after_early_acks(10), 0); /* the RTT may have grown instead */
 }
 
 /* With one more segment per RTT, it would take 30 s. */
@@ -414,6 +444,7 @@ int main(void) {
         cmocka_unit_test(no_burst_overflows_the_socket_of_the_receiver),
         cmocka_unit_test(a_lan_is_not_paced),
         cmocka_unit_test(a_channel_follows_a_path_that_becomes_longer),
+        cmocka_unit_test(early_acks_reveal_losses_if_no_new_segment_can),
         cmocka_unit_test(a_large_window_recovers_from_a_loss_within_ten_seconds),
         cmocka_unit_test(a_receiver_cannot_raise_the_rtt_without_limit),
         cmocka_unit_test(messages_of_one_turn_share_segments_and_acks),
