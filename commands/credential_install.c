@@ -39,6 +39,7 @@ struct installation {
     char *text;
     struct selkie_credential_info info; /* of `text` */
     bool is_in_place;
+    bool is_deferred; /* a revoked agent refuses a new authority until it comes with a new certificate */
 };
 
 static void warn(const char *text) {
@@ -293,13 +294,16 @@ static int write_for_agent(struct installation *install, int (*write_text)(struc
     return seteuid(0) == 0 && setegid(own_group) == 0 ? failed : errno;
 }
 
-/* Returns the response to the reload, JSON null if no agent is running, or NULL after an error. */
+/* Returns the response to the reload, JSON null if there was none, or NULL after an error. */
 static json_t *replace_and_reload(struct installation *install, struct error *error) {
     struct error refusal;
     int code, failed = write_for_agent(install, write_new_text);
     if (failed != 0) {
         error_set(error, "cannot write %s: %s", install->path, strerror(failed));
         return NULL;
+    }
+    if (install->is_deferred) {
+        return json_null();
     }
     json_t *response = client_request(install->options, "POST", "/v1/reload", NULL, &code, &refusal);
     if (response != NULL || code == EXIT_NO_AGENT) {
@@ -337,11 +341,13 @@ static bool is_in_use(const struct installation *install) {
     return is_same;
 }
 
-static bool is_older_than_replaced(const struct installation *install) {
+/* Returns the serial of the replaced certificate, or 0 if that had another name or authority. */
+static uint64_t find_replaced_serial(const struct installation *install) {
     struct selkie_credential_info old;
-    return install->old_text != NULL && selkie_credential_read(&old, install->old_text, NULL) == NULL &&
-           strcmp(old.name, install->info.name) == 0 && strcmp(old.authority, install->info.authority) == 0 &&
-           install->info.serial < old.serial;
+    const bool is_same = install->old_text != NULL && selkie_credential_read(&old, install->old_text, NULL) == NULL &&
+                         strcmp(old.name, install->info.name) == 0 &&
+                         strcmp(old.authority, install->info.authority) == 0;
+    return is_same ? old.serial : 0;
 }
 
 static void print_warnings(const struct installation *install, const json_t *reload) {
@@ -361,9 +367,14 @@ static void print_warnings(const struct installation *install, const json_t *rel
                   serial_format(issued, install->info.serial));
         warn(text.text);
     }
-    if (is_older_than_replaced(install)) {
-        warn("the credential is dated before the one that it replaces, which `selkie revoke --keep` would therefore "
-             "miss: issue another with the current ledger");
+    const uint64_t replaced = find_replaced_serial(install);
+    if (install->info.serial < replaced) {
+        error_set(
+            &text,
+            "the credential is dated before the one that it replaces, which `selkie revoke --keep` would therefore "
+            "miss: issue another after %s, or with a ledger that has the replaced one",
+            serial_format(issued, replaced + SELKIE_S(1))); /* the text drops the fraction */
+        warn(text.text);
     }
     if (install->is_in_place) {
         warn("the file could not be replaced atomically, and was written in place");
@@ -386,6 +397,8 @@ static void print_report(const struct installation *install, const json_t *reloa
            name, (unsigned)install->info.trusted_count, install->info.trusted_count == 1 ? "authority" : "authorities");
     if (is_used) {
         printf("the agent has reloaded it\n");
+    } else if (install->is_deferred) {
+        printf("the agent is revoked, and does not use it yet: now install a new credential\n");
     } else {
         printf("%s: it needs the setting `credential %s`, and then %s\n",
                is_running ? "the agent does not use it yet" : "no agent is running", install->path,
@@ -411,6 +424,8 @@ static int install_text(struct installation *install, const char *source, const 
         error_set(error, "this credential of %s is revoked: issue a new one", install->info.name);
         return EXIT_FAILURE;
     }
+    install->is_deferred =
+        !has_line(source, "certificate") && json_flag_of(json_object_get(install->agent, "credential"), "revoked");
     json_t *reload = replace_without_signals(install, error);
     if (reload == NULL) {
         return EXIT_FAILURE;

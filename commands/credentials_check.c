@@ -12,6 +12,8 @@
 #include <string.h>
 
 #define SHUT_OUT_TEXT "was shut out in the last minute: make all three passes there, or stop its agent"
+#define NO_STORE_TEXT                                                                                                  \
+    "this agent has no store, so it cannot check the records: run the check on a member with the store"
 
 enum {
     SIGNATURE_SECTION_SIZE = 213, /* at most: what a signature adds to member data, without the name and the rights */
@@ -169,12 +171,16 @@ static bool has_new_certificate(const struct migration *migration, const json_t 
     return issuer[0] != '\0' && strcmp(issuer, migration->authority) == 0;
 }
 
-/* A live member is judged by its answer, which is newer than any refusal. A revoked member is meant to be shut out. */
+/* A live member is judged by its answer, which is newer than any refusal. A revoked member is meant to be shut out,
+ * but a rebuilt machine may have its address. */
 static void check_member(struct migration *migration, const json_t *member) {
     const bool is_refused = json_object_del(migration->refused, json_text_of(member, "address")) == 0;
     const bool is_migrated = has_new_certificate(migration, member);
     const bool has_failed = strcmp(json_text_of(member, "status"), "failed") == 0;
     if (view_member_is_revoked(member)) {
+        if (is_refused) {
+            json_put(migration->refused, json_text_of(member, "address"), json_false());
+        }
         return;
     }
     if (view_member_is_live(member)) {
@@ -201,6 +207,31 @@ static void check_unlisted_members(struct migration *migration) {
     }
 }
 
+static bool may_read_store(const json_t *member) {
+    return selkie_rights_allow(json_text_of(json_object_get(member, "certificate"), "rights"), "store-read");
+}
+
+/* Only the rights of other members are known. An agent that may hold the store, but has it off, is taken as a sign that
+ * the cluster has none. When all members have made pass 3, there is nothing left to block. */
+static void check_without_store(struct migration *migration, const json_t *view) {
+    const bool is_pending = json_array_size(migration->notes) > 0;
+    const bool blocks = is_pending && !may_read_store(credential_view_self(view));
+    size_t i;
+    const json_t *member;
+    struct error line;
+    json_array_foreach(json_object_get(view, "members"), i, member) {
+        if (view_member_is_live(member) && !view_member_is_revoked(member) && !json_flag_of(member, "self") &&
+            may_read_store(member)) {
+            error_set(&line, NO_STORE_TEXT ", such as %s", view_member_title(member));
+            json_append(blocks ? migration->blockers : migration->notes, json_text(line.text));
+            return;
+        }
+    }
+    if (is_pending) {
+        json_append(migration->notes, json_string(NO_STORE_TEXT));
+    }
+}
+
 static void check_records(struct migration *migration, const json_t *view) {
     const uint64_t count = json_count_of(view, "unendorsed_records");
     struct error line;
@@ -211,11 +242,8 @@ static void check_records(struct migration *migration, const json_t *view) {
                   count);
         json_append(migration->blockers, json_text(line.text));
     }
-    if (json_is_null(json_object_get(view, "unendorsed_records")) && json_array_size(migration->notes) > 0) {
-        json_append(
-            migration->notes,
-            json_string(
-                "this agent has no store, so it cannot check the records: run the check on a member with the store"));
+    if (json_is_null(json_object_get(view, "unendorsed_records"))) {
+        check_without_store(migration, view);
     }
 }
 
@@ -289,12 +317,10 @@ static void check_cluster(struct migration *migration, const json_t *view) {
         check_member(migration, member);
     }
     if (migration->pass == 3) {
+        const bool have_all_finished = json_array_size(migration->notes) == 0;
         check_unlisted_members(migration);
         check_records(migration, view);
-    }
-    migration->is_complete =
-        migration->pass == 3 && json_array_size(migration->blockers) + json_array_size(migration->notes) == 0;
-    if (migration->pass == 3) {
+        migration->is_complete = have_all_finished && json_array_size(migration->blockers) == 0;
         note_absent_machines(migration, view);
     }
 }

@@ -133,8 +133,9 @@ static void print_misses(const struct revoking *revoking) {
 static bool check_misses(const struct revoking *revoking, struct error *error) {
     return json_array_size(json_object_get(revoking->report, "not_revoked")) == 0 || revoking->is_ledger ||
            error_set(error,
-                     "the revocation misses a credential that is newer, or from another authority: issue it again "
-                     "with that credential's authority and the current ledger, or after that credential's date");
+                     "the revocation misses a credential that is newer, or from another authority. To keep that "
+                     "one, use --keep FILE. To revoke it, repeat this with its authority and the current ledger, or "
+                     "after its date; with --keep, first issue and install another credential in the same way");
 }
 
 static bool is_key_trusted(const json_t *view) {
@@ -205,6 +206,7 @@ struct issuing {
     struct authority_file authority;
     char name[AUTHORITY_NAME_SIZE];
     struct selkie_credential_info kept; /* from --keep FILE */
+    char *kept_text;
     char line[SELKIE_CREDENTIAL_SIZE];
 };
 
@@ -213,13 +215,12 @@ static bool read_kept(struct issuing *issuing, struct error *error) {
     if (path[0] == '\0' || strcmp(path, KEEP_LATEST) == 0) {
         return true;
     }
-    char *text = secret_file_read(path, error);
+    const char *text = issuing->kept_text = secret_file_read(path, error);
     if (text == NULL) {
         error_prefix(error, "--keep: ");
         return false;
     }
     const char *failure = selkie_credential_read(&issuing->kept, text, NULL);
-    free(text);
     if (failure != NULL) {
         return error_set(error, "--keep %s: %s", path, failure);
     }
@@ -253,7 +254,33 @@ static bool choose_before(const struct issuing *issuing, const struct name_histo
                          "which is the latest: name the file, as in --keep FILE",
                          history->name);
     }
-    return *before >= history->before || error_set(error, "--keep: that credential is already revoked");
+    return *before >= history->before || error_set(error, "--keep: that credential is already revoked. If the ledger "
+                                                          "has a revocation that you have given up, delete it there");
+}
+
+/* A revocation cannot reach a credential that is as new as the kept one. A file may be an older one on purpose. */
+static bool check_rivals(const struct issuing *issuing, const struct ledger *ledger, uint64_t before,
+                         struct error *error) {
+    const uint64_t rival = ledger_find_rival(ledger, issuing->name, issuing->kept_text, before);
+    char issued[SERIAL_TEXT_SIZE];
+    if (rival == 0) {
+        return true;
+    }
+    serial_format(issued, rival);
+    if (issuing->kept_text == NULL && !issuing->options->force) {
+        return error_set(error,
+                         "--keep: it is not known which credential of \"%s\" is the latest, because the ledger's last "
+                         "one is not dated after another of %s. Name the file, as in --keep FILE; --force keeps all "
+                         "of that date",
+                         issuing->name, issued);
+    }
+    if (issuing->kept_text != NULL) {
+        fprintf(stderr,
+                "selkie revoke: warning: the ledger has another credential of \"%s\", dated %s, which stays valid: "
+                "issue a new one with this ledger, install it, and keep that\n",
+                issuing->name, issued);
+    }
+    return true;
 }
 
 /* Fails only if the agent does not respond. */
@@ -292,7 +319,8 @@ static bool issue_into_ledger(struct issuing *issuing, struct revoking *revoking
     if (!history.is_known && !options->force && strstr(ledger->text, group) != NULL) {
         return error_set(error, "\"%s\" is a group: use --group %s", issuing->name, issuing->name);
     }
-    if (!choose_before(issuing, &history, &before, error)) {
+    if (!choose_before(issuing, &history, &before, error) ||
+        (options->keep[0] != '\0' && !check_rivals(issuing, ledger, before, error))) {
         return false;
     }
     revocations_add(revoking->plan, fingerprint, issuing->name, before);
@@ -343,6 +371,7 @@ static bool revoke_name(const struct revoke_options *options, struct revoking *r
     revoking->code = EXIT_USAGE;
     if (!choose_name(issuing.name, name, options->group, error) ||
         !authority_open(&issuing.authority, options->authority, error) || !read_kept(&issuing, error)) {
+        free(issuing.kept_text);
         return false;
     }
     revoking->code = EXIT_FAILURE;
@@ -350,6 +379,7 @@ static bool revoke_name(const struct revoke_options *options, struct revoking *r
                            ledger_open(&ledger, issuing.authority.path, options->ledger, error) &&
                            issue_into_ledger(&issuing, revoking, &ledger, error);
     ledger_close(&ledger);
+    free(issuing.kept_text);
     if (is_issued && options->print) {
         printf("%s%s", defers_keep(options) ? KEEP_COMMENT : "", issuing.line);
         return true;

@@ -250,6 +250,32 @@ struct name_history name_history_find(const char *name, const struct ledger *led
     return history;
 }
 
+/* Returns where a text first has the certificate of this line, or NULL. */
+static const char *find_certificate(const char *text, const struct ledger_line *line) {
+    char *trimmed = plain_trimmed(line->text, line->length);
+    const char *found = strstr(text, trimmed + strlen(trimmed) - CERTIFICATE_DIGITS);
+    free(trimmed);
+    return found;
+}
+
+uint64_t ledger_find_rival(const struct ledger *ledger, const char *name, const char *credential, uint64_t serial) {
+    const char *text = ledger->text;
+    uint64_t rival = 0, kept = credential != NULL ? serial : 0;
+    for (struct ledger_line line; ledger_next_line(&text, &line);) {
+        if (line.kind != LEDGER_CERTIFICATE || strcmp(line.name, name) != 0) {
+            continue;
+        }
+        const bool is_repeated = find_certificate(ledger->text, &line) < line.text; /* in ledgers that were joined */
+        if (credential == NULL && !is_repeated) {
+            rival = kept > rival ? kept : rival;
+            kept = line.number;
+        } else if (credential != NULL && find_certificate(credential, &line) == NULL) {
+            rival = line.number > rival ? line.number : rival;
+        }
+    }
+    return rival >= kept ? rival : 0;
+}
+
 static uint64_t next_number(const struct name_history *history) {
     const uint64_t now = credential_clock_us();
     const uint64_t highest = history->serial > history->before ? history->serial : history->before;

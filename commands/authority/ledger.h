@@ -56,6 +56,10 @@ bool ledger_is_whole(const char *text);
 struct name_history name_history_find(const char *name, const struct ledger *ledger, const json_t *view,
                                       const char *fingerprint);
 
+/* Returns the highest serial of the name's other certificates if that is at least `serial`, or else 0. `credential` is
+ * the text that has the one with this serial. NULL: compares with the certificate that the ledger lists last. */
+uint64_t ledger_find_rival(const struct ledger *ledger, const char *name, const char *credential, uint64_t serial);
+
 /* These return the wall-clock time, raised above all of the history. Only a serial is a multiple of SELKIE_SERIAL_STEP,
  * so that members recognise `revoke --keep`. */
 uint64_t name_history_next_serial(const struct name_history *history);

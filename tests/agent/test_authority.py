@@ -185,7 +185,8 @@ class Offline(unittest.TestCase):
         kept.write_text(self.issue())
         latest = self.issue()
         for keep, credential in ((kept, kept.read_text()), ("latest", latest)):
-            revocation = self.succeed("revoke", "db-1", "--print", "--keep", keep)
+            code, revocation, err = self.call("revoke", "db-1", "--print", "--keep", keep)
+            self.assertEqual((code, "warning: the ledger has another" in err), (0, keep == kept))
             self.assertEqual(number_of(revocation, "revocation"), number_of(credential, "certificate"))
         self.refuse(1, "already revoked", "revoke", "db-1", "--print", "--keep", kept)
         self.refuse(2, 'not of "db-2"', "revoke", "db-2", "--print", "--keep", kept)

@@ -139,6 +139,18 @@ class Install(CertifiedCase):
         self.refuse(self.install_offline(old), "is revoked: issue a new one")
         self.assertEqual(self.path.read_text(), before)
 
+    def test_a_revoked_agent_moves_to_a_new_authority(self):
+        ops, new = self.start("ops-1"), Authority(self.folder, "new")
+        agent = self.start("db-1", join=ops)
+        until_joined(ops, agent)
+        self.succeed(self.authority.revoke(ops, "db-1"))
+        until(lambda: agent.json("info")["credential"]["revoked"], agent)
+        self.succeed(install(ops, new.public()))
+        self.refuse(install(agent, new.text("db-1")), "first install the output of `selkie authority public`")
+        self.assertIn("now install a new credential", self.succeed(install(agent, new.public())))
+        self.assertIn("the agent has reloaded it", self.succeed(install(agent, new.text("db-1"))))
+        until_joined(ops, agent)
+
     def test_a_date_in_the_future_draws_a_warning(self):
         self.assertEqual(self.install_offline(self.authority.text("db-1"))[2], "")
         self.ledger.write_text(f"certificate db-1 {4102444800 * 10**6} all {'0' * 256}\n")

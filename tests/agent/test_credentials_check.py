@@ -79,6 +79,31 @@ class Check(CertifiedCase):
         self.succeed(install(db, self.authority.text("db-1", "none")))
         self.expect(db, 0, "note: this agent has no store.*on a member with the store")
 
+    def test_a_member_without_the_right_to_the_store_names_one_that_can_check(self):
+        ops = self.start("ops-1")
+        lb = self.start("lb", "none", join=ops)
+        self.expect(lb, 0, "^the migration is complete.*\n  note: this agent has no store.*such as ops-1")
+        self.succeed(install(ops, Authority(self.folder, "other").public()))
+        self.expect(lb, 1, "not ready for pass 3.*\n  this agent has no store.*such as ops-1")
+
+    def test_a_cluster_without_a_store_passes(self):
+        for rights, flags in (("none", ()), ("all", ("--kv", "off"))):
+            first = self.start(f"{rights}-1", rights, *flags)
+            until_joined(first, self.start(f"{rights}-2", rights, *flags, join=first))
+            self.expect(first, 0, "^the migration is complete")
+
+    def test_a_refused_machine_at_the_address_of_a_revoked_member_is_a_note(self):
+        ops = self.start("ops-1")
+        db = self.start("db-1", join=ops)
+        until_joined(ops, db)
+        address = db.address
+        self.succeed(self.authority.revoke(ops, "db-1"))
+        db.signal(signal.SIGKILL)
+        db.exit_code()
+        Authority(self.folder, "other").issue("db-2")
+        self.start("db-2", join=ops, bind=address)
+        self.expect(ops, 0, f"^the migration is complete.*\n  note: packets from {address} were refused")
+
     def test_it_is_not_complete_while_a_member_that_was_off_is_shut_out(self):
         """Only db-1 gets the packets of that member."""
         self.key_file()

@@ -35,6 +35,7 @@ class Misses(CertifiedCase):
         self.succeed(install(db, self.authority.text("db-1", "none")))
         result = import_text(self.ops, line)
         self.refuse(result, "db-1 (alive) stays a member")
+        self.assertIn("To keep that one, use --keep FILE", result[2])
         self.assertRegex(result[1], r"^the revocation covers only credentials of db-1 from before 20\S+Z: ")
         self.assertEqual(revoked_names(db), ["db-1"])
 
@@ -123,7 +124,26 @@ class Misses(CertifiedCase):
 
     def test_installing_a_credential_that_keep_could_not_enforce_draws_a_warning(self):
         older = self.authority.text("db-1", "none")
-        self.refuse(install(self.start_db(), older), "dated before the one that it replaces", 0)
+        self.ledger.write_text(FUTURE)
+        self.refuse(install(self.start_db(), older), "issue another after 2100-01-01T00:00:01Z", 0)
+
+    def test_keep_names_a_credential_of_the_ledger_that_is_as_new_as_the_kept_one(self):
+        def keep(what, *flags):
+            return _selkie.run("revoke", "db-1", "--print", "--keep", what, *flags, *self.authority.offline)
+
+        for start in (FUTURE, ""):  # the kept one gets the same date, or an earlier one
+            self.ledger.write_text(FUTURE)
+            self.authority.text("db-1")
+            lost = self.ledger.read_text()
+            self.ledger.write_text(start)
+            kept = self.authority.issue("db-1", "none")
+            self.ledger.write_text(lost + self.ledger.read_text())
+            self.refuse(keep("latest"), "not dated after another of 2100-01-01T00:00:00Z. Name the file")
+            self.refuse(keep(kept), 'another credential of "db-1", dated 2100-01-01T00:00:00Z, which stays valid', 0)
+            self.assertEqual(keep("latest", "--force")[0], 0)
+            kept = self.authority.issue("db-1", "none")
+            self.ledger.write_text(self.ledger.read_text() * 2 + lost)
+            self.assertEqual([keep(what)[::2] for what in ("latest", kept)], [(0, "")] * 2)
 
     def test_the_command_for_kubernetes_revokes_the_credential_of_replaced_pods(self):
         manual = (_selkie.SOURCE / "docs/discovery.md").read_text()

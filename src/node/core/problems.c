@@ -68,14 +68,13 @@ void problem_allow_next(selkie_node *node, enum problem problem) {
     memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);
 }
 
-/* P42.6. A revoked member is meant to be refused. Its slot remembers that, also once its authority is gone. */
+/* P42.6. A revoked member counts as a stranger. Its slot remembers that, also once its authority is gone. */
 static void record_refusal(selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member = {.struct_size = sizeof member};
     const bool is_down = selkie_find(node->engine, address, &member) && member.state == SELKIE_DOWN;
-    if (is_down && member.slot < node->slots.capacity && node->slots.items[member.slot].signer.is_revoked) {
-        return;
-    }
-    struct refusal *refusals = &node->problems.refusals[is_down ? 0 : REFUSALS_PER_KIND], *chosen = refusals;
+    const bool is_missed =
+        is_down && !(member.slot < node->slots.capacity && node->slots.items[member.slot].signer.is_revoked);
+    struct refusal *refusals = &node->problems.refusals[is_missed ? 0 : REFUSALS_PER_KIND], *chosen = refusals;
     for (size_t i = 1; i < REFUSALS_PER_KIND && !selkie_inet_same_address(&chosen->address, address); i++) {
         if (selkie_inet_same_address(&refusals[i].address, address) || refusals[i].expires_at < chosen->expires_at) {
             chosen = &refusals[i];
