@@ -712,9 +712,10 @@ def messages() -> Seeds:
     yield "unknown-channel", first + part(b"middle\0", flags=34, rest=b"\7") + run
     yield "no-size", part(b"", rest=b"\1") + part(b"x", flags=64) + wait
     yield "unfinished", part(b"large\0", flags=1, rest=b"\x7f\0\1") + part(b"more", flags=64) * 20 + wait
+    yield "closed", part(b"large\0", flags=1, rest=b"\x7f\0\1") + part(b"", flags=48, rest=b"\0") + run
     yield "early", first + part(b"a\0", flags=16, rest=b"\3") + part(b"b\0", flags=16, rest=b"\xff") + wait
     yield "in-the-name-of-others", both + part(b"a\0", flags=12, rest=b"\1") + part(b"b\0", flags=44) + run + both + run
-    reports = b"".join(bytes([3, what, 1, 1, 0, 9, 1, 255]) for what in (0, 1, 14, 16))
+    reports = b"".join(bytes([3, what, 1, 1, 0, 9, 1, 255]) for what in (0, 1, 14, 16, 33))
     yield "reports", (both + send(1, to_other, 60000) + reports) * 3 + wait
     yield "raw", both + bytes([5, 0, 30, 2]) + b"\1" * 29 + bytes([5, 1, 30, 0]) + b"\1" * 29 + run
 
