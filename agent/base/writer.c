@@ -171,6 +171,10 @@ bool writer_is_current(const struct writer *writer) {
     return writer->state == WRITER_CURRENT;
 }
 
+const char *writer_unwritten_text(const struct writer *writer) {
+    return writer->text == NULL && writer->state == WRITER_WRITING ? writer->job.text : writer->text;
+}
+
 void writer_close(struct writer *writer) {
     writer->is_closing = true;
     if (writer->state == WRITER_FAILED) {

@@ -52,12 +52,18 @@ void revocations_choose_path(struct agent *agent, const struct agent_options *op
     }
 }
 
+/* Returns what the file has, or will have when the disk has caught up. NULL: there is no file. */
+static char *read_lines(const struct revocations *revocations) {
+    const char *unwritten = revocations->writer != NULL ? writer_unwritten_text(revocations->writer) : NULL;
+    struct error ignored;
+    return unwritten != NULL ? memory_copy(unwritten) : text_file_read(revocations->path, &ignored);
+}
+
 /* The node sends each line that it is given to all members, so the known ones are left out. Line by line, because a
  * damaged line fails the whole call. */
 void revocations_apply_file(struct agent *agent) {
     struct selkie_revocation revocation;
-    struct error ignored;
-    char *text = text_file_read(agent->revocations.path, &ignored), *rest;
+    char *text = read_lines(&agent->revocations), *rest;
     if (text == NULL) {
         return;
     }

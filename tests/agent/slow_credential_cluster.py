@@ -228,6 +228,16 @@ class Migration(Case):
         self.assertEqual(self.reload(self.ops, self.authority.public(), self.key), (200, None))
         self.assertIn("is revoked", self.reload(self.ops, text, self.key)[1])
 
+    def test_a_revocation_that_is_not_written_yet_outlasts_a_rollback(self):
+        self.stop(self.web)
+        text = self.authority.text("ops")
+        self.assertEqual(self.reload(self.ops, text, self.key), (200, None))
+        (self.folder / "ops.credential.revocations").mkdir()
+        self.import_revocation(self.ops, "ops")
+        self.assertEqual(self.reload(self.ops, "", self.key), (200, None))
+        self.assertEqual(self.reload(self.ops, self.authority.public(), self.key), (200, None))
+        self.assertIn("is revoked", self.reload(self.ops, text, self.key)[1])
+
 
 if __name__ == "__main__":
     unittest.main()
