@@ -713,6 +713,7 @@ def messages() -> Seeds:
     yield "no-size", part(b"", rest=b"\1") + part(b"x", flags=64) + wait
     yield "unfinished", part(b"large\0", flags=1, rest=b"\x7f\0\1") + part(b"more", flags=64) * 20 + wait
     yield "closed", part(b"large\0", flags=1, rest=b"\x7f\0\1") + part(b"", flags=48, rest=b"\0") + run
+    yield "link-without-store", bytes([5, 0, 40, 8 | 16]) + b"\1" * 39 + run
     yield "early", first + part(b"a\0", flags=16, rest=b"\3") + part(b"b\0", flags=16, rest=b"\xff") + wait
     yield "in-the-name-of-others", both + part(b"a\0", flags=12, rest=b"\1") + part(b"b\0", flags=44) + run + both + run
     reports = b"".join(bytes([3, what, 1, 1, 0, 9, 1, 255]) for what in (0, 1, 14, 16, 33))
