@@ -151,7 +151,7 @@ class Cluster(Case):
 
         windows.leave()
         windows.start("10.0.0.99")  # its snapshot has the agent
-        self.assertIn("stored: 16003 bytes", windows.text())
+        windows.until(lambda: "stored: 16003 bytes" in windows.text())
         for path in windows.files.iterdir():  # Wine gives the user's rights to the file's group too
             self.assertEqual(path.stat().st_mode & 0o007, 0, f"{path} has the mode {path.stat().st_mode:o}")
         windows.leave()
