@@ -13,17 +13,13 @@
  * A member that left before a key was added lacks that key, and returns encrypting with the key that was primary when
  * it left. The snapshot stores these times by fingerprint. */
 
-static uint64_t wall_clock_ms(const selkie_node *node) {
-    return node_date(node, node->now);
-}
-
 static void key_dates_add(selkie_node *node, struct key_dates *dates) {
-    dates->added_ms = wall_clock_ms(node);
+    dates->added_ms = node_wall_clock_ms(node);
     dates->used_until_ms = 0;
 }
 
 static void key_dates_stop_use(selkie_node *node, struct key_dates *dates) {
-    dates->used_until_ms = wall_clock_ms(node);
+    dates->used_until_ms = node_wall_clock_ms(node);
 }
 
 void key_dates_init(selkie_node *node) {
@@ -57,7 +53,7 @@ void key_dates_put(const selkie_node *node, struct selkie_writer *writer) {
         const struct key_dates *dates = &node->keys.dates[i];
         selkie_put(writer, dates->hash, KEY_HASH_SIZE);
         selkie_put_u64(writer, dates->added_ms);
-        selkie_put_u64(writer, i == 0 ? wall_clock_ms(node) : dates->used_until_ms);
+        selkie_put_u64(writer, i == 0 ? node_wall_clock_ms(node) : dates->used_until_ms);
     }
 }
 

@@ -10,7 +10,7 @@ enum { KEY_HASH_SIZE = 8, KEY_DATES_SIZE_MAX = SELKIE_KEYS_MAX * (KEY_HASH_SIZE 
 
 struct key_dates {
     unsigned char hash[KEY_HASH_SIZE]; /* the key's fingerprint */
-    uint64_t added_ms;                 /* wall-clock times: see node_date */
+    uint64_t added_ms;                 /* wall-clock times: see node_wall_clock_ms */
     uint64_t used_until_ms;            /* 0: never */
 };
 

@@ -13,6 +13,13 @@ const struct member_history *history_find(const selkie_node *node, uint32_t slot
     return state != NULL ? &state->history : NULL;
 }
 
+uint64_t history_status_age(const struct member_history *history, uint64_t now) {
+    if (history == NULL || history->since_us == 0) {
+        return 0;
+    }
+    return now - history->since_us + history->earlier_us;
+}
+
 /* ---- Data of members that are down ---- */
 
 static void drop_data(selkie_node *node, struct member_history *history) {
@@ -63,11 +70,13 @@ const char *history_name(const selkie_node *node, const struct selkie_member *me
     return tags_read(data, size).name;
 }
 
-void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t since_us, const void *data,
+void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t age_us, const void *data,
                      size_t size) {
     struct member_history *history = &slots_find(node, member->slot)->history;
     history->known_since = history->silent_since = node->created_at;
-    history->since_us = since_us;
+    /* The host's clock may have started after the failure, as it does at a reboot. */
+    history->since_us = age_us < node->now ? node->now - age_us : 1;
+    history->earlier_us = age_us - (node->now - history->since_us);
     history->failed = (member->flags & SELKIE_LEFT) == 0;
     retain_data(node, history, data, size);
 }
@@ -95,6 +104,8 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     }
     struct member_history *history = &state->history;
     history->since_us = node->now;
+    history->earlier_us = 0;
+    history->trust = MEMORY_TRUSTED;
     set_reporter(node, history, node->peer);
     if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0) {
         history->known_since = node->now;

@@ -12,12 +12,21 @@
 
 /* ---- History ---- */
 
+/* Whether the snapshot is still right about a member that has not come back (P33.14). */
+enum memory_trust {
+    MEMORY_TRUSTED,
+    MEMORY_CHANGED, /* another member saw it fail with other data */
+    MEMORY_EXPIRED  /* it has been gone for long */
+};
+
 struct member_history {
-    uint64_t since_us;     /* when it got its current status; 0: unknown */
-    uint64_t known_since;  /* when this identity became a member here */
-    uint64_t silent_since; /* when it became suspect, or down without a suspicion; 0: it is alive */
-    bool failed;           /* it went down without leaving, and has not been back since */
-    void *data;            /* the last data of a member that is down; NULL: none */
+    uint64_t since_us;       /* when it got its current status; 0: unknown */
+    uint64_t earlier_us;     /* how long it had that status before since_us. Only for a member from the snapshot */
+    enum memory_trust trust; /* likewise */
+    uint64_t known_since;    /* when this identity became a member here */
+    uint64_t silent_since;   /* when it became suspect, or down without a suspicion; 0: it is alive */
+    bool failed;             /* it went down without leaving, and has not been back since */
+    void *data;              /* the last data of a member that is down; NULL: none */
     size_t data_size;
     char *reported_by; /* the certified name of the peer that first reported the status; NULL: none */
 };
@@ -29,8 +38,12 @@ const struct member_history *history_find(const selkie_node *node, uint32_t slot
 const void *history_data(const selkie_node *node, const struct selkie_member *member, size_t *size);
 const char *history_name(const selkie_node *node, const struct selkie_member *member);
 
-/* Records a member of the previous run that has not come back. Its slot must be reserved. */
-void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t since_us, const void *data,
+/* Returns for how long the member has had its status; 0 if that is not known. `history` may be NULL. */
+uint64_t history_status_age(const struct member_history *history, uint64_t now);
+
+/* Records a member of the previous run that has not come back, and that failed `age_us` ago. Its slot must be
+ * reserved. */
+void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t age_us, const void *data,
                      size_t size);
 
 /* Both follow the engine. The first comes before the other modules are notified, so that they see the new times. The

@@ -23,7 +23,7 @@ enum { ABSENTEES_MAX = 64 };
 struct absentee {
     struct selkie_inet address;
     const char *name; /* valid until the next call of the engine */
-    uint64_t left_ms; /* wall-clock time: see node_date */
+    uint64_t left_ms; /* wall-clock time: see node_wall_clock_ms */
 };
 
 #define ALIVE UINT64_MAX /* left_ms of a member that has not left */
@@ -312,7 +312,7 @@ static void put_keys(const selkie_node *node, struct selkie_writer *writer) {
 static void put_absentee(const selkie_node *node, struct selkie_writer *writer, const struct absentee *member) {
     char text[SELKIE_INET_TEXT_SIZE + 40];
     uint32_t indexes[SELKIE_KEYS_MAX];
-    uint64_t now_ms = node_date(node, node->now);
+    uint64_t now_ms = node_wall_clock_ms(node);
     size_t count = key_absentees_keys(node, member->left_ms, indexes);
     put(writer, "{\"name\":");
     put_string(writer, member->name);

@@ -1,0 +1,51 @@
+/* What this agent's own probes say about a suspicion. A member fails only after `failed-after`, which protects keys,
+ * leases and handlers from pauses. Taking an instance out of rotation is cheap and can be undone immediately, so a
+ * suspect member is *unresponsive* much earlier, unless the fault may be on this agent's side. */
+#include "agent/catalog/state.h"
+
+enum {
+    UNANSWERED_PERIODS = 3,
+    SUSPICION_DIVISOR = 5 /* a healthy member refutes a suspicion within that part of failed-after */
+};
+
+static struct selkie_config read_config(const struct catalog *catalog) {
+    struct selkie_config config;
+    selkie_get_config(selkie_node_engine(catalog->options.node), &config);
+    return config;
+}
+
+bool own_probes_follow(struct catalog *catalog) {
+    struct own_probes *probes = &catalog->probes;
+    struct selkie_stats stats;
+    selkie_get_stats(selkie_node_engine(catalog->options.node), &stats);
+    const uint64_t answer_count = stats.probes_acked + stats.probes_forwarded;
+    const bool has_nobody_to_probe = catalog->counts.live + catalog->counts.failed == 0;
+    if (answer_count != probes->answer_count || has_nobody_to_probe) {
+        probes->answer_count = answer_count;
+        probes->answered_ms = catalog->now_ms;
+        return false;
+    }
+    if (catalog->now_ms - probes->answered_ms < UNANSWERED_PERIODS * read_config(catalog).probe_period_us / 1000) {
+        return false;
+    }
+    probes->reliable_from_ms = catalog->now_ms + RETURN_MS;
+    return true;
+}
+
+static uint64_t failed_after_ms(const struct catalog *catalog) {
+    const struct selkie_config config = read_config(catalog);
+    if (config.confirmed_down_after_us != 0) {
+        return config.confirmed_down_after_us / 1000;
+    }
+    return config.suspect_to_down_after_us / 1000;
+}
+
+bool own_probes_confirm_suspicion(const struct catalog *catalog, uint64_t suspected_ms) {
+    if (catalog->probes.answered_ms <= suspected_ms) {
+        return false; /* this agent may be the one that is cut off */
+    }
+    if (suspected_ms < catalog->probes.reliable_from_ms) {
+        return false; /* it was cut off, and the suspicion may be left from that time */
+    }
+    return catalog->now_ms - suspected_ms >= failed_after_ms(catalog) / SUSPICION_DIVISOR;
+}

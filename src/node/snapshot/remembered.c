@@ -1,0 +1,221 @@
+#include "node/snapshot/remembered.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/core/codec.h"
+#include "node/core/state.h"
+
+enum {
+    ENTRY_MAX = 1 + 24 + 1 + 8 + 2, /* and the data */
+    SECTION_MAX = 256 << 10         /* further members are not stored */
+};
+
+/* ---- An entry: flags of the identity 1, identity, status 1, time 8, size 2, data ---- */
+
+static void put_entry(struct selkie_writer *writer, const struct remembered *member) {
+    codec_put_marked_identity(writer, &member->identity);
+    selkie_put_u8(writer, (uint8_t)member->status);
+    selkie_put_u64(writer, member->since_ms);
+    selkie_put_u16(writer, (uint16_t)member->data_size);
+    selkie_put(writer, member->data, member->data_size);
+}
+
+static bool get_entry(struct selkie_reader *reader, struct remembered *member) {
+    uint8_t status;
+    uint16_t size;
+    if (!codec_get_marked_identity(reader, &member->identity) || !selkie_get_u8(reader, &status) ||
+        !selkie_get_u64(reader, &member->since_ms) || !selkie_get_u16(reader, &size) || size > reader->left) {
+        return false;
+    }
+    member->status = (enum selkie_member_status)status;
+    member->data = reader->next;
+    member->data_size = size;
+    reader->next += size;
+    reader->left -= size;
+    return status <= SELKIE_MEMBER_FAILED && status != SELKIE_MEMBER_SUSPECT && size <= SELKIE_DATA_MAX;
+}
+
+uint64_t remembered_age_ms(const selkie_node *node, const struct remembered *member) {
+    const uint64_t now_ms = node_wall_clock_ms(node);
+    return now_ms > member->since_ms ? now_ms - member->since_ms : 0;
+}
+
+/* P33.8 */
+static bool is_forgotten(const selkie_node *node, const struct remembered *member) {
+    return member->status != SELKIE_MEMBER_ALIVE && remembered_age_ms(node, member) >= REMEMBERED_FOR_MS;
+}
+
+/* ---- The previous run ---- */
+
+struct former_index {
+    struct selkie_inet address;
+    uint32_t offset; /* of its entry in the section */
+};
+
+static int compare_addresses(const void *a, const void *b) {
+    return memcmp(a, b, SELKIE_INET_ADDR_SIZE);
+}
+
+static size_t count_entries(struct selkie_reader section) {
+    struct remembered member;
+    size_t count = 0;
+    while (section.left > 0 && get_entry(&section, &member)) {
+        count++;
+    }
+    return count;
+}
+
+/* Reads the entry at *offset, and advances that. Returns false at the end, and at an entry that is not valid. */
+static bool read_former(const struct former_members *former, size_t *offset, struct remembered *member) {
+    if (*offset == former->size) {
+        return false;
+    }
+    struct selkie_reader reader = {former->section + *offset, former->size - *offset, false};
+    if (!get_entry(&reader, member)) {
+        return false;
+    }
+    *offset = former->size - reader.left;
+    return true;
+}
+
+static void fill_index(struct former_members *former) {
+    struct remembered member;
+    size_t count = 0;
+    for (size_t start = 0, end = 0; read_former(former, &end, &member); start = end) {
+        former->index[count++] = (struct former_index){member.identity, (uint32_t)start};
+    }
+    qsort(former->index, count, sizeof *former->index, compare_addresses);
+}
+
+bool remembered_read(selkie_node *node, struct selkie_reader section) {
+    struct former_members *former = &node->snapshot.former;
+    const size_t count = count_entries(section);
+    if (former->section != NULL || count == 0) {
+        return true;
+    }
+    former->size = section.left;
+    former->count = count;
+    former->section = node_allocate(node, section.left);
+    former->index = node_allocate(node, count * sizeof *former->index);
+    if (former->section == NULL || former->index == NULL) {
+        return false;
+    }
+    memcpy(former->section, section.next, section.left);
+    fill_index(former);
+    return true;
+}
+
+void remembered_free(selkie_node *node) {
+    const struct former_members *former = &node->snapshot.former;
+    node_release(node, former->section, former->size);
+    node_release(node, former->index, former->count * sizeof *former->index);
+}
+
+bool remembered_next_former(const selkie_node *node, size_t *offset, struct remembered *member) {
+    while (read_former(&node->snapshot.former, offset, member)) {
+        if (!is_forgotten(node, member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool remembered_find_former(const selkie_node *node, const struct selkie_inet *address, struct remembered *member) {
+    const struct former_members *former = &node->snapshot.former;
+    if (former->count == 0) {
+        return false;
+    }
+    const struct former_index *found = bsearch(address, former->index, former->count, sizeof *found, compare_addresses);
+    if (found == NULL) {
+        return false;
+    }
+    size_t offset = found->offset;
+    return read_former(former, &offset, member) && !is_forgotten(node, member);
+}
+
+/* ---- The next run ---- */
+
+/* Describes a member of the engine. Returns false if it is not worth storing: it was replaced, was forced to leave
+ * after it had failed, or left long ago. */
+static bool describe_member(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
+    const struct member_history *history = history_find(node, member->slot);
+    bool is_down = member->state == SELKIE_DOWN, has_left = member_has_left(node, member);
+    const uint64_t age_ms = is_down ? history_status_age(history, node->now) / 1000 : 0;
+    const uint64_t now_ms = node_wall_clock_ms(node);
+    memcpy(&described->identity, member->identity, sizeof described->identity);
+    described->status = SELKIE_MEMBER_ALIVE;
+    if (is_down) {
+        described->status = has_left ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
+    }
+    described->since_ms = now_ms - min_u64(age_ms, now_ms);
+    described->data = history_data(node, member, &described->data_size);
+    if (described->data == NULL) {
+        described->data_size = 0;
+    }
+    const bool was_forced_to_leave =
+        history != NULL && history->failed && is_down && (member->flags & SELKIE_LEFT) != 0;
+    if (history != NULL && (duplicate_names_is_replaced(node, member->slot) || was_forced_to_leave)) {
+        return false;
+    }
+    return !has_left || age_ms < REMEMBERED_FOR_MS; /* P33.8 */
+}
+
+static bool is_known(const selkie_node *node, const struct remembered *member) {
+    struct selkie_member found;
+    return selkie_find(node->engine, &member->identity, &found);
+}
+
+static bool is_self(const selkie_node *node, const struct remembered *member) {
+    return selkie_inet_same_address(&member->identity, node_self(node));
+}
+
+bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, struct remembered *member) {
+    struct selkie_member present;
+    while (!cursor->present_done && selkie_next(node->engine, &cursor->present, &present)) {
+        if (describe_member(node, &present, member) && !is_self(node, member)) {
+            return true;
+        }
+    }
+    cursor->present_done = true;
+    while (remembered_next_former(node, &cursor->former, member)) {
+        const bool has_moved = member->status != SELKIE_MEMBER_LEFT &&
+                               duplicate_names_is_in_use(node, tags_read(member->data, member->data_size).name);
+        if (!is_self(node, member) && !is_known(node, member) && !has_moved &&
+            (member->status == SELKIE_MEMBER_LEFT || node->now - node->created_at < SELKIE_MS(REMEMBERED_FOR_MS))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t remembered_section_size(const selkie_node *node) {
+    struct remembered_cursor cursor = {.former = 0};
+    struct remembered member;
+    size_t size = 0;
+    while (size < SECTION_MAX && remembered_next(node, &cursor, &member)) {
+        size += ENTRY_MAX + member.data_size;
+    }
+    return min_size(size, SECTION_MAX);
+}
+
+/* Writes either the members that have left or all others, as far as they fit. */
+static void put_remembered(const selkie_node *node, struct selkie_writer *writer, bool left, size_t *space) {
+    struct remembered_cursor cursor = {.former = 0};
+    struct remembered member;
+    while (*space >= ENTRY_MAX && remembered_next(node, &cursor, &member)) {
+        size_t size = ENTRY_MAX + member.data_size;
+        if ((member.status == SELKIE_MEMBER_LEFT) != left || size > *space) {
+            continue;
+        }
+        put_entry(writer, &member);
+        *space -= size;
+    }
+}
+
+/* P33.8: members that have left come last, because there can be thousands, and they must not displace the others. */
+void remembered_put(const selkie_node *node, struct selkie_writer *writer) {
+    size_t space = remembered_section_size(node);
+    put_remembered(node, writer, false, &space);
+    put_remembered(node, writer, true, &space);
+}

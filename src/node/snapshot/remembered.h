@@ -1,0 +1,60 @@
+/* The snapshot's section with the status, time, name and tags of members (P33.8).
+ *
+ * It keeps active members, and those that failed or left in the last 24 hours. A member that was forced to leave is
+ * gone for good, and is not kept. */
+#ifndef SELKIE_NODE_SNAPSHOT_REMEMBERED_H
+#define SELKIE_NODE_SNAPSHOT_REMEMBERED_H
+
+#include "selkie/bytes.h"
+#include "selkie/node.h"
+
+#define REMEMBERED_FOR_MS (UINT64_C(24) * 3600 * 1000)
+
+struct remembered {
+    struct selkie_inet identity;
+    enum selkie_member_status status; /* never SUSPECT */
+    uint64_t since_ms;                /* the wall-clock time when it left or failed, or was last known to be alive */
+    const void *data;                 /* its name and tags: see members/tags.h */
+    size_t data_size;
+};
+
+/* Returns 0 for a time in the future, which a wall clock that has not been set yet makes of every time. */
+uint64_t remembered_age_ms(const selkie_node *node, const struct remembered *member);
+
+/* ---- The previous run ---- */
+
+struct former_members {
+    unsigned char *section; /* NULL: the snapshot had none */
+    size_t size;
+    struct former_index *index; /* sorted by address */
+    size_t count;
+};
+
+/* Returns false if there is no memory. */
+bool remembered_read(selkie_node *node, struct selkie_reader section);
+void remembered_free(selkie_node *node);
+
+/* Iterates over the members of the previous run. Start with *offset 0. The pointers in *member are valid as long as the
+ * node. Returns false at the end. */
+bool remembered_next_former(const selkie_node *node, size_t *offset, struct remembered *member);
+
+/* Finds the member of the previous run at an address, of whatever generation. */
+bool remembered_find_former(const selkie_node *node, const struct selkie_inet *address, struct remembered *member);
+
+/* ---- The next run ---- */
+
+/* Iterates over the members to store for the next run: those of the engine, and then those of the previous run that
+ * have not been heard of since. Start with a zeroed cursor. The pointers in *member are valid until the next call to
+ * the engine. */
+struct remembered_cursor {
+    struct selkie_cursor present;
+    bool present_done;
+    size_t former;
+};
+bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, struct remembered *member);
+
+/* Returns an upper bound of what remembered_put writes. */
+size_t remembered_section_size(const selkie_node *node);
+void remembered_put(const selkie_node *node, struct selkie_writer *writer);
+
+#endif
