@@ -1,6 +1,8 @@
-/* Members that do not come back after a restart of the whole cluster. */
+/* Members that do not come back after a restart, of the whole cluster or of one member. */
 #include "common/memory.h"
 #include "node/fixture.h"
+
+#include "node/join/absent.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -142,6 +144,240 @@ static void a_member_that_returns_at_another_address_is_replaced(void **state) {
     }
 }
 
+/* ---- The wait ---- */
+
+static void form(uint64_t seed) {
+    network_init(&network, MEMBERS, seed);
+    for (unsigned i = 0; i <= ABSENT; i++) {
+        start(i, i, "10.0.0.1");
+    }
+    network_run(&network, SELKIE_S(30));
+}
+
+static void restart(unsigned member) {
+    network_crash(&network, member);
+    start(member, member, "");
+}
+
+/* Returns the milliseconds until the first member lists the absent member. */
+static uint64_t ms_until_listed(void) {
+    uint64_t ms = 0;
+    for (; selkie_node_awaits_absent(node_of(0)); ms += 100) {
+        network_run(&network, SELKIE_MS(100));
+        assert_in_range(ms, 0, 200000);
+    }
+    assert_int_equal(network_status(&network, 0, ABSENT), SELKIE_MEMBER_FAILED);
+    return ms;
+}
+
+static uint64_t failure_age(unsigned observer) {
+    return selkie_node_failure_age(node_of(observer), &network.members[ABSENT].address);
+}
+
+/* Rules: P33.9 */
+static void a_member_that_had_failed_before_the_restart_is_listed_after_a_second(void **state) {
+    (void)state;
+    form(6);
+    network_crash(&network, ABSENT);
+    network_run(&network, SELKIE_S(60));
+    restart(0);
+    assert_in_range(ms_until_listed(), 1000, 1500);
+    assert_in_range(failure_age(0), SELKIE_S(45), SELKIE_S(60));
+}
+
+/* Rules: P33.9 */
+static void the_wait_lasts_while_members_keep_returning_but_only_two_minutes(void **state) {
+    (void)state;
+    for (unsigned gap_s = 25; gap_s <= 50; gap_s += 25) {
+        form(7);
+        stop(ABSENT + 1);
+        start(0, 0, "");
+        network_run(&network, SELKIE_S(gap_s));
+        for (unsigned i = 1; i < ABSENT; i++) {
+            start(i, i, "");
+            network_run(&network, SELKIE_S(i + 1 < ABSENT ? 25 : 0));
+        }
+        const uint64_t expected_ms = gap_s == 25 ? 30000 : 20000;
+        assert_in_range(ms_until_listed(), expected_ms, expected_ms + 500);
+        assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 1);
+        network_free(&network);
+    }
+}
+
+/* ---- Age ---- */
+
+static uint64_t clock_offset_us;
+
+static uint64_t wall_clock(void *ctx) {
+    (void)ctx;
+    return clock_offset_us + network.now;
+}
+
+static void give_wall_clock(struct member *member, struct selkie_host *host) {
+    (void)member;
+    host->wall_clock = wall_clock;
+}
+
+#define TODAY_US SELKIE_S(UINT64_C(1800000000))
+#define HOURS(count) SELKIE_S(UINT64_C(3600) * (count))
+
+static void form_with_wall_clock(uint64_t offset_us) {
+    network_init(&network, MEMBERS, 8);
+    clock_offset_us = offset_us;
+    network.on_host = give_wall_clock;
+    for (unsigned i = 0; i <= ABSENT; i++) {
+        start(i, i, "10.0.0.1");
+    }
+    network_run(&network, SELKIE_S(30));
+}
+
+/* All members lose power, and the first two return. */
+static void return_after(uint64_t downtime_us) {
+    stop(ABSENT + 1);
+    clock_offset_us += downtime_us;
+    start(0, 0, "");
+    start(1, 1, "");
+    (void)ms_until_listed();
+}
+
+/* Rules: P33.14 */
+static void a_memory_of_over_a_day_is_listed_but_not_trusted(void **state) {
+    (void)state;
+    form_with_wall_clock(TODAY_US);
+    return_after(HOURS(23));
+    assert_in_range(failure_age(0), 0, SELKIE_S(1));
+    assert_int_equal(selkie_node_absent_count(node_of(0), SELKIE_S(900)), 3);
+    network_free(&network);
+
+    form_with_wall_clock(TODAY_US);
+    return_after(HOURS(25));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 3);
+    assert_int_equal(failure_age(0), UINT64_MAX);
+    assert_int_equal(selkie_node_absent_count(node_of(0), SELKIE_S(900)), 0);
+
+    network_run(&network, SELKIE_S(15));
+    restart(0);
+    assert_int_equal(selkie_node_absent_count(node_of(0), SELKIE_S(900)), 1); /* the second member */
+    assert_in_range(ms_until_listed(), 1000, 1500);
+}
+
+/* Rules: P33.6, P33.13 */
+static void the_snapshot_follows_a_clock_that_is_set_later_within_an_hour(void **state) {
+    (void)state;
+    form_with_wall_clock(0);
+    clock_offset_us = TODAY_US;
+    const unsigned stored = network.members[0].stored;
+    network_run(&network, HOURS(1));
+    assert_int_equal(network.members[0].stored, stored + 1);
+    return_after(HOURS(1));
+    assert_in_range(failure_age(0), 0, SELKIE_S(1));
+}
+
+/* The clock of the host is younger than the failure, as it is after a reboot. */
+static void a_reboot_does_not_make_an_old_failure_recent(void **state) {
+    (void)state;
+    form_with_wall_clock(TODAY_US);
+    network_crash(&network, ABSENT);
+    network_run(&network, SELKIE_S(30));
+    for (unsigned reboots = 1; reboots <= 2; reboots++) {
+        return_after(HOURS(5));
+        assert_in_range(failure_age(0), HOURS(5 * reboots), HOURS(5 * reboots) + SELKIE_S(300));
+        network_run(&network, SELKIE_S(15));
+    }
+}
+
+/* ---- What other members know ---- */
+
+/* Rules: P31.8 */
+static void members_remember_a_leave_across_their_own_restart(void **state) {
+    (void)state;
+    form(9);
+    network_crash(&network, 0);
+    assert_int_equal(selkie_node_leave(node_of(ABSENT), SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(30));
+    stop(ABSENT + 1);
+    for (unsigned i = 0; i < ABSENT; i++) {
+        start(i, i, "");
+    }
+    network_run(&network, SELKIE_S(40));
+    assert_int_equal(network_status(&network, 0, ABSENT), SELKIE_MEMBER_LEFT);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
+}
+
+/* Rules: P31.8 */
+static void a_leave_of_an_earlier_generation_is_no_answer(void **state) {
+    (void)state;
+    form(10);
+    struct who_question question = {network.members[ABSENT].address, 1};
+    assert_int_equal(selkie_node_leave(node_of(ABSENT), SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(30));
+    stop(ABSENT + 1);
+    start(1, 1, "");
+    assert_int_equal(absent_answer(node_of(1), &question).kind, WHO_HAS_LEFT);
+    selkie_inet_set_generation(&question.member, selkie_inet_generation(&question.member) + 1);
+    assert_int_equal(absent_answer(node_of(1), &question).kind, WHO_UNKNOWN);
+}
+
+/* The first member is down while the absent member perhaps changes, and then crashes. */
+static void miss_a_crash(bool changes, uint64_t ago_us) {
+    form(11);
+    network_crash(&network, 0);
+    if (changes) {
+        assert_int_equal(selkie_node_set_maintenance(node_of(ABSENT), "retired"), 0);
+    }
+    network_run(&network, SELKIE_S(5));
+    network_crash(&network, ABSENT);
+    network_run(&network, ago_us);
+    start(0, 0, "");
+    (void)ms_until_listed();
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 1);
+}
+
+/* Rules: P31.8, P33.14 */
+static void other_members_say_that_a_member_has_changed_or_failed_long_ago(void **state) {
+    (void)state;
+    miss_a_crash(false, SELKIE_S(14 * 60));
+    assert_in_range(failure_age(0), 0, SELKIE_S(1));
+    network_free(&network);
+
+    miss_a_crash(false, SELKIE_S(16 * 60));
+    assert_int_equal(failure_age(0), UINT64_MAX);
+    assert_int_equal(selkie_node_absent_count(node_of(0), 0), 0);
+    network_free(&network);
+
+    miss_a_crash(true, SELKIE_S(60));
+    assert_int_equal(failure_age(0), UINT64_MAX);
+    assert_int_equal(selkie_node_absent_count(node_of(0), 0), 1);
+}
+
+/* Rules: P31.8 */
+static void a_question_without_a_hash_gets_no_answer_that_reads_as_a_leave(void **state) {
+    (void)state;
+    miss_a_crash(true, SELKIE_S(16 * 60));
+    struct who_question question = {network.members[ABSENT].address, 1};
+    assert_int_equal(absent_answer(node_of(1), &question).kind, WHO_FAILED_LONG_AGO);
+    question.data_hash = 0;
+    assert_int_equal(absent_answer(node_of(1), &question).kind, WHO_UNKNOWN);
+}
+
+/* The second member has an older snapshot than the first, and the spare member is new. */
+/* Rules: P31.8, P33.15 */
+static void members_that_know_less_do_not_override_the_memory(void **state) {
+    (void)state;
+    form(12);
+    network_crash(&network, 1);
+    assert_int_equal(selkie_node_set_tag(node_of(ABSENT), "role", "web"), 0);
+    network_run(&network, SELKIE_S(30));
+    stop(ABSENT + 1);
+    start(1, 1, "");
+    start(SPARE, SPARE, "10.0.0.2");
+    network_run(&network, SELKIE_S(60));
+    assert_int_equal(network_status(&network, 1, ABSENT), SELKIE_MEMBER_FAILED);
+    start(0, 0, "10.0.0.2");
+    (void)ms_until_listed();
+    assert_in_range(failure_age(0), 0, SELKIE_S(1));
+}
+
 /* Each allocation of one of the nodes fails in turn. */
 static void an_absent_member_is_listed_despite_a_failed_allocation(void **state) {
     (void)state;
@@ -173,6 +409,16 @@ int main(void) {
         NETWORK_TEST(a_member_that_left_while_the_node_was_down_is_not_marked_failed),
         NETWORK_TEST(a_node_that_stays_alone_lists_all_others),
         NETWORK_TEST(a_member_that_returns_at_another_address_is_replaced),
+        NETWORK_TEST(a_member_that_had_failed_before_the_restart_is_listed_after_a_second),
+        NETWORK_TEST(the_wait_lasts_while_members_keep_returning_but_only_two_minutes),
+        NETWORK_TEST(a_memory_of_over_a_day_is_listed_but_not_trusted),
+        NETWORK_TEST(the_snapshot_follows_a_clock_that_is_set_later_within_an_hour),
+        NETWORK_TEST(a_reboot_does_not_make_an_old_failure_recent),
+        NETWORK_TEST(members_remember_a_leave_across_their_own_restart),
+        NETWORK_TEST(a_leave_of_an_earlier_generation_is_no_answer),
+        NETWORK_TEST(other_members_say_that_a_member_has_changed_or_failed_long_ago),
+        NETWORK_TEST(a_question_without_a_hash_gets_no_answer_that_reads_as_a_leave),
+        NETWORK_TEST(members_that_know_less_do_not_override_the_memory),
         NETWORK_TEST(an_absent_member_is_listed_despite_a_failed_allocation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
