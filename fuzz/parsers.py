@@ -117,6 +117,7 @@ PARTLY = {
     "src/node/revocations/spread.c": "",
     "src/node/queries/queries.c": "query_text_read query_text_selects",
     "src/node/snapshot/snapshot.c": "is_intact",
+    "src/node/snapshot/remembered.c": "",
     "src/node/leader/leader.c": "restore_terms",
     "src/node/transport/who.c": "",
     "src/uv/address.c": "complete",

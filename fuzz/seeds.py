@@ -852,6 +852,8 @@ def payloads() -> Seeds:
     yield "leader-with-0.2", b"\0" + forged + run + long_run
     who_left = invent(bytes([32, 0]) + bytes(8) + b"\0" + OTHER, SECOND)
     yield "leave", bytes([CANDIDATES]) + long_run * 2 + bytes([USE + SECOND, 7]) + ping + run + who_left + long_run
+    findings = (bytes([33, flags]) + bytes(8) + OTHER + b"\0" + OTHER for flags in (0, 2, 4))
+    yield "findings", b"\0" + b"".join(invent(finding) for finding in findings)
     yield "no-store", b"\0" + invent(bytes([KV_CONFIRMATION, 0]) + kv_legacy_records.identity(1) + bytes(24))
     yield "refused", b"\0" + bytes([USE, 6]) + long_run
 
