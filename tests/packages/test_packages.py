@@ -170,7 +170,7 @@ class Cluster(unittest.TestCase):
 
     def test_an_unattended_upgrade_from_the_previous_release_keeps_the_store(self):
         machines = self.boot()
-        machines[2].succeed(f"echo 'tag edited=yes' >>{CONF}")  # as its manual said
+        machines[2].succeed(f"echo 'tag edited=yes' >>{CONF}")  # as the manual of 0.4 said, and upgrades kept
         for machine in machines:
             machine.succeed("for n in $(seq 20); do selkie kv set --wait $(hostname)/$n $n; done")
         keys = "selkie kv list | grep -oE 'host[123]/[0-9]+' | sort -u | wc -l"

@@ -53,7 +53,7 @@ class MixedCluster(unittest.TestCase):
     def test_impaired_members_move_keys_in_both_versions_but_no_jobs(self):
         self.run_seeds("mixed_impaired", range(1, 11))
 
-    def test_elections_on_a_bad_network_take_at_most_3_s_longer(self):
+    def test_elections_on_a_bad_network_take_at_most_1_s_longer(self):
         print(self.run_seeds("election_under_loss", [1]), end="")
 
     def test_traffic_at_rest_has_not_grown(self):

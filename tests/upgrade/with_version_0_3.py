@@ -1,4 +1,4 @@
-"""The upgrade that skips version 0.4. tests/api has more files of 0.3, and those of earlier versions."""
+"""An upgrade from 0.3 that skips releases. tests/api has more files of 0.3, and those of earlier versions."""
 
 from _machines import NEW, OLD, Case, _agents, _network
 

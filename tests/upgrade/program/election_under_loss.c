@@ -1,5 +1,4 @@
-/* On a bad network, an election takes at most 3 s longer than with the previous version (versions.h), although every
- * voter may be doubtful. */
+/* On a bad network, an election takes at most 1 s longer than with the previous version (versions.h). */
 #include "versions.h"
 
 #include <stdio.h>
@@ -66,7 +65,7 @@ int main(int argc, char **argv) {
     for (size_t i = 0; i < sizeof losses / sizeof *losses; i++) {
         const double previous = mean_seconds(PREVIOUS, losses[i]), current = mean_seconds(CURRENT, losses[i]);
         printf("%u %% loss: an election takes %.1f s, previously %.1f\n", losses[i], current, previous);
-        is_good = is_good && current <= previous + 3;
+        is_good = is_good && current <= previous + 1;
     }
     return is_good ? 0 : 1;
 }

@@ -1,4 +1,4 @@
-/* Members of the current version become impaired and recover, beside members of the previous one (versions.h).
+/* Members of the previous and the current version (versions.h) become impaired and recover.
  *
  * Both versions rank the owners of each key alike, and no job changes its owner. */
 #include "versions.h"
@@ -79,7 +79,7 @@ int main(int argc, char **argv) {
         job_owners[job] = job_owner(0, job);
     }
     for (unsigned round = 0; round < ROUNDS; round++) {
-        const unsigned sick = 1 + 2 * versions_draw(MEMBERS / 2), other = versions_draw(MEMBERS);
+        const unsigned sick = versions_draw(MEMBERS), other = versions_draw(MEMBERS);
         impair(sick);
         must(must_agree_on_owners(sick) == 0, "an impaired member owns a key");
         set_available(other, false);
