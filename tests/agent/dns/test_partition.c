@@ -77,8 +77,30 @@ static void only_instances_that_were_passing_are_kept(void **state) {
     set(add_web(5, passing), SELKIE_MEMBER_LEFT);
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.1\n");
     assert_string_equal(ask("canary." WEB, A), "NXDOMAIN\n" AUTHORITY);
-    (void)add_web(6, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING});
-    assert_int_equal(count_addresses(WEB), 2);
+}
+
+static void kept_instances_count_as_passing_so_nothing_falls_back(void **state) {
+    struct selkie_node_member *kept = add_web(1, passing);
+    (void)state;
+    begin_cut();
+    set(kept, SELKIE_MEMBER_FAILED);
+    (void)add_web(2, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING});
+    assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.1\n");
+    (void)add_web(3, (struct selkie_node_instance){.health = SELKIE_HEALTH_UNCHECKED});
+    assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.1\n");
+    set(kept, SELKIE_MEMBER_LEFT);
+    assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.3\n");
+}
+
+static void a_kept_instance_that_no_client_reaches_prevents_no_fallback(void **state) {
+    struct selkie_node_member *kept = add("kept", "10.0.0.2:7946", "");
+    (void)state;
+    offer(kept, "web", "127.0.0.1:80", passing);
+    begin_cut();
+    set(kept, SELKIE_MEMBER_FAILED);
+    (void)add_web(2, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING});
+    assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.2\n");
+    assert_non_null(reply.failing);
 }
 
 static void strict_services_and_leaders_are_not_kept(void **state) {
@@ -122,9 +144,14 @@ static void a_live_member_takes_over_the_name_of_a_kept_one(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        TEST(all_instances_return_when_the_last_one_fails), TEST(a_single_failure_is_not_doubted_later),
-        TEST(only_instances_that_were_passing_are_kept),    TEST(strict_services_and_leaders_are_not_kept),
-        TEST(the_targets_of_kept_instances_resolve),        TEST(a_live_member_takes_over_the_name_of_a_kept_one),
+        TEST(all_instances_return_when_the_last_one_fails),
+        TEST(a_single_failure_is_not_doubted_later),
+        TEST(only_instances_that_were_passing_are_kept),
+        TEST(strict_services_and_leaders_are_not_kept),
+        TEST(kept_instances_count_as_passing_so_nothing_falls_back),
+        TEST(a_kept_instance_that_no_client_reaches_prevents_no_fallback),
+        TEST(the_targets_of_kept_instances_resolve),
+        TEST(a_live_member_takes_over_the_name_of_a_kept_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
