@@ -2,12 +2,12 @@
 
 #include "agent/base/log.h"
 #include "agent/base/own_member.h"
-#include "agent/catalog/catalog.h"
 #include "agent/events/describe.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define KEY_PREFIX "selkie/lost/"
 #define KEPT_US SELKIE_S(UINT64_C(86400))
@@ -413,6 +413,38 @@ void lost_follow_event(struct lost_instances *lost, const struct agent_event *ev
         follow_presence(lost, &event->member.address, event->member.is_self, &id, strcmp(state, "passing") == 0);
     } else if (event->member.status == SELKIE_MEMBER_FAILED) {
         remember_failure(lost, event, &id);
+    }
+}
+
+static void drop_of_member(struct lost_instances *lost, const char *name, const char *address) {
+    char service[SERVICE_NAME_SIZE];
+    json_t *records = json_object_get(lost->records, service_name_lower(name, service)), *record;
+    const char *key;
+    void *next;
+    json_object_foreach_safe(records, next, key, record) {
+        if (is_key_of_member(key, address)) {
+            (void)json_object_del(records, key);
+        }
+    }
+}
+
+/* A process that returns was only cut off or paused. What it lacks now, it has removed on request or has announced as
+ * lost. A new process does not know what the failed one had, so those losses stay. */
+void lost_follow_change(struct lost_instances *lost, const struct catalog_change *change) {
+    const struct catalog_member *before = change->before, *after = change->after;
+    const bool has_returned = before != NULL && before->is_failed && after != NULL && !after->is_failed;
+    if (!has_returned || selkie_inet_generation(&before->address) != selkie_inet_generation(&after->address)) {
+        return;
+    }
+    char address[SELKIE_INET_TEXT_SIZE];
+    const char *previous = "";
+    selkie_inet_format(&before->address, address);
+    for (size_t i = 0; i < before->instances.count; i++) {
+        const char *service = before->instances.items[i]->record.service;
+        if (strcasecmp(service, previous) != 0) {
+            drop_of_member(lost, service, address);
+        }
+        previous = service;
     }
 }
 

@@ -13,6 +13,7 @@
 #ifndef SELKIE_AGENT_DISCOVERY_LOST_H
 #define SELKIE_AGENT_DISCOVERY_LOST_H
 
+#include "agent/catalog/catalog.h"
 #include "agent/events/event.h"
 #include "agent/instances/filter.h"
 
@@ -41,7 +42,8 @@ size_t lost_forget(struct lost_instances *lost, const struct instance_id *id, bo
 /* Forgets what a member has announced, because it is gone for good. */
 void lost_forget_member(struct lost_instances *lost, const struct selkie_inet *address);
 
-/* For the events of the roster, and the callbacks of the store. */
+/* For the changes of the catalog, the events of the roster, and the callbacks of the store. */
+void lost_follow_change(struct lost_instances *lost, const struct catalog_change *change);
 void lost_follow_event(struct lost_instances *lost, const struct agent_event *event);
 void lost_follow_entry(struct lost_instances *lost, const struct selkie_kv_entry *entry);
 void lost_notify_synced(struct lost_instances *lost);

@@ -53,6 +53,7 @@ static struct roster make_roster(const struct agent *agent, agent_event_cb *deli
 
 static void on_catalog_changed(void *agent, const struct catalog_change *change) {
     const struct roster roster = make_roster(agent, log_and_deliver, agent);
+    lost_follow_change(&((struct agent *)agent)->lost, change);
     roster_follow(&roster, change);
 }
 

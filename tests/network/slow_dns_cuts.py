@@ -6,9 +6,10 @@ import _network
 
 import _consul_api
 import _dns
-from _agents import until
+from _agents import request, until
 from _consul_api import ask
 from _network import drop
+from _registration import instances
 
 WEB = "--service", "web:80"
 DNS = "--dns", "127.0.0.1:8600"
@@ -73,6 +74,25 @@ class Cuts(_consul_api.Case):
         drop(*(f"udp dport 7946 ip saddr {one} ip daddr {other}" for one, other in (sides, sides[::-1])))
         self.assertGreaterEqual(self.smallest_answer(reader, "failed", 3), 1)
         self.assertEqual(len(ask(reader, "health/service/web?passing").json), resolve()[1])
+
+    def test_the_end_of_a_cut_ends_its_losses_but_a_restart_does_not(self):
+        def list_lost():
+            return {one["id"] for one in request(reader, "GET", "services?stale=true")[1]["lost"]}
+
+        reader, server, crashed = self.cluster((), (), ())
+        server.run("register", "old:1")
+        server.run("register", "only_record:db.example.com:2", "--id", "x")
+        crashed.run("register", "api:3")
+        until(lambda: len(instances(reader)) == 3, reader)
+        drop("udp dport 7946")
+        until(lambda: len(list_lost()) == 3, reader)
+        self.assertEqual(server.run("deregister", "old", "only_record")[0], 0)
+        crashed.signal(signal.SIGKILL)
+        crashed.exit_code()
+        drop()
+        self.start("m2", join=reader)
+        until(lambda: count_members(reader, "alive") == 3, reader)
+        until(lambda: list_lost() == {"api:3"}, reader)
 
     def test_the_survivor_of_three_answers_with_its_own_instance(self):
         reader, *others = self.cluster(DNS + WEB, WEB, WEB)
