@@ -128,7 +128,6 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     rights_on_change(process, member);
     events_on_change(process, change, member);
     kv_ephemeral_on_member_change(process, change, member);
-    available_on_member_change(process, change, member);
     if (guest != NULL) {
         guest->on_change(process, change, member);
     }

@@ -1,4 +1,4 @@
-/* A member that knows that it lacks entries waits for a minute, and then says so. That affects no other member. */
+/* A member that knows that it lacks entries says so when it goes on without them. That affects no other member. */
 #include "node/kv/scripted.h"
 
 /* Member 0 has one of the two entries of a synced member, which has crashed. */
@@ -25,12 +25,12 @@ static void stall_synced_member(void) {
 }
 
 /* Rules: P39.19 */
-static void a_catch_up_that_is_cut_short_ends_after_60_s_with_an_error(void **state) {
+static void a_catch_up_that_is_cut_short_ends_after_15_s_with_an_error(void **state) {
     (void)state;
     cut_catch_up_short();
-    stores_run(SELKIE_MS(58900));
+    stores_run(SELKIE_S(13));
     assert_false(stores_status(0).is_synced);
-    stores_run(SELKIE_MS(200));
+    stores_run(SELKIE_S(2));
     assert_true(stores_status(0).is_synced && !stores_status(0).is_incomplete);
     assert_int_equal(stores_logged(0, "cut short"), 1);
     assert_int_equal(stores_stats(0).kv_catch_ups_cut_short, 1);
@@ -76,17 +76,18 @@ static void a_catch_up_in_which_we_stalled_was_cut_short(void **state) {
     stores_start(1, 0);
     STORES_UNTIL(stores_status(1).is_stalled && stores_status(1).has_met_member, SELKIE_S(5));
     stores_crash(0);
-    stores_run(SELKIE_S(59));
+    stores_run(SELKIE_S(15));
     assert_false(stores_status(1).is_synced);
-    stores_run(SELKIE_S(2));
-    assert_true(stores_status(1).is_synced && stores_stats(1).kv_catch_ups_cut_short == 1);
+    STORES_UNTIL(stores_status(1).is_synced, SELKIE_S(15));
+    assert_int_equal(stores_stats(1).kv_catch_ups_cut_short, 1);
 }
 
 /* Rules: P39.19 */
-static void another_newcomer_does_not_wait_and_does_not_hide_that_a_catch_up_was_cut_short(void **state) {
+static void another_newcomer_does_not_hide_that_a_catch_up_was_cut_short(void **state) {
     (void)state;
     cut_catch_up_short();
-    stores_run(SELKIE_S(15));
+    stores_run(SELKIE_S(10));
+    assert_false(stores_status(0).is_synced);
     stores_start(2, 0);
     stores_until_equal(SELKIE_S(16));
     assert_int_equal(stores_stats(0).kv_catch_ups_cut_short, 1);
@@ -192,11 +193,11 @@ static void zeros_at_the_end_of_a_file_are_a_torn_append(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        STORES_TEST(a_catch_up_that_is_cut_short_ends_after_60_s_with_an_error),
+        STORES_TEST(a_catch_up_that_is_cut_short_ends_after_15_s_with_an_error),
         STORES_TEST(restarts_do_not_hide_that_a_catch_up_was_cut_short),
         STORES_TEST(a_stall_that_ends_because_its_source_is_gone_is_reported),
         STORES_TEST(a_catch_up_in_which_we_stalled_was_cut_short),
-        STORES_TEST(another_newcomer_does_not_wait_and_does_not_hide_that_a_catch_up_was_cut_short),
+        STORES_TEST(another_newcomer_does_not_hide_that_a_catch_up_was_cut_short),
         STORES_TEST(the_return_of_the_source_with_its_file_ends_the_wait),
         STORES_TEST(a_member_with_a_synced_file_does_not_wait_for_a_source_that_is_gone),
         STORES_TEST(a_stalled_member_holds_up_no_newcomer),

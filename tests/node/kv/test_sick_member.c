@@ -198,9 +198,9 @@ static void a_newcomer_waits_while_the_store_has_only_orphans(void **state) {
         stores_run(SELKIE_S(100));
         if (ending == HOLDER_GONE) {
             assert_int_equal(selkie_node_leave(stores_node(0), SELKIE_S(1)), 0);
-            stores_run(SELKIE_S(50));
+            stores_run(SELKIE_S(14));
             assert_false(stores_status(2).is_synced);
-            STORES_UNTIL(stores_stats(2).kv_catch_ups_cut_short == 1, SELKIE_S(15));
+            STORES_UNTIL(stores_stats(2).kv_catch_ups_cut_short == 1, SELKIE_S(3));
             continue;
         }
         assert_true(!stores_status(2).is_synced && stores_status(2).waits_for_orphans);

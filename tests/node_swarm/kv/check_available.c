@@ -4,7 +4,6 @@
 #include "node_swarm/world.h"
 
 #define DEADLINE_US SELKIE_S(30)
-#define CUT_SHORT_US SELKIE_S(60)
 
 static bool is_healthy(const struct process *process) {
     return process->kv.keys != NULL && breakage_is_healthy(process->world, process->machine);
@@ -80,27 +79,6 @@ static bool lacks_source_and_neighbour(const struct process *process) {
     return is_only_source_broken(process);
 }
 
-void available_on_member_change(struct process *process, enum selkie_node_change change,
-                                const struct selkie_node_member *member) {
-    const struct world *world = process->world;
-    if (world->phase != PHASE_BREAKAGE ||
-        (change != SELKIE_NODE_FAILED && change != SELKIE_NODE_LEFT && change != SELKIE_NODE_RESTARTED)) {
-        return;
-    }
-    for (const struct process *other = world->processes; other < world->processes + world->process_count; other++) {
-        if (other->machine->address == network_address(&member->address) && is_synced(other) &&
-            other->kv.ended_us >= process->kv.created_us) {
-            process->kv.available.source_lost_us = world->now_us;
-        }
-    }
-}
-
-static bool is_cut_short(const struct process *process) {
-    uint64_t lost_us = process->kv.available.source_lost_us;
-    return lost_us != 0 && process->world->now_us < lost_us + CUT_SHORT_US && !process->kv.has_synced_file &&
-           !has_healthy_source(process);
-}
-
 static bool waits_with_file_aside(const struct process *process) {
     return process->kv.has_file_aside && !kv_is_any_synced_with_entries(process->world);
 }
@@ -121,7 +99,6 @@ static const struct {
     [NO_EXCEPTION] = {"none", NULL},
     [EXCEPT_NO_SYNCED_FILE] = {"broken-source-no-synced-file", lacks_source_and_file},
     [EXCEPT_NO_NEIGHBOUR] = {"broken-source-no-neighbour", lacks_source_and_neighbour},
-    [EXCEPT_CUT_SHORT] = {"catch-up-cut-short", is_cut_short},
     [EXCEPT_FILE_ASIDE] = {"file-aside", waits_with_file_aside},
     [EXCEPT_ORPHANS] = {"orphans", waits_for_orphans},
     [EXCEPT_SILENT_SEEDS] = {"silent-seeds", available_has_silent_seeds},

@@ -13,7 +13,6 @@ enum exception {
     NO_EXCEPTION,
     EXCEPT_NO_SYNCED_FILE,
     EXCEPT_NO_NEIGHBOUR,
-    EXCEPT_CUT_SHORT,
     EXCEPT_FILE_ASIDE,
     EXCEPT_ORPHANS,
     EXCEPT_SILENT_SEEDS,
@@ -23,14 +22,10 @@ enum exception {
 
 struct available_view {
     uint64_t applied_us[EXCEPTION_COUNT]; /* when each exception last applied; 0: never */
-    uint64_t source_lost_us;              /* when it was last told of the end of a synced member; 0: never */
     enum exception needed;                /* without which it would have missed a deadline */
 };
 
 const char *exception_name(enum exception exception);
-
-void available_on_member_change(struct process *process, enum selkie_node_change change,
-                                const struct selkie_node_member *member);
 
 /* Is called twice a second. Returns true once the outcome is known for all starts and writes before `until_us`. */
 bool available_check(struct world *world, uint64_t until_us);
