@@ -209,6 +209,21 @@ static void a_wait_goes_on_without_a_member_that_has_failed(void **state) {
     assert_string_equal(stores_list(1), "a=1");
 }
 
+/* Rules: P39.25 */
+static void a_wait_fails_at_both_ends_of_a_cut_path_although_the_write_arrives(void **state) {
+    (void)state;
+    stores_form(3, LIMIT);
+    stores_cut(1, 2);
+    for (unsigned end = 1; end <= 2; end++) {
+        stores_set(end, "a", end == 1 ? "1" : "2");
+        assert_int_equal(stores_wait(end, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+        expect_missing(end, 3 - end);
+        assert_string_equal(stores_get(3 - end, "a"), end == 1 ? "1" : "2");
+    }
+    stores_set(0, "a", "3");
+    assert_int_equal(stores_wait(0, 0), 0);
+}
+
 /* ---- Disks ---- */
 
 /* Rules: P39.25 */
@@ -513,6 +528,7 @@ int main(void) {
         STORES_TEST(a_wait_names_what_is_missing),
         STORES_TEST(a_wait_does_not_succeed_before_the_node_has_joined),
         STORES_TEST(a_wait_goes_on_without_a_member_that_has_failed),
+        STORES_TEST(a_wait_fails_at_both_ends_of_a_cut_path_although_the_write_arrives),
         STORES_TEST(a_confirmed_write_survives_a_power_cut_on_two_disks_or_on_all_that_exist),
         STORES_TEST(a_wait_can_require_more_disks),
         STORES_TEST(a_slow_disk_is_named_or_passed_over_and_a_failing_disk_does_not_count),

@@ -133,6 +133,19 @@ static void impaired_candidates_elect_a_leader_three_seconds_later(void **state)
     assert_true(cluster.now - started_at >= SELKIE_S(4));
 }
 
+/* Rules: P44.10 */
+static void a_leave_takes_three_seconds_if_only_doubtful_candidates_remain(void **state) {
+    (void)state;
+    settle(16, 1);
+    impair(0);
+    impair(1);
+    assert_int_equal(selkie_node_leave(election_node(FAVOURITE), SELKIE_S(1)), 0);
+    network_run(&cluster, SELKIE_MS(2900));
+    assert_int_equal(named_holder("db"), NOBODY);
+    network_run(&cluster, SELKIE_MS(600));
+    assert_int_equal(named_holder("db"), 1);
+}
+
 /* Rules: P44.11 */
 static void a_handover_prefers_a_healthy_successor_unless_it_names_one(void **state) {
     (void)state;
@@ -153,6 +166,7 @@ int main(void) {
         ELECTION_TEST(a_voter_is_doubtful_for_a_minute_after_its_lease_has_run_out),
         ELECTION_TEST(an_impaired_leader_keeps_its_lease_and_then_campaigns_last),
         ELECTION_TEST(impaired_candidates_elect_a_leader_three_seconds_later),
+        ELECTION_TEST(a_leave_takes_three_seconds_if_only_doubtful_candidates_remain),
         ELECTION_TEST(a_handover_prefers_a_healthy_successor_unless_it_names_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
