@@ -30,6 +30,17 @@ static void print_accusers(const json_t *accused, const json_t *names) {
     printf("\n");
 }
 
+static bool has_left_out_instance(const json_t *member) {
+    const json_t *service;
+    size_t i;
+    json_array_foreach(json_object_get(member, "services"), i, service) {
+        if (json_flag_of(service, "left_out")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void print_answer(const json_t *answer) {
     const json_t *names = json_object_get(answer, "names"), *item;
     char since[SINCE_TEXT_SIZE], credential[CREDENTIAL_TEXT_SIZE];
@@ -39,6 +50,8 @@ static void print_answer(const json_t *answer) {
         printf(" %s since %s", json_text_of(item, "status"), member_since(item, since));
         if (json_flag_of(item, "impaired")) {
             printf(", impaired (its own log has the reason)");
+        } else if (has_left_out_instance(item)) {
+            printf(", unresponsive (it has instances out of rotation)");
         }
         if (json_object_get(item, "certified_name") != NULL) {
             printable_print(", credential ", member_credential(item, credential));

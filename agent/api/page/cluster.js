@@ -1,6 +1,7 @@
 /* The UI's model of the cluster, built from the agent's member list and event stream. */
 
 const REFRESH_MS = 5000;    /* events deliver changes immediately; polling updates the RTTs */
+const UNRESPONSIVE_MS = 1200;    /* by default, a suspect's instances then leave rotation, which causes no event */
 const MAX_EVENTS = 1000;
 const UNSIGNED = {revoked: undefined, trusts_key: undefined};    /* omitted without a certificate */
 
@@ -77,6 +78,7 @@ function applyMemberEvent({kind, member, time}) {
   if (kind === 'member-forgotten') members.delete(member.address);
   else updateMember(keepRecords(hasStatus(member) ? member : {...member, since: time}));
   refreshSoon();
+  if (kind === 'member-suspect') setTimeout(refreshSoon, UNRESPONSIVE_MS);
   scheduleViewPoll(viewPollInterval() / 5);
 }
 

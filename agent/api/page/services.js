@@ -11,6 +11,7 @@ const conditions = {
   lost: {state: 'failed', count: 'lost'},
   failing: {state: 'failed', count: 'failing'},
   impaired: {state: 'suspect', count: 'on an impaired member', plural: 'on impaired members'},
+  unresponsive: {state: 'suspect', count: 'on an unresponsive member', plural: 'on unresponsive members'},
   starting: {state: 'left', count: 'starting'},
   draining: {state: 'draining', count: 'draining'},
   passing: {state: 'alive'},
@@ -41,9 +42,12 @@ function listLostInstances(shown) {
     .filter((instance) => !keys.has(instanceKey(instance)));
 }
 
+/* Events change the member at once, but `left_out` only changes with the next refresh. */
 function conditionOf(member, instance) {
   if (member.status === 'failed') return 'unreachable';
-  return member.impaired && instance.left_out ? 'impaired' : instanceState(instance);
+  if (instance.left_out && member.impaired) return 'impaired';
+  if (instance.left_out && member.status === 'suspect') return 'unresponsive';
+  return instanceState(instance);
 }
 
 /* The instances of failed members stop counting when the agent has forgotten the loss of their service. */
@@ -148,7 +152,9 @@ function instanceDetails({member, name, id, endpoint, port, tags, warning, in_dn
 function explainProblem(instance) {
   const {member, condition} = instance;
   if (condition === 'unreachable') return ['member failed', ''];
-  if (condition === 'impaired') return ['out of rotation', 'its member is impaired'];
+  if (condition === 'impaired' || condition === 'unresponsive') {
+    return ['out of rotation', `its member is ${condition}`];
+  }
   if (condition === 'lost') return ['lost', lossCauses[instance.cause] || instance.cause];
   if (condition === 'draining' && inMaintenance(member)) return ['in maintenance', member.maintenance];
   return [condition, condition === 'failing' && reasonOf(instance) || ''];
