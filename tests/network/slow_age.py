@@ -114,13 +114,15 @@ class WrongClock(Case):
         self.cluster.stop(self.reader)
         self.cluster.clock.set_error(self.reader.name, 30 - self.cluster.clock.date)
         self.cluster.start(self.reader)
-        self.assertEqual(self.cluster.watch(self.reader, "web", 15)[-1], Answers(2, 2))
+        self.cluster.run(45)  # by then, the start causes no more snapshots
+        self.assertEqual(self.reader.answers("web"), Answers(2, 2))
         self.cluster.clock.set_error(self.reader.name, 0)
         self.assertEqual(set(self.cluster.watch(self.reader, "web", 15)), {Answers(2, 2)})
 
     def restart_into_a_cut(self, end):
         end(self.reader)
         self.cluster.cut(*self.servers)
+        self.cluster.run(45)  # or the other reader would still report the servers as alive
         self.cluster.start(self.reader)
         self.assert_keeps_web()
 

@@ -262,13 +262,15 @@ static void a_memory_of_over_a_day_is_listed_but_not_trusted(void **state) {
 }
 
 /* Rules: P33.6, P33.13 */
-static void the_snapshot_follows_a_clock_that_is_set_later_within_an_hour(void **state) {
+static void the_snapshot_follows_a_clock_that_is_set_later(void **state) {
     (void)state;
     form_with_wall_clock(0);
     clock_offset_us = TODAY_US;
     const unsigned stored = network.members[0].stored;
-    network_run(&network, HOURS(1));
+    network_run(&network, SELKIE_S(12));
     assert_int_equal(network.members[0].stored, stored + 1);
+    network_run(&network, HOURS(1));
+    assert_int_equal(network.members[0].stored, stored + 2);
     return_after(HOURS(1));
     assert_in_range(failure_age(0), 0, SELKIE_S(1));
 }
@@ -412,7 +414,7 @@ int main(void) {
         NETWORK_TEST(a_member_that_had_failed_before_the_restart_is_listed_after_a_second),
         NETWORK_TEST(the_wait_lasts_while_members_keep_returning_but_only_two_minutes),
         NETWORK_TEST(a_memory_of_over_a_day_is_listed_but_not_trusted),
-        NETWORK_TEST(the_snapshot_follows_a_clock_that_is_set_later_within_an_hour),
+        NETWORK_TEST(the_snapshot_follows_a_clock_that_is_set_later),
         NETWORK_TEST(a_reboot_does_not_make_an_old_failure_recent),
         NETWORK_TEST(members_remember_a_leave_across_their_own_restart),
         NETWORK_TEST(a_leave_of_an_earlier_generation_is_no_answer),
