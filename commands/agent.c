@@ -106,6 +106,7 @@ static int agent_main(const struct command *command, int argc, char **argv) {
         }
         code = the_agent.options.help ? EXIT_SUCCESS : run(&the_agent, &origins, &error);
     }
+    agent_options_free(&the_agent.options);
     origins_free(&origins);
     if (error.text[0] != '\0') {
         log_print("%sselkie agent: %s\n", log_priority(SELKIE_LOG_ERROR), error.text);

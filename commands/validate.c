@@ -429,6 +429,7 @@ static int validate(const struct command *command, struct command_line line, str
     } else if (code == EXIT_SUCCESS) {
         printf("the settings are valid\n");
     }
+    agent_options_free(&agent.options);
     origins_free(&origins);
     return code;
 }

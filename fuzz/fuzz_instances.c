@@ -107,7 +107,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     struct error error;
     unsigned source = SOURCE_FILE;
     FUZZ_MUST(services != NULL);
-    options.services.texts[0] = options.checks.texts[0] = options.tags.text[0] = '\0';
+    options.tags.text[0] = '\0';
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
         source = strcmp(line, "---") == 0 ? SOURCE_FLAGS : source;
         try_registration(line);
@@ -120,6 +120,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         }
     }
     use_settings(&options);
+    agent_options_free(&options);
     json_decref(services);
     free(text);
     return 0;

@@ -100,10 +100,10 @@ static void use_seeds(const struct agent_options *options) {
 }
 
 static void use_options(const struct agent_options *options) {
-    for (const char *text = options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+    TEXT_LIST_EACH (text, &options->handlers) {
         use_handler(text, options->serf_handlers);
     }
-    for (const char *text = options->checks.texts; *text != '\0'; text += strlen(text) + 1) {
+    TEXT_LIST_EACH (text, &options->checks.lines) {
         use_check(text);
     }
     for (size_t i = 0; i < options->client_sockets.count; i++) {
@@ -118,6 +118,7 @@ static void use_options(const struct agent_options *options) {
 /* ---- The configuration ---- */
 
 static bool read_config(struct agent_options *options, const char *text, struct error *error) {
+    agent_options_free(options);
     memset(options, 0, sizeof *options);
     options->source = SOURCE_FILE;
     return config_file_parse(text, "file", &agent_settings, options, error);
@@ -136,7 +137,7 @@ static void try_config(const char *text) {
     FUZZ_MUST(!agent_options_difference(&first, &second, NULL));
     FUZZ_MUST(strcmp(first.seeds, second.seeds) == 0 && strcmp(first.key, second.key) == 0);
     FUZZ_MUST(memcmp(first.tags.text, second.tags.text, sizeof first.tags.text) == 0);
-    FUZZ_MUST(memcmp(first.handlers.texts, second.handlers.texts, sizeof first.handlers.texts) == 0);
+    FUZZ_MUST(tag_text_equal(text_list_first(&first.handlers), text_list_first(&second.handlers)));
     use_options(&first);
 }
 
@@ -178,6 +179,7 @@ static void try_command_line(int argc, char **argv, char **variables) {
         } else {
             must_be_one_line(&error);
         }
+        agent_options_free(&options);
         origins_free(&origins);
     }
     environ = inherited;

@@ -32,7 +32,7 @@ static json_t *count_members(const selkie_node *node) {
 /* Lists the handlers as configured. */
 static json_t *list_handlers(const struct agent *agent) {
     json_t *list = json_array();
-    for (const char *text = agent->options.handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+    TEXT_LIST_EACH (text, &agent->options.handlers) {
         json_append(list, json_text(text));
     }
     return list;

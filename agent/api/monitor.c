@@ -12,6 +12,7 @@
 
 enum {
     MONITORS_MAX = 64, /* per kind, so that web UIs cannot lock out `selkie monitor` */
+    FILTERS_SIZE = 16384,
     HEARTBEAT_MS = 10000,
     PAST_PER_STEP = 32
 };
@@ -44,11 +45,11 @@ struct monitor {
     struct list_link link;
     struct agent *agent;
     struct http_request *request;
-    struct handler_list events; /* its event filter: `event:deploy=-` */
-    int log_level;              /* the log level that it wants; -1: no log lines */
-    bool is_stream;             /* server-sent events; otherwise one JSON object per line */
-    struct backlog *backlog;    /* NULL: the stream has begun */
-    bool is_over;               /* the stream has ended, but the client has not read all of it yet */
+    char events[FILTERS_SIZE]; /* its event filters, as a text list: `event:deploy=-` */
+    int log_level;             /* the log level that it wants; -1: no log lines */
+    bool is_stream;            /* server-sent events; otherwise one JSON object per line */
+    struct backlog *backlog;   /* NULL: the stream has begun */
+    bool is_over;              /* the stream has ended, but the client has not read all of it yet */
 };
 
 static unsigned count_monitors(const struct agent *agent, bool are_streams) {
@@ -102,7 +103,7 @@ static void on_client_left(void *context) {
 /* ---- Publishing ---- */
 
 static bool wants_event(const struct monitor *monitor, const struct agent_event *event) {
-    const char *text = monitor->events.texts;
+    const char *text = monitor->events;
     while (*text != '\0' && handler_match(text, event) == NULL) {
         text += strlen(text) + 1;
     }
@@ -282,6 +283,17 @@ static bool read_log_level(struct monitor *monitor, const char *text) {
     return false;
 }
 
+/* Each event is compared with all filters, so a client must not have any number of them. */
+static bool add_handler(struct monitor *monitor, const char *handler, struct error *error) {
+    if (!handler_check(handler, error)) {
+        return false;
+    }
+    if (!text_list_append(monitor->events, sizeof monitor->events, handler)) {
+        return error_set(error, "the event filters exceed the limit of %d characters in total", FILTERS_SIZE - 2);
+    }
+    return true;
+}
+
 static bool add_filter(struct monitor *monitor, const char *text, struct error *error) {
     if (read_log_level(monitor, text)) {
         return true;
@@ -296,14 +308,14 @@ static bool add_filter(struct monitor *monitor, const char *text, struct error *
     size_t size = strlen(text) + 3;
     char *handler = memory_resize(NULL, size, 1);
     snprintf(handler, size, "%s=-", text); /* as --on would have it */
-    bool good = handler_list_add(&monitor->events, handler, error);
+    bool good = add_handler(monitor, handler, error);
     free(handler);
     return good;
 }
 
 static bool want_all(struct monitor *monitor, struct error *error) {
     monitor->log_level = SELKIE_LOG_INFO;
-    return handler_list_add(&monitor->events, "*,member-impairment,service,leader:*=-", error);
+    return add_handler(monitor, "*,member-impairment,service,leader:*=-", error);
 }
 
 static struct monitor *new_monitor(struct agent *agent, struct http_request *request, bool is_stream) {

@@ -2,6 +2,7 @@
 
 #include "cli/memory.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 bool text_list_append(char *list, size_t list_size, const char *text) {
@@ -15,6 +16,28 @@ bool text_list_append(char *list, size_t list_size, const char *text) {
     memcpy(list + end, text, size);
     list[end + size] = '\0';
     return true;
+}
+
+/* ---- Lists without a limit ---- */
+
+void text_list_add(struct text_list *list, const char *text) {
+    const size_t size = strlen(text) + 1;
+    if (list->capacity - list->size <= size) {
+        list->capacity = 2 * (list->size + size);
+        list->bytes = memory_resize(list->bytes, list->capacity, 1);
+    }
+    memcpy(list->bytes + list->size, text, size);
+    list->size += size;
+    list->bytes[list->size] = '\0';
+}
+
+const char *text_list_first(const struct text_list *list) {
+    return list->bytes != NULL ? list->bytes : "";
+}
+
+void text_list_free(struct text_list *list) {
+    free(list->bytes);
+    *list = (struct text_list){.bytes = NULL};
 }
 
 /* ---- Tags ---- */

@@ -2,14 +2,18 @@
 #ifndef SELKIE_AGENT_CHECKS_CHECK_LIST_H
 #define SELKIE_AGENT_CHECKS_CHECK_LIST_H
 
+#include "agent/base/text_list.h"
 #include "agent/instances/instance.h"
+#include "base/hash_table.h"
 
-enum { CHECKS_SIZE = 32768 };
-
-/* The values of --check, as a text list (base/text_list.h). */
+/* The values of --check. All zeros is an empty list. */
 struct check_list {
-    char texts[CHECKS_SIZE];
+    struct text_list lines;
+    struct hash_table by_selector; /* what stands before the = */
 };
+
+/* Leaves an empty list. */
+void check_list_free(struct check_list *list);
 
 /* Validates and appends a check. An instance can have several checks. */
 bool check_list_add(struct check_list *list, const char *text, struct error *error);
@@ -21,7 +25,7 @@ const char *check_target(const char *text);
  * before the =. */
 bool check_is_for(const char *text, const struct instance_id *instance);
 
-/* Iterates over the checks of an instance. Pass NULL as `last` to start. Returns NULL at the end. */
+/* Iterates over the checks of an instance, in their order. Pass NULL as `last` to start. Returns NULL at the end. */
 const char *check_list_next(const struct check_list *list, const struct instance_id *instance, const char *last);
 
 #endif

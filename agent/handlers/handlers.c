@@ -560,7 +560,7 @@ void handlers_use_settings(struct handlers *handlers) {
         begin(handlers);
     }
     list_append_all(&removed, &handlers->list);
-    for (const char *text = handlers->context->options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+    TEXT_LIST_EACH (text, &handlers->context->options->handlers) {
         list_append(&handlers->list, &claim_handler(handlers, &removed, text)->link);
     }
     struct handler *first_removed = LIST_FRONT(&removed, struct handler, link);

@@ -287,7 +287,7 @@ void kv_handlers_use_settings(struct handlers *handlers) {
     struct list unclaimed = {0};
     char prefix[KV_KEY_SIZE];
     list_append_all(&unclaimed, &handlers->kv_handlers);
-    for (const char *text = handlers->context->options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+    TEXT_LIST_EACH (text, &handlers->context->options->handlers) {
         if (handler_kv_prefix(text, prefix)) {
             list_append(&handlers->kv_handlers, &claim_kv_handler(handlers, &unclaimed, text)->link);
         }

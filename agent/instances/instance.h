@@ -70,6 +70,9 @@ const char *instance_id_format_host(const struct instance_id *id, char text[SELK
 bool instance_id_equal(const struct instance_id *a, const struct instance_id *b);
 bool instance_id_same_endpoint(const struct instance_id *a, const struct instance_id *b);
 
+/* Equal identities have the same hash. It has no secret. */
+uint64_t instance_id_hash(const struct instance_id *id);
+
 /* Returns true if the instance has the ID of the selector, or its name, port and host as far as they are given. */
 bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance);
 

@@ -1,6 +1,7 @@
 /* The identity of an instance (instance.h). */
 #include "agent/base/address_text.h"
 #include "agent/instances/instance.h"
+#include "base/fnv.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -167,6 +168,16 @@ bool instance_id_equal(const struct instance_id *a, const struct instance_id *b)
         return strcmp(a->given, b->given) == 0;
     }
     return strcmp(instance_id_format(a, a_text), instance_id_format(b, b_text)) == 0;
+}
+
+uint64_t instance_id_hash(const struct instance_id *id) {
+    char text[INSTANCE_ID_SIZE];
+    uint64_t hash = FNV64_INIT;
+    for (const char *at = instance_id_format(id, text); *at != '\0'; at++) {
+        const char lower = (char)tolower((unsigned char)*at);
+        hash = fnv64_add(hash, &lower, 1);
+    }
+    return hash;
 }
 
 bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance) {

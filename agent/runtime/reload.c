@@ -286,8 +286,8 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
         agent->kv.awaits_restart = options->kv.is_on && !agent->options.kv.is_on;
         agent_options_keep(options, &agent->options);
         change_access(agent, options, &http_tokens);
-        agent->options = *options;
-        catalog_set_keep_failed(agent->catalog, options->dns_settings.keep_failed_us);
+        agent_options_move(&agent->options, options);
+        catalog_set_keep_failed(agent->catalog, agent->options.dns_settings.keep_failed_us);
         consul_notify_settings(&agent->consul);
         handlers_use_settings(&agent->handlers);
     } else {
@@ -327,6 +327,7 @@ json_t *reload_settings(struct agent *agent, bool force, enum reload_failure *fa
                     programs_check(options, &agent->options, &origins, error);
     json_t *waiting = is_valid ? apply_settings(agent, options, &origins, force, failure, error) : NULL;
     json_t *result = waiting != NULL ? describe_result(waiting, &origins) : NULL;
+    agent_options_free(options);
     free(options);
     if (result != NULL) {
         origins_log_notices(&origins, &agent->options.log);

@@ -149,7 +149,7 @@ void election_settings_warn(const struct agent_options *options, struct origins 
             origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
         }
     }
-    for (const char *text = options->handlers.texts; *text != '\0'; text += strlen(text) + 1) {
+    TEXT_LIST_EACH (text, &options->handlers) {
         if (handler_find_other_election(text, &options->elections, name)) {
             error_set(
                 &message,

@@ -1,7 +1,6 @@
 #include "agent/settings/handler.h"
 
 #include "agent/base/redact.h"
-#include "agent/base/text_list.h"
 #include "agent/instances/instance.h"
 #include "agent/programs/invocation.h"
 #include "agent/settings/elections.h"
@@ -179,7 +178,7 @@ static bool check_kinds(const char *text, struct error *error) {
     return true;
 }
 
-static bool check(const char *text, struct error *error) {
+bool handler_check(const char *text, struct error *error) {
     const char *program = handler_program(text);
     if (strchr(text, '=') != NULL && !check_kinds(text, error)) {
         return false;
@@ -189,14 +188,11 @@ static bool check(const char *text, struct error *error) {
                      redact_length(text), text);
 }
 
-bool handler_list_add(struct handler_list *list, const char *text, struct error *error) {
-    return check(text, error) &&
-           (text_list_append(list->texts, sizeof list->texts, text) ||
-            error_set(error, "the handlers exceed the limit of %d characters in total", HANDLERS_SIZE - 2));
-}
-
-bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error) {
-    for (const char *text = list->texts; *text != '\0' && !for_serf; text += strlen(text) + 1) {
+bool handler_list_check(const struct text_list *handlers, bool for_serf, struct error *error) {
+    if (for_serf) {
+        return true;
+    }
+    TEXT_LIST_EACH (text, handlers) {
         size_t count = invocation_argument_count(handler_program(text));
         if (count > ARGUMENTS_MAX) {
             char *program = memory_copy_part(text, strcspn(text, " "));

@@ -3,15 +3,9 @@
 #define SELKIE_AGENT_SETTINGS_HANDLER_H
 
 #include "agent/base/kv_entry.h"
+#include "agent/base/text_list.h"
 #include "agent/events/event.h"
 #include "cli/error.h"
-
-enum { HANDLERS_SIZE = 16384 };
-
-/* The values of --on, as a text list (base/text_list.h). */
-struct handler_list {
-    char texts[HANDLERS_SIZE];
-};
 
 /* Normalizes `event:deploy = ./program` to `event:deploy=./program`. The program is unchanged. The caller frees the
  * text. */
@@ -23,11 +17,11 @@ const char *handler_program(const char *text);
 /* Returns true for a handler of the store, `kv:ban/=./program`, and writes its prefix. It matches no event. */
 bool handler_kv_prefix(const char *text, char prefix[KV_KEY_SIZE]);
 
-/* Validates and appends a handler. */
-bool handler_list_add(struct handler_list *list, const char *text, struct error *error);
+/* Validates the events of a handler, and that a program follows them. */
+bool handler_check(const char *text, struct error *error);
 
 /* Validates what depends on other settings: a shell takes any number of arguments. */
-bool handler_list_check(const struct handler_list *list, bool for_serf, struct error *error);
+bool handler_list_check(const struct text_list *handlers, bool for_serf, struct error *error);
 
 /* Finds the first election that the handler names and that is not in `known`. Returns false if there is none. */
 struct election_settings;

@@ -8,7 +8,7 @@
 
 bool kv_settings_have_handler(const struct agent_options *options) {
     char prefix[KV_KEY_SIZE];
-    const char *text = options->handlers.texts;
+    const char *text = text_list_first(&options->handlers);
     while (*text != '\0' && !handler_kv_prefix(text, prefix)) {
         text += strlen(text) + 1;
     }

@@ -194,14 +194,17 @@ static bool read_handler(void *values, const struct setting *setting, const char
     struct agent_options *options = values;
     (void)setting;
     if (options->handlers_source != options->source) {
-        options->handlers.texts[0] = '\0';
+        text_list_free(&options->handlers);
         options->handlers_source = options->source;
     }
     char *handler = handler_tidy(text);
     if (options->source == SOURCE_FILE) {
         unquote_program(handler, handler_program(handler));
     }
-    bool good = handler_list_add(&options->handlers, handler, error);
+    const bool good = handler_check(handler, error);
+    if (good) {
+        text_list_add(&options->handlers, handler);
+    }
     free(handler);
     return good;
 }
@@ -211,7 +214,7 @@ static bool read_check(void *values, const struct setting *setting, const char *
     struct agent_options *options = values;
     (void)setting;
     if (options->checks_source != options->source) {
-        options->checks.texts[0] = '\0';
+        check_list_free(&options->checks);
         options->checks_source = options->source;
     }
     char *check = plain_pair(text);
@@ -481,14 +484,15 @@ static void warn_of_hidden_tags(const struct agent_options *options, struct orig
 
 /* Adds a notice for each of them. */
 static void settings_warn(const struct agent_options *options, struct origins *origins) {
-    for (const char *text = options->handlers.texts; *text != '\0' && !options->serf_handlers;
-         text += strlen(text) + 1) {
-        warn_of_shell_syntax("on", "handler", handler_program(text), origins);
+    TEXT_LIST_EACH (text, &options->handlers) {
+        if (!options->serf_handlers) {
+            warn_of_shell_syntax("on", "handler", handler_program(text), origins);
+        }
     }
     for (const char *text = options->seed_commands.texts; *text != '\0'; text += strlen(text) + 1) {
         warn_of_shell_syntax("join", "seed program", text, origins);
     }
-    for (const char *text = options->checks.texts; *text != '\0'; text += strlen(text) + 1) {
+    TEXT_LIST_EACH (text, &options->checks.lines) {
         warn_of_late_options(text, origins);
     }
     warn_of_hidden_tags(options, origins);
@@ -572,6 +576,18 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
                 sources_read(options, &arguments, origins, error) && check_all(options, origins, error);
     arguments_free(&arguments);
     return good;
+}
+
+void agent_options_free(struct agent_options *options) {
+    service_settings_free(&options->services);
+    check_list_free(&options->checks);
+    text_list_free(&options->handlers);
+}
+
+void agent_options_move(struct agent_options *to, struct agent_options *from) {
+    agent_options_free(to);
+    *to = *from;
+    memset(from, 0, sizeof *from);
 }
 
 /* ---- Settings that need a restart ---- */

@@ -59,7 +59,7 @@ struct agent_options {
     uint32_t quorum; /* votes that a leader needs; 0: none */
     struct election_settings elections;
     struct kv_settings kv;
-    struct handler_list handlers;
+    struct text_list handlers; /* the values of --on */
     bool serf_handlers;
     uint64_t handler_timeout_us;
     struct check_list checks;
@@ -76,9 +76,15 @@ struct agent_options {
 
 extern const struct setting_groups agent_settings;
 
-/* Flags override the environment, which overrides the files. The caller frees `origins`, also after an error. */
+/* Flags override the environment, which overrides the files. The caller frees `options` and `origins`, also
+ * after an error. */
 bool agent_options_read(struct agent_options *options, int argc, char **argv, struct origins *origins,
                         struct error *error);
+
+void agent_options_free(struct agent_options *options);
+
+/* Frees `to`, gives it the settings of `from`, and zeroes `from`. */
+void agent_options_move(struct agent_options *to, struct agent_options *from);
 
 /* Returns the name of the next setting that differs and needs a restart, or NULL. `after`: the previous result, or NULL
  * to start. */

@@ -96,14 +96,14 @@ static bool check_curl(const struct agent_options *options, const struct agent_o
 
 bool programs_check(const struct agent_options *options, const struct agent_options *running, struct origins *origins,
                     struct error *error) {
-    bool is_running = running != NULL;
-    const struct program_list lists[] = {{"on", "handler", options->handlers.texts,
-                                          is_running ? running->handlers.texts : "", handler_program,
-                                          options->serf_handlers},
-                                         {"check", "health check", options->checks.texts,
-                                          is_running ? running->checks.texts : "", program_of_check, false},
-                                         {"join", "seed program", options->seed_commands.texts,
-                                          is_running ? running->seed_commands.texts : "", program_of_seed, false}};
+    const bool is_running = running != NULL;
+    const struct program_list lists[] = {
+        {"on", "handler", text_list_first(&options->handlers), is_running ? text_list_first(&running->handlers) : "",
+         handler_program, options->serf_handlers},
+        {"check", "health check", text_list_first(&options->checks.lines),
+         is_running ? text_list_first(&running->checks.lines) : "", program_of_check, false},
+        {"join", "seed program", options->seed_commands.texts, is_running ? running->seed_commands.texts : "",
+         program_of_seed, false}};
     bool good = check_curl(options, running, origins, error);
     for (size_t i = 0; good && i < sizeof lists / sizeof *lists; i++) {
         good = check_list(&lists[i], origins, error);

@@ -1,9 +1,7 @@
 #include "agent/settings/services.h"
 
-#include "agent/base/text_list.h"
 #include "agent/checks/target.h"
 #include "agent/settings/options.h"
-#include "base/panic.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 
@@ -14,83 +12,112 @@
 
 #define BLANKS " \t\r\n"
 
-/* ---- Stored texts ---- */
+/* ---- The list ---- */
 
-static const char *next_text(const char *text) {
-    return text + strlen(text) + 1;
-}
-
-static struct instance_id stored_id(const char *text) {
+struct service_setting {
+    struct hash_link id_link, service_link;
+    size_t index; /* in `items` */
+    unsigned source;
     struct instance_spec spec;
-    struct error ignored; /* the text is canonical */
-    (void)instance_spec_read_setting(&spec, text + 1, &ignored);
-    instance_spec_free(&spec);
-    return spec.id;
-}
+};
 
-/* Compares without parsing, since each new instance is compared with all others. */
-static bool begins_with(const char *text, const char *word, size_t length, const char *ends) {
-    return strncasecmp(text + 1, word, length) == 0 && strchr(ends, text[1 + length]) != NULL;
+static uint64_t hash_service(const char *service) {
+    struct instance_id id = {.service = ""};
+    snprintf(id.service, sizeof id.service, "%s", service);
+    return instance_id_hash(&id);
 }
 
 /* Returns NULL if there is none. */
-static const char *find_text(const struct service_settings *settings, const struct instance_id *id) {
-    char word[INSTANCE_ID_SIZE];
-    const size_t length = strlen(instance_id_format(id, word));
-    for (const char *text = settings->texts; *text != '\0'; text = next_text(text)) {
-        if (id->given[0] == '\0' && !begins_with(text, word, length, " ") && strstr(text, " id=") == NULL) {
-            continue;
-        }
-        const struct instance_id other = stored_id(text);
-        if (instance_id_equal(&other, id)) {
-            return text;
+static const struct service_setting *find_setting(const struct service_settings *settings,
+                                                  const struct instance_id *id) {
+    HASH_TABLE_EACH_MATCH (each, &settings->by_id, instance_id_hash(id), const struct service_setting, id_link) {
+        if (instance_id_equal(&each->spec.id, id)) {
+            return each;
         }
     }
     return NULL;
 }
 
-static void remove_overridden(struct service_settings *settings, const char *service, char source) {
-    char *end = settings->texts;
-    for (const char *text = settings->texts, *next; *text != '\0'; text = next) {
-        next = next_text(text);
-        if (text[0] == source || !begins_with(text, service, strlen(service), ":")) {
-            memmove(end, text, (size_t)(next - text));
-            end += next - text;
+/* Returns any instance of the service, or NULL. They all have the same source. */
+static struct service_setting *find_of_service(const struct service_settings *settings, const char *service) {
+    HASH_TABLE_EACH_MATCH (each, &settings->by_service, hash_service(service), struct service_setting, service_link) {
+        if (strcasecmp(each->spec.id.service, service) == 0) {
+            return each;
         }
     }
-    *end = '\0';
+    return NULL;
+}
+
+static void add_setting(struct service_settings *settings, const struct instance_spec *spec, unsigned source) {
+    struct service_setting *added = memory_zeroed(1, sizeof *added);
+    added->index = settings->count;
+    added->source = source;
+    added->spec = *spec;
+    json_incref(spec->details);
+    hash_table_add(&settings->by_id, &added->id_link, instance_id_hash(&spec->id), NULL);
+    hash_table_add(&settings->by_service, &added->service_link, hash_service(spec->id.service), NULL);
+    settings->items =
+        memory_for_one_more(settings->items, settings->count, &settings->capacity, sizeof(struct service_setting *));
+    settings->items[settings->count++] = added;
+}
+
+static void free_setting(struct service_setting *setting) {
+    instance_spec_free(&setting->spec);
+    free(setting);
+}
+
+static void remove_overridden(struct service_settings *settings, const char *service, unsigned source) {
+    struct service_setting *old;
+    while ((old = find_of_service(settings, service)) != NULL && old->source != source) {
+        hash_table_remove(&settings->by_id, &old->id_link, NULL);
+        hash_table_remove(&settings->by_service, &old->service_link, NULL);
+        settings->items[old->index] = NULL;
+        free_setting(old);
+    }
+}
+
+void service_settings_free(struct service_settings *settings) {
+    for (size_t i = 0; i < settings->count; i++) {
+        if (settings->items[i] != NULL) {
+            free_setting(settings->items[i]);
+        }
+    }
+    free(settings->items);
+    hash_table_free(&settings->by_id, NULL);
+    hash_table_free(&settings->by_service, NULL);
+    *settings = (struct service_settings){.count = 0};
 }
 
 /* ---- Reading ---- */
 
-static bool store_instance(struct service_settings *settings, const struct instance_spec *spec, char source,
-                           struct error *error) {
-    char *words = instance_spec_format(spec);
-    size_t size = strlen(words) + 2;
-    char *text = memory_resize(NULL, size, 1);
-    snprintf(text, size, "%c%s", source, words);
-    remove_overridden(settings, spec->id.service, source);
-    const char *known = find_text(settings, &spec->id);
-    bool good;
-    if (spec->check_options.remove_after_ms != 0) {
-        good = error_set(error, "remove-after is only for registered instances: a reload would bring this one back");
-    } else if (known != NULL) {
-        const struct instance_id other = stored_id(known);
-        char id[INSTANCE_ID_SIZE];
-        good = instance_id_same_endpoint(&other, &spec->id) &&
-               strcmp(known + strcspn(known, " "), text + strcspn(text, " ")) == 0;
-        if (!good) {
-            instance_id_format_endpoint(&other, settings->repeated);
-            error_set(error, "the instance %s is given twice, with different options",
-                      instance_id_format(&spec->id, id));
-        }
-    } else {
-        good = text_list_append(settings->texts, sizeof settings->texts, text) ||
-               error_set(error, "the services exceed the limit of %d characters in total", SERVICES_SIZE - 2);
-    }
-    free(text);
+/* The first word is the endpoint, whose case does not matter. */
+static bool is_repetition(const struct instance_spec *one, const struct instance_spec *other) {
+    char *words = instance_spec_format(one);
+    char *other_words = instance_spec_format(other);
+    const bool has_same_options = strcmp(words + strcspn(words, " "), other_words + strcspn(other_words, " ")) == 0;
     free(words);
-    return good;
+    free(other_words);
+    return has_same_options && instance_id_same_endpoint(&one->id, &other->id);
+}
+
+static bool store_instance(struct service_settings *settings, const struct instance_spec *spec, unsigned source,
+                           struct error *error) {
+    char id[INSTANCE_ID_SIZE];
+    if (spec->check_options.remove_after_ms != 0) {
+        return error_set(error, "remove-after is only for registered instances: a reload would bring this one back");
+    }
+    remove_overridden(settings, spec->id.service, source);
+    const struct service_setting *known = find_setting(settings, &spec->id);
+    if (known == NULL) {
+        add_setting(settings, spec, source);
+        return true;
+    }
+    if (is_repetition(&known->spec, spec)) {
+        return true;
+    }
+    instance_id_format_endpoint(&known->spec.id, settings->repeated);
+    return error_set(error, "the instance %s is given twice, with different options",
+                     instance_id_format(&spec->id, id));
 }
 
 /* A comma within the value of an option, as in `tag=a,b`, separates instances only if NAME: or a space follows. After a
@@ -117,12 +144,11 @@ bool service_settings_add(struct service_settings *settings, const char *line, u
     char *normal = instance_words_normalize(line);
     const char *text = normal;
     bool good = true;
-    SELKIE_ASSERT(source <= 9);
     while (*text != '\0' && good) {
         size_t length = instance_length(text);
         char *words = plain_trimmed(text, length);
-        good = *words == '\0' || (instance_spec_read_setting(&spec, words, error) &&
-                                  store_instance(settings, &spec, (char)('0' + source), error));
+        good = *words == '\0' ||
+               (instance_spec_read_setting(&spec, words, error) && store_instance(settings, &spec, source, error));
         instance_spec_free(&spec);
         free(words);
         text += length + (text[length] == ',');
@@ -139,10 +165,11 @@ static bool read_tags(const struct agent_options *options, struct instance_spec 
     if (name == NULL || !service_name_is_valid(name)) {
         return false;
     }
-    for (const char *text = options->services.texts; *text != '\0'; text = next_text(text)) {
-        const struct instance_id id = stored_id(text);
-        if (strcasecmp(id.service, name) == 0 && selkie_inet_is_unspecified(&id.address) &&
-            instance_id_suits_node(&id)) {
+    const struct hash_table *by_service = &options->services.by_service;
+    HASH_TABLE_EACH_MATCH (each, by_service, hash_service(name), const struct service_setting, service_link) {
+        const struct instance_id *id = &each->spec.id;
+        if (strcasecmp(id->service, name) == 0 && selkie_inet_is_unspecified(&id->address) &&
+            instance_id_suits_node(id)) {
             return false;
         }
     }
@@ -152,17 +179,20 @@ static bool read_tags(const struct agent_options *options, struct instance_spec 
 }
 
 bool service_settings_next_whole(const struct agent_options *options, size_t *cursor, struct instance_spec *spec) {
-    struct error ignored; /* the text is canonical */
-    if (*cursor == SERVICES_SIZE) {
+    const struct service_settings *settings = &options->services;
+    while (*cursor < settings->count) {
+        const struct service_setting *setting = settings->items[(*cursor)++];
+        if (setting != NULL) {
+            *spec = setting->spec;
+            json_incref(spec->details);
+            return true;
+        }
+    }
+    if (*cursor > settings->count) {
         return false;
     }
-    const char *text = options->services.texts + *cursor;
-    if (*text == '\0') {
-        *cursor = SERVICES_SIZE;
-        return read_tags(options, spec);
-    }
-    *cursor += strlen(text) + 1;
-    return instance_spec_read_setting(spec, text + 1, &ignored);
+    (*cursor)++;
+    return read_tags(options, spec);
 }
 
 bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec) {
@@ -175,20 +205,40 @@ bool service_settings_next(const struct agent_options *options, size_t *cursor, 
 
 bool service_settings_have(const struct agent_options *options, const struct instance_id *id) {
     struct instance_spec tagged;
-    return find_text(&options->services, id) != NULL ||
-           (read_tags(options, &tagged) && instance_id_equal(&tagged.id, id));
+    if (find_setting(&options->services, id) != NULL) {
+        return true;
+    }
+    const char *name = tag_list_find(&options->tags, "service", strlen("service"));
+    const bool may_be_tagged = name != NULL && instance_id_hash(id) == hash_service(name);
+    return may_be_tagged && read_tags(options, &tagged) && instance_id_equal(&tagged.id, id);
+}
+
+/* Returns the first check that applies to no instance, or NULL. */
+static const char *find_unused_check(const struct agent_options *options) {
+    const char *first = text_list_first(&options->checks.lines);
+    bool *is_used = memory_zeroed(options->checks.lines.size + 1, sizeof *is_used); /* by the offset of the text */
+    struct instance_spec spec;
+    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
+        for (const char *check = NULL; (check = check_list_next(&options->checks, &spec.id, check)) != NULL;) {
+            is_used[check - first] = true;
+        }
+    }
+    const char *check = first;
+    while (is_used[check - first]) {
+        check += strlen(check) + 1;
+    }
+    free(is_used);
+    return *check != '\0' ? check : NULL;
 }
 
 /* A typo in the name would leave the service without a health check. */
-static bool check_has_instance(const struct agent_options *options, const char *check, struct error *error) {
-    struct instance_spec spec;
-    int length = (int)strcspn(check, "=");
-    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
-        if (check_is_for(check, &spec.id)) {
-            return true;
-        }
+static bool check_all_checks_are_used(const struct agent_options *options, struct error *error) {
+    const char *check = find_unused_check(options);
+    if (check == NULL) {
+        return true;
     }
-    bool has_port = memchr(check, ':', (size_t)length) != NULL;
+    const int length = (int)strcspn(check, "=");
+    const bool has_port = memchr(check, ':', (size_t)length) != NULL;
     return error_set(error, "--check %.*s: this member has no such service: add --service %.*s%s", length, check,
                      length, check, has_port ? "" : ":PORT");
 }
@@ -228,10 +278,7 @@ static bool check_options_have_checks(const struct agent_options *options, const
 
 bool service_settings_check(const struct agent_options *options, struct error *error) {
     struct instance_spec spec;
-    bool good = true;
-    for (const char *check = options->checks.texts; good && *check != '\0'; check = next_text(check)) {
-        good = check_has_instance(options, check, error);
-    }
+    bool good = check_all_checks_are_used(options, error);
     for (size_t cursor = 0; good && service_settings_next_whole(options, &cursor, &spec);) {
         good = check_options_have_checks(options, &spec, error);
         instance_spec_free(&spec);

@@ -3,22 +3,25 @@
 #define SELKIE_AGENT_SETTINGS_SERVICES_H
 
 #include "agent/instances/instance.h"
+#include "base/hash_table.h"
 
 #include <stddef.h>
 
-enum { SERVICES_SIZE = 32768 };
-
 struct agent_options;
 
-/* A text list (base/text_list.h). Each text is a digit for the source, and the canonical words of an instance. */
+/* All zeros is an empty list. */
 struct service_settings {
-    char texts[SERVICES_SIZE];
+    struct service_setting **items; /* in their order; NULL: overridden */
+    size_t count, capacity;
+    struct hash_table by_id, by_service;
     char repeated[INSTANCE_ID_SIZE]; /* the instance that was refused because it is given twice, or "" */
 };
 
-/* Adds instances, which are separated by commas. They replace the instances of the same services from other sources.
- * `source` is at most 9. */
+/* Adds instances, which are separated by commas. They replace the instances of the same services from other sources. */
 bool service_settings_add(struct service_settings *settings, const char *line, unsigned source, struct error *error);
+
+/* Leaves an empty list. */
+void service_settings_free(struct service_settings *settings);
 
 /* Iterates over the instances of --service, and then the service that the tags describe, whose port is 0. The cursor
  * starts as 0. The descriptions lack their details. */

@@ -101,7 +101,7 @@ static void mistakes_are_explained(void **state) {
             fail_msg("%s: %s", cases[i][0], error.text);
         }
     }
-    assert_int_equal(list.texts[0], '\0');
+    assert_string_equal(text_list_first(&list.lines), "");
 }
 
 static unsigned count_checks(const struct check_list *list, const char *instance) {
@@ -127,6 +127,7 @@ static void a_list_knows_which_instances_have_checks(void **state) {
     assert_int_equal(count_checks(&list, "web:[fd00::1]:81"), 2);
     assert_int_equal(count_checks(&list, "web:[fd00::2]:81"), 3);
     assert_int_equal(count_checks(&list, "we:81"), 0);
+    check_list_free(&list);
 }
 
 static void a_check_connects_to_the_address_that_clients_use(void **state) {
@@ -193,18 +194,32 @@ static void shell_syntax_and_bare_addresses_are_mistakes(void **state) {
     }
 }
 
-static void a_list_has_a_limit(void **state) {
-    static struct check_list list;
-    static char text[1001] = "web=";
+static void the_checks_of_an_instance_keep_their_order_in_a_long_list(void **state) {
+    static const char *const selectors[] = {"web:DB.example:80", "WEB", "web:80", "web", "web:db.example:80"};
+    enum { COUNT = sizeof selectors / sizeof *selectors, OTHERS = 1000 };
+    struct check_list list = {.lines = {0}};
+    struct instance_id id;
     struct error error;
-    unsigned count = 0;
+    char text[100];
     (void)state;
-    memset(text + 4, 'x', sizeof text - 5);
-    while (check_list_add(&list, text, &error)) {
-        count++;
+    for (unsigned i = 0; i < COUNT; i++) {
+        snprintf(text, sizeof text, "%s=./%u", selectors[i], i);
+        assert_true(check_list_add(&list, text, &error));
+        for (unsigned other = 0; other < OTHERS; other++) {
+            snprintf(text, sizeof text, "web:%u=./other", 1000 + other);
+            assert_true(check_list_add(&list, text, &error));
+        }
     }
-    assert_int_equal(count, CHECKS_SIZE / sizeof text);
-    assert_non_null(strstr(error.text, "the checks exceed the limit of 32766 characters in total"));
+    assert_true(instance_id_read(&id, "web:db.example:80", &error) && instance_id_give(&id, "shop", &error));
+    const char *check = NULL;
+    for (unsigned i = 0; i < COUNT; i++) {
+        check = check_list_next(&list, &id, check);
+        assert_non_null(check);
+        snprintf(text, sizeof text, "./%u", i);
+        assert_string_equal(check_target(check), text);
+    }
+    assert_null(check_list_next(&list, &id, check));
+    check_list_free(&list);
 }
 
 int main(void) {
@@ -215,7 +230,7 @@ int main(void) {
         cmocka_unit_test(a_list_knows_which_instances_have_checks),
         cmocka_unit_test(a_check_connects_to_the_address_that_clients_use),
         cmocka_unit_test(shell_syntax_and_bare_addresses_are_mistakes),
-        cmocka_unit_test(a_list_has_a_limit),
+        cmocka_unit_test(the_checks_of_an_instance_keep_their_order_in_a_long_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,6 +36,24 @@ class Settings(unittest.TestCase):
         other = self.agents.start("--config", self.config, "--name", "from-flag", environment=environment)
         self.assertEqual(other.json("info")["name"], "from-flag")
 
+    def test_services_checks_and_handlers_have_no_limit_on_their_text(self):
+        def write(count):
+            lines = []
+            for n in range(count):
+                rule = f"traefik.http.routers.shop{n}.rule=Host(`shop{n}.example.com`)"
+                lines.append(f'service shop{n}:{8000 + n} id=shop-{n} tag=traefik.enable=true tag="{rule}"')
+                lines.append(f"check shop{n}:{8000 + n}=every=1h http://127.0.0.1:1/{100 * 'x'}")
+                lines.append(f"on event:deploy-{n}=true {100 * 'x'}")
+            self.config.write_text("\n".join(lines))
+
+        write(300)
+        agent = self.agents.start("--config", self.config)
+        write(400)
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.assertEqual(len(agent.json("info")["handlers"]), 400)
+        services = _agents.request(agent, "GET", "services")[1]["services"]
+        self.assertEqual([len(service["checks"]) for service in services], 400 * [1])
+
     def test_a_mistake_in_the_file_is_named_with_its_line(self):
         self.config.write_text("name web\nbnid 127.0.0.1\n")
         code, _, err = _selkie.run("agent", "--config", self.config)
