@@ -2,11 +2,10 @@
 
 #include "agent/base/address_text.h"
 #include "agent/base/own_member.h"
+#include "agent/checks/checks.h"
 #include "agent/consul/objects.h"
 #include "agent/registry/by_id.h"
 #include "base/minmax.h"
-
-#include <strings.h>
 
 /* The lowest version that Nomad accepts. Clients expect more routes from later ones. */
 #define CLAIMED_VERSION "1.8.0"
@@ -102,87 +101,22 @@ static bool step_datacenters(const struct consul_call *call, void *cursor, struc
 
 /* ---- Instances, as they were registered: Nomad registers again whatever differs ---- */
 
-struct listed_instance {
-    struct instance_record record;
-    const char *tags[RECORD_ITEMS_MAX];
-    struct record_meta meta[RECORD_ITEMS_MAX];
-    struct record_address addresses[RECORD_ITEMS_MAX];
-};
-
-static uint16_t weight_of(const json_t *object, const char *field) {
-    return json_is_integer(json_object_get(object, field)) ? (uint16_t)json_count_of(object, field) : 1;
-}
-
-/* The record points into `own` and into the object, which is an element of by_id_list. */
-static const struct instance_record *read_instance(struct listed_instance *own, json_t *object) {
-    struct instance_record *record = &own->record;
-    const json_t *tags = json_object_get(object, "tags");
-    const char *key;
-    json_t *value;
-    *record = (struct instance_record){.id = json_text_of(object, "id"),
-                                       .service = json_text_of(object, "name"),
-                                       .host = json_text_of(object, "host"),
-                                       .port = (uint16_t)json_count_of(object, "port"),
-                                       .weight = weight_of(object, "weight"),
-                                       .warning_weight = weight_of(object, "warning_weight"),
-                                       .has_tag_override = json_flag_of(object, "tag_override"),
-                                       .tags = own->tags,
-                                       .meta = own->meta,
-                                       .tagged_addresses = own->addresses,
-                                       .tag_count = (uint16_t)min_size(json_array_size(tags), RECORD_ITEMS_MAX),
-                                       .check_count = (uint16_t)json_array_size(json_object_get(object, "checks"))};
-    for (size_t i = 0; i < record->tag_count; i++) {
-        own->tags[i] = json_string_value(json_array_get(tags, i));
-    }
-    json_object_foreach(json_object_get(object, "meta"), key, value) {
-        if (record->meta_count < RECORD_ITEMS_MAX) {
-            own->meta[record->meta_count++] = (struct record_meta){key, json_string_value(value)};
-        }
-    }
-    json_object_foreach(json_object_get(object, "tagged_addresses"), key, value) {
-        if (record->tagged_address_count < RECORD_ITEMS_MAX) {
-            own->addresses[record->tagged_address_count++] =
-                (struct record_address){key, json_text_of(value, "address"), (uint16_t)json_count_of(value, "port")};
-        }
-    }
-    return record;
-}
-
 static void write_own_service(struct consul_answer *answer, const char *before, const struct consul_call *call,
-                              json_t *object) {
-    struct listed_instance own;
-    const struct instance_record *record = read_instance(&own, object);
-    consul_write_service(answer, before, record, record->host, call->consul->settings->datacenter);
+                              const struct own_view *own) {
+    consul_write_service(answer, before, &own->record, own->record.host, call->consul->settings->datacenter);
 }
 
 static bool step_services(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *list = by_id_list(call->consul->services);
+    struct own_view own = {.checks = NULL};
     (void)cursor;
     answer_raw(answer, "{");
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        answer_string(answer, i > 0 ? "," : "", json_text_of(json_array_get(list, i), "id"));
-        write_own_service(answer, ":", call, json_array_get(list, i));
+    while (by_id_next(call->consul->services, NULL, &own)) {
+        answer_separate(answer);
+        answer_string(answer, "", own.record.id);
+        write_own_service(answer, ":", call, &own);
     }
     answer_raw(answer, "}");
-    json_decref(list);
     return false;
-}
-
-/* Returns the elements of by_id_list that have the name or the ID in the path. */
-static json_t *select_instances(const struct consul_call *call, bool is_by_name) {
-    json_t *selected = json_array();
-    json_t *found =
-        is_by_name ? by_id_list(call->consul->services) : by_id_describe(call->consul->services, call->name);
-    if (json_is_object(found)) {
-        json_append(selected, json_incref(found));
-    }
-    for (size_t i = 0; i < json_array_size(found); i++) {
-        if (strcasecmp(json_text_of(json_array_get(found, i), "name"), call->name) == 0) {
-            json_append(selected, json_incref(json_array_get(found, i)));
-        }
-    }
-    json_decref(found);
-    return selected;
 }
 
 static void write_unknown_service(struct consul_answer *answer) {
@@ -193,14 +127,13 @@ static void write_unknown_service(struct consul_answer *answer) {
 }
 
 static bool step_own_service(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *list = select_instances(call, false);
+    struct own_view own;
     (void)cursor;
-    if (json_array_size(list) == 0) {
-        write_unknown_service(answer);
+    if (by_id_view(call->consul->services, call->name, &own)) {
+        write_own_service(answer, "", call, &own);
     } else {
-        write_own_service(answer, "", call, json_array_get(list, 0));
+        write_unknown_service(answer);
     }
-    json_decref(list);
     return false;
 }
 
@@ -240,83 +173,102 @@ static void list_own_maintenance(struct listed_checks *list) {
     }
 }
 
-static void list_own_checks(struct listed_checks *list, json_t *object) {
-    struct listed_instance own;
-    const struct instance_record *record = read_instance(&own, object);
-    const char *drain_reason = json_string_value(json_object_get(object, "drain"));
+static void list_own_checks(struct listed_checks *list, const struct own_view *own) {
+    const struct instance_record *record = &own->record;
     char id[CONSUL_DRAIN_ID_SIZE];
-    for (size_t i = 0; i < record->check_count; i++) {
-        const json_t *check = json_array_get(json_object_get(object, "checks"), i);
+    for (const struct check *check = NULL; (check = checks_next(own->checks, check)) != NULL;) {
+        const struct check_view view = check_describe(check);
         list_own_check(list, record,
-                       (struct consul_check){json_text_of(check, "id"), json_text_of(check, "name"),
-                                             json_text_of(check, "status"), json_text_of(check, "type"),
-                                             json_text_of(check, "notes"), json_text_of(check, "output")});
+                       (struct consul_check){.id = view.id,
+                                             .name = view.name,
+                                             .status = check_status_name(view.state),
+                                             .type = view.type,
+                                             .notes = view.notes,
+                                             .output = view.output});
     }
-    if (drain_reason != NULL) {
-        list_own_check(list, record, consul_drain_check(id, record->id, drain_reason));
+    if (record->is_draining) {
+        list_own_check(list, record, consul_drain_check(id, record->id, record->drain_reason));
     }
 }
 
 static bool step_checks(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
-    json_t *instances = by_id_list(call->consul->services);
     struct listed_checks checks = {.call = call, .answer = answer, .is_object = true};
+    struct own_view own = {.checks = NULL};
     (void)cursor;
     answer_raw(answer, "{");
     list_own_maintenance(&checks);
-    for (size_t i = 0; i < json_array_size(instances); i++) {
-        list_own_checks(&checks, json_array_get(instances, i));
+    while (by_id_next(call->consul->services, NULL, &own)) {
+        list_own_checks(&checks, &own);
     }
     answer_raw(answer, "}");
-    json_decref(instances);
     return false;
 }
 
+/* ---- Health ---- */
+
 /* Returns an index of `aggregates`. */
-static size_t list_own_health(const struct consul_call *call, json_t *object, struct consul_answer *answer) {
+static size_t list_own_health(const struct consul_call *call, const struct own_view *own,
+                              struct consul_answer *answer) {
     struct listed_checks checks = {.call = call, .answer = answer};
     answer_separate(answer);
-    write_own_service(answer, "{\"Service\":", call, object);
+    write_own_service(answer, "{\"Service\":", call, own);
     answer_raw(answer, ",\"Checks\":[");
     list_own_maintenance(&checks);
-    list_own_checks(&checks, object);
+    list_own_checks(&checks, own);
     answer_string(answer, "],\"AggregatedStatus\":", aggregates[checks.worst].name);
     answer_raw(answer, "}");
     return checks.worst;
 }
 
-/* Load balancers use these routes as health checks, so the status of the response is that of the worst instance. */
-static bool write_own_health(const struct consul_call *call, bool is_by_name, struct consul_answer *answer) {
-    json_t *instances = select_instances(call, is_by_name);
+static bool wants_text(const struct consul_call *call) {
     const char *format = consul_parameter(call, "format");
-    const bool is_text = format != NULL && strcmp(format, "text") == 0;
-    size_t worst = 0;
-    answer_raw(answer, is_by_name ? "[" : "");
-    for (size_t i = 0; i < json_array_size(instances); i++) {
-        worst = max_size(worst, list_own_health(call, json_array_get(instances, i), answer));
-    }
-    answer_raw(answer, is_by_name ? "]" : "");
+    return format != NULL && strcmp(format, "text") == 0;
+}
+
+/* Load balancers use these routes as health checks, so the status of the response is that of the worst instance. */
+static void finish_health(const struct consul_call *call, size_t worst, struct consul_answer *answer) {
     answer->status = aggregates[worst].http_status;
-    if (json_array_size(instances) == 0 && is_text) {
-        write_unknown_service(answer);
-    } else if (json_array_size(instances) == 0) {
-        answer->status = 404;
-        answer_raw(answer, is_by_name ? "" : "{\"Service\":null,\"Checks\":[],\"AggregatedStatus\":\"critical\"}");
-    } else if (is_text) {
+    if (wants_text(call)) {
         answer->type = HTTP_PLAIN_TEXT;
         answer_replace_bytes(answer, aggregates[worst].name, strlen(aggregates[worst].name));
     }
-    json_decref(instances);
-    return false;
+}
+
+static void write_unknown_health(const struct consul_call *call, const char *json, struct consul_answer *answer) {
+    if (wants_text(call)) {
+        write_unknown_service(answer);
+    } else {
+        answer->status = 404;
+        answer_raw(answer, json);
+    }
 }
 
 static bool step_health_by_id(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
+    struct own_view own;
     (void)cursor;
-    return write_own_health(call, false, answer);
+    if (by_id_view(call->consul->services, call->name, &own)) {
+        finish_health(call, list_own_health(call, &own, answer), answer);
+    } else {
+        write_unknown_health(call, "{\"Service\":null,\"Checks\":[],\"AggregatedStatus\":\"critical\"}", answer);
+    }
+    return false;
 }
 
 static bool step_health_by_name(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
+    struct own_view own = {.checks = NULL};
+    size_t worst = 0;
     (void)cursor;
-    return write_own_health(call, true, answer);
+    if (!by_id_next(call->consul->services, call->name, &own)) {
+        write_unknown_health(call, "[]", answer);
+        return false;
+    }
+    answer_raw(answer, "[");
+    do {
+        worst = max_size(worst, list_own_health(call, &own, answer));
+    } while (by_id_next(call->consul->services, call->name, &own));
+    answer_raw(answer, "]");
+    finish_health(call, worst, answer);
+    return false;
 }
 
 const struct consul_read consul_agent_self = {.source = CONSUL_FROM_AGENT, .step = step_self};

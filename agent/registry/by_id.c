@@ -5,46 +5,80 @@
 #include "agent/services/own_checks.h"
 
 #include <string.h>
+#include <strings.h>
 
 /* ---- Reading ---- */
 
-static json_t *describe_checks(const struct checks *checks) {
-    json_t *list = json_array();
-    for (const struct check *check = NULL; (check = checks_next(checks, check)) != NULL;) {
-        const struct check_view view = check_describe(check);
-        json_t *object = json_object();
-        json_put(object, "id", json_text(view.id));
-        json_put(object, "name", json_text(view.name));
-        json_put(object, "notes", json_text(view.notes));
-        json_put(object, "output", json_text(view.output));
-        json_put(object, "type", json_text(view.type));
-        json_put(object, "status", json_text(check_status_name(view.state)));
-        json_append(list, object);
+/* The details have all tags, unless member data can hold them. */
+static void view_tags(struct own_view *view, const struct instance_spec *spec) {
+    struct instance_record *record = &view->record;
+    const json_t *all = json_object_get(spec->details, "tags");
+    record->tags = view->tags;
+    if (all != NULL) {
+        for (size_t i = 0; i < json_array_size(all) && i < RECORD_ITEMS_MAX; i++) {
+            view->tags[record->tag_count++] = json_string_value(json_array_get(all, i));
+        }
+        return;
     }
-    return list;
+    char *rest;
+    memcpy(view->labels, spec->tags, sizeof view->labels);
+    for (char *tag = strtok_r(view->labels, ",", &rest); tag != NULL; tag = strtok_r(NULL, ",", &rest)) {
+        view->tags[record->tag_count++] = tag;
+    }
 }
 
-static json_t *describe_own(const struct services *services, const struct own_instance *instance) {
-    const struct instance_id id = own_table_public_id(&services->table, instance);
-    char text[INSTANCE_ID_SIZE];
-    json_t *object = definition_describe(&(struct definition){.spec = instance->definition.spec});
-    json_put(object, "id", json_text(instance_id_format(&id, text)));
-    json_put(object, "name", json_text(id.service));
-    json_put(object, "host", json_text(instance_id_format_host(&id, text)));
-    json_put(object, "port", json_count(selkie_inet_port(&id.address)));
-    json_put(object, "drain", json_text_or_null(instance->drain));
-    json_put(object, "checks", describe_checks(own_checks_of(instance)));
-    return object;
-}
-
-json_t *by_id_list(const struct services *services) {
-    json_t *list = json_array();
-    OWN_INSTANCES_EACH (each, &services->table) {
-        if (each->origin != ORIGIN_TAGS) {
-            json_append(list, describe_own(services, each));
+static void view_pairs(struct own_view *view, const json_t *details) {
+    struct instance_record *record = &view->record;
+    json_t *meta = json_object_get(details, "meta");
+    json_t *addresses = json_object_get(details, "tagged_addresses");
+    const char *key;
+    json_t *value;
+    record->meta = view->meta;
+    record->tagged_addresses = view->addresses;
+    json_object_foreach(meta, key, value) {
+        if (record->meta_count < RECORD_ITEMS_MAX) {
+            view->meta[record->meta_count++] = (struct record_meta){key, json_string_value(value)};
         }
     }
-    return list;
+    json_object_foreach(addresses, key, value) {
+        if (record->tagged_address_count < RECORD_ITEMS_MAX) {
+            view->addresses[record->tagged_address_count++] =
+                (struct record_address){key, json_text_of(value, "address"), (uint16_t)json_count_of(value, "port")};
+        }
+    }
+}
+
+static void fill_view(struct own_view *view, const struct services *services, const struct own_instance *instance) {
+    const struct instance_spec *spec = &instance->definition.spec;
+    const json_t *warning_weight = json_object_get(spec->details, "warning_weight");
+    view->instance = instance;
+    view->id = own_table_public_id(&services->table, instance);
+    view->checks = own_checks_of(instance);
+    view->record = (struct instance_record){
+        .id = instance_id_format(&view->id, view->id_text),
+        .service = view->id.service,
+        .host = instance_id_format_host(&view->id, view->ip),
+        .port = selkie_inet_port(&view->id.address),
+        .weight = spec->weight != 0 ? spec->weight : 1,
+        .warning_weight = json_is_integer(warning_weight) ? (uint16_t)json_integer_value(warning_weight) : 1,
+        .check_count = (uint16_t)list_length(&view->checks->list),
+        .has_tag_override = json_flag_of(spec->details, "tag_override"),
+        .is_draining = instance->drain != NULL,
+        .drain_reason = instance->drain};
+    view_tags(view, spec);
+    view_pairs(view, spec->details);
+}
+
+bool by_id_next(const struct services *services, const char *service, struct own_view *view) {
+    struct list_link *start = view->instance != NULL ? view->instance->link.next : services->table.rows.first;
+    for (struct own_instance *each = own_table_skip(start); each != NULL; each = own_table_skip(each->link.next)) {
+        const bool is_selected = service == NULL || strcasecmp(own_id(each)->service, service) == 0;
+        if (is_selected && each->origin != ORIGIN_TAGS) {
+            fill_view(view, services, each);
+            return true;
+        }
+    }
+    return false;
 }
 
 static const struct own_instance *find_by_public_id(const struct services *services, const char *id) {
@@ -58,9 +92,13 @@ static const struct own_instance *find_by_public_id(const struct services *servi
     return NULL;
 }
 
-json_t *by_id_describe(const struct services *services, const char *id) {
+bool by_id_view(const struct services *services, const char *id, struct own_view *view) {
     const struct own_instance *instance = find_by_public_id(services, id);
-    return instance != NULL ? describe_own(services, instance) : NULL;
+    if (instance == NULL) {
+        return false;
+    }
+    fill_view(view, services, instance);
+    return true;
 }
 
 const struct checks *by_id_checks(struct services *services, const char *id) {

@@ -1,31 +1,38 @@
-/* This member's instances by their IDs, in JSON, for APIs that translate to the native one. Changes have the rights of
+/* This member's instances by their IDs, for APIs that translate to the native one. Changes have the rights of
  * the control socket. Unless the result is SERVICE_OK, `error` says why, and nothing has changed. After a change,
  * registry_file_wait (file.h) waits for the disk. The caller frees the JSON that it gets. */
 #ifndef SELKIE_AGENT_REGISTRY_BY_ID_H
 #define SELKIE_AGENT_REGISTRY_BY_ID_H
 
+#include "agent/instances/record.h"
 #include "agent/instances/result.h"
 #include "cli/error.h"
 #include "cli/json.h"
 
 struct checks;
+struct own_instance;
 struct registry;
 struct services;
 
-/* Lists all instances, including those of the settings. Each has the fields of its definition (see by_id_get), with
- * these changes:
- *
- *     id       always present
- *     name     the service
- *     host     an IP address without brackets, or a host name; "": the member's address
- *     port     0: none
- *     drain    the reason, which may be "", or null if the instance is not drained
- *     checks   for each check that runs: id, name, notes, output, type ("tcp", "http", "ttl" or "script") and status
- *              ("passing", "warning" or "critical") */
-json_t *by_id_list(const struct services *services);
+/* An instance as it was defined, also in the settings. It is valid until the instances change. */
+struct own_view {
+    struct instance_record record; /* `checks` is NULL, and `drain_reason` may be "" */
+    const struct checks *checks;   /* those that run */
+    /* The remaining fields are private. */
+    const struct own_instance *instance;
+    struct instance_id id;
+    char id_text[INSTANCE_ID_SIZE], ip[SELKIE_INET_TEXT_SIZE], labels[INSTANCE_TAGS_SIZE];
+    const char *tags[RECORD_ITEMS_MAX];
+    struct record_meta meta[RECORD_ITEMS_MAX];
+    struct record_address addresses[RECORD_ITEMS_MAX];
+};
 
-/* Returns one item of that list, or NULL. */
-json_t *by_id_describe(const struct services *services, const char *id);
+/* Iterates over the instances of a service, whose case does not matter, or over all if that is NULL. Start with a
+ * zeroed view. Returns false at the end. */
+bool by_id_next(const struct services *services, const char *service, struct own_view *view);
+
+/* Returns false if there is no such instance. */
+bool by_id_view(const struct services *services, const char *id, struct own_view *view);
 
 /* Returns a copy of the definition of a registered instance, as by_id_put takes it, or NULL. Fields that were not given
  * are missing or null. */
