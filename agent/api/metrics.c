@@ -273,8 +273,13 @@ static bool jobs_metrics_print_next(FILE *out, struct jobs_metrics *progress) {
 
 /* ---- Members, services and the agent ---- */
 
+static bool is_omitted(const struct agent_options *options, enum selkie_member_status status) {
+    return (status == SELKIE_MEMBER_ALIVE && options->metrics_omit_alive) ||
+           (status == SELKIE_MEMBER_LEFT && options->metrics_omit_left);
+}
+
 /* One line for each of the next members, whose value is 1. Returns false after the last. */
-static bool print_members(FILE *out, const struct agent *agent, struct selkie_cursor *cursor, bool omits_alive,
+static bool print_members(FILE *out, const struct agent *agent, struct selkie_cursor *cursor,
                           struct cluster_metrics *cluster) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct selkie_node_member member;
@@ -283,7 +288,7 @@ static bool print_members(FILE *out, const struct agent *agent, struct selkie_cu
             return false;
         }
         cluster_metrics_add(cluster, agent, &member);
-        if (omits_alive && member.status == SELKIE_MEMBER_ALIVE) {
+        if (is_omitted(&agent->options, member.status)) {
             continue;
         }
         print_label(out, "selkie_member_status{name", member.name);
@@ -433,7 +438,6 @@ struct scrape {
         SCRAPE_REST,
         SCRAPE_DONE
     } stage;
-    bool omits_alive;
     struct selkie_cursor members;
     struct cluster_metrics cluster;
     struct election_metrics elections;
@@ -450,7 +454,7 @@ static bool print_stage(FILE *out, struct scrape *scrape) {
         print_header(out, "member_status", "gauge", "1 for each member, labelled with its status");
         return false;
     case SCRAPE_MEMBERS:
-        return print_members(out, agent, &scrape->members, scrape->omits_alive, &scrape->cluster);
+        return print_members(out, agent, &scrape->members, &scrape->cluster);
     case SCRAPE_CLUSTER:
         cluster_metrics_print(out, agent, &scrape->cluster);
         return false;
@@ -505,7 +509,6 @@ void get_metrics(struct agent *agent, struct http_request *request) {
     scrape->agent = agent;
     scrape->cluster.passing = json_object();
     scrape->cluster.impaired = json_object();
-    scrape->omits_alive = agent->options.metrics_omit_alive;
     http_respond_in_slices(request, "text/plain; version=0.0.4; charset=utf-8",
                            (struct http_producer){.step = continue_scrape, .release = free_scrape, .context = scrape});
 }

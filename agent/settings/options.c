@@ -315,6 +315,9 @@ static const struct setting member_settings[] = {
     {"metrics-omit-alive", NULL,
      "export selkie_member_status only for members that are not alive; recommended for more than 100 members",
      SWITCH(metrics_omit_alive, ON_RELOAD)},
+    {"metrics-omit-left", NULL,
+     "do not export selkie_member_status for members that have left; recommended together with --metrics-omit-alive",
+     SWITCH(metrics_omit_left, ON_RELOAD)},
     {"dns", "ADDRESS",
      "answer DNS queries for members and services on this address and port, such as 127.0.0.1:8600; can be repeated, "
      "or separated by commas (off)",

@@ -42,7 +42,7 @@ struct agent_options {
     struct client_socket_settings client_sockets;
     char http[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
     char http_token[PATH_SIZE], http_view_token[PATH_SIZE];
-    bool metrics_omit_alive;
+    bool metrics_omit_alive, metrics_omit_left;
     char dns[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */
     struct dns_settings dns_settings;
     char consul_api[ADDRESS_LIST_SIZE]; /* addresses, separated by commas */

@@ -3,7 +3,7 @@
 # A rolling restart fires no alert if each agent leaves gracefully (SIGTERM) and is back within ten minutes.
 #
 # Every agent exports one selkie_member_status series per member. To limit the cardinality in a large cluster, give the
-# agents the setting metrics-omit-alive. These rules work with it.
+# agents the settings metrics-omit-alive and metrics-omit-left. These rules work with them.
 groups:
   - name: selkie
     rules:

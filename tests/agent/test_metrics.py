@@ -111,7 +111,7 @@ class Metrics(unittest.TestCase):
         until(lambda: has(revocations_file_failing=0), agent)
         self.assertEqual(_prometheus.promtool("check", "metrics", text=get(agent, "/metrics")[2]), "")
 
-    def test_members_that_are_alive_can_be_omitted(self):
+    def test_members_that_are_alive_or_have_left_can_be_omitted(self):
         config = self.agents.folder / "selkie.conf"
         config.write_text("metrics-omit-alive yes\n")
         agent = self.agents.start("--profile", "local", "--http", "127.0.0.1:0", "--config", config)
@@ -146,6 +146,11 @@ class Metrics(unittest.TestCase):
         config.write_text("metrics-omit-alive no\n")
         self.assertEqual(agent.json("reload"), {"waiting_for_restart": []})
         self.assertEqual(statuses(), ["alive", "failed", "left"])
+
+        config.write_text("metrics-omit-left yes\n")
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": []})
+        self.assertEqual(statuses(), ["alive", "failed"])
+        self.assertIn('\nselkie_members{status="left"} 1\n', get(agent, "/metrics")[2])
 
     def test_all_agents_know_the_propagation_latency(self):
         first = self.agents.start("--propagation-every", "1s")
@@ -198,14 +203,14 @@ class Rules(unittest.TestCase):
         self.assertEqual(_prometheus.promtool("check", "rules", self.FOLDER / "selkie.rules.yml"), "")
         self.assertEqual(_prometheus.promtool("test", "rules", *self.FOLDER.glob("tests*.yml")), "")
 
-    def test_alerts_and_panels_need_no_series_of_members_that_are_alive(self):
-        """Otherwise metrics-omit-alive would break them."""
+    def test_alerts_and_panels_need_no_series_of_members_that_are_alive_or_have_left(self):
+        """Otherwise metrics-omit-alive and metrics-omit-left would break them."""
         texts = [(self.FOLDER / "selkie.rules.yml").read_text(), (self.FOLDER / "../grafana/selkie.json").read_text()]
         for text in texts:
             uses = re.findall(r"selkie_member_status\b(.*)", re.sub(r"(?m)^ *#.*", "", text).replace("\\", ""))
             self.assertTrue(uses)
             for use in uses:
-                self.assertRegex(use, r'^{[^}]*status=~?"(suspect|failed|left)(\|(suspect|failed|left))*"')
+                self.assertRegex(use, r'^{[^}]*status=~?"(suspect|failed)(\|(suspect|failed))*"')
 
     def test_alerts_use_metrics_that_exist(self):
         rules = (self.FOLDER / "selkie.rules.yml").read_text()
