@@ -21,8 +21,8 @@ void agent_init(struct agent *agent) {
     agent->publish_event = api_publish_event;
     agent->searches.context = context;
     agent->kv.context = context;
-    agent->handlers =
-        (struct handlers){.context = context, .store = &agent->kv, .replay = notify_replay, .host = agent};
+    agent->handlers = (struct handlers){
+        .context = context, .store = &agent->kv, .catalog = &agent->catalog, .replay = notify_replay, .host = agent};
     agent->jobs = (struct jobs){.context = context, .store = &agent->kv};
     agent->elections = (struct elections){.context = context,
                                           .handlers = &agent->handlers,

@@ -189,7 +189,7 @@ EXEMPT = {
     "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",
     "agent/registry/by_id.c:view_tags": "tags that instance.c has accepted",
     "agent/consul/registration.c:is_default_check_id": "IDs that named_check.c has accepted",
-    "agent/events/views.c": "hosts that record.c has parsed",
+    "agent/events/instance_views.c": "hosts that record.c has parsed",
     "agent/api/jobs.c": "bodies that respond.c and record.c parse",
     "agent/jobs/job_store.c": "values that jansson and record.c parse",
     "agent/discovery/lost.c:has_member_left": "a key that format_key has built",

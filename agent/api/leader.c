@@ -27,10 +27,10 @@ static unsigned find_election(const selkie_node *node, const char *name, struct 
 
 /* ---- Reading ---- */
 
-static json_t *describe_leader(const selkie_node *node, const struct selkie_node_election *state) {
+static json_t *describe_leader(const struct agent *agent, const struct selkie_node_election *state) {
     const struct agent_leader leader = {.address = state->leader, .is_self = state->is_self, .term = state->term};
-    const struct agent_event event = agent_event_from_leader(node, state->name, &leader);
-    json_t *object = describe_member(&event.member);
+    const struct agent_event event = agent_event_from_leader(agent->member.node, state->name, &leader);
+    json_t *object = view_member(agent->catalog, &event.member);
     json_put(object, "term", json_count(state->term));
     return object;
 }
@@ -40,7 +40,7 @@ static json_t *describe_election(const struct agent *agent, const struct selkie_
     const char *stop_error = elections_stop_error(&agent->elections, state);
     json_t *object = json_object();
     json_put(object, "name", json_text(state->name));
-    json_put(object, "leader", state->term != 0 ? describe_leader(agent->member.node, state) : json_null());
+    json_put(object, "leader", state->term != 0 ? describe_leader(agent, state) : json_null());
     json_put(object, "can_lead", json_count(state->candidates));
     json_put(object, "voters", json_count(state->voters));
     json_put(object, "quorum", has_quorum ? json_count(state->quorum) : json_null());

@@ -2,7 +2,7 @@
 #include "agent/api/audit.h"
 #include "agent/api/requests.h"
 #include "agent/base/rights.h"
-#include "agent/events/describe.h"
+#include "agent/events/instance_views.h"
 #include "agent/http/target.h"
 #include "agent/jobs/quorum.h"
 #include "cli/memory.h"
@@ -51,12 +51,12 @@ static bool read_query(struct asked *asked, char *query, struct error *error) {
     return good && (asked->quorum == 0 || asked->is_job || error_set(error, "the parameter quorum needs job=true"));
 }
 
-static json_t *list(const selkie_node *node, const struct selkie_inet *owners, size_t count) {
+static json_t *list(const struct agent *agent, const struct selkie_inet *owners, size_t count) {
     struct selkie_node_member member;
     json_t *list = json_array();
     for (size_t i = 0; i < count; i++) {
-        if (selkie_node_find(node, &owners[i], &member)) {
-            json_append(list, describe_member(&member));
+        if (selkie_node_find(agent->member.node, &owners[i], &member)) {
+            json_append(list, view_member(agent->catalog, &member));
         }
     }
     return list;
@@ -75,20 +75,21 @@ static bool is_isolated(const selkie_node *node) {
     return false;
 }
 
-static json_t *find_owners(const selkie_node *node, const struct asked *asked) {
+static json_t *find_owners(const struct agent *agent, const struct asked *asked) {
+    const selkie_node *node = agent->member.node;
     struct selkie_inet owners[SELKIE_NODE_OWNERS_MAX];
     const char *key = asked->key;
     size_t size = strlen(key), alive;
     json_t *object = json_object();
     if (asked->is_job) {
         size_t count = selkie_node_job_owners(node, key, size, asked->among, owners, asked->count, &alive);
-        json_put(object, "owners", list(node, owners, count));
+        json_put(object, "owners", list(agent, owners, count));
         json_put(object, "alive", json_count(alive));
         json_put(object, "answering", json_null());
         json_put(object, "isolated", json_boolean(is_isolated(node)));
     } else {
         size_t count = selkie_node_owners(node, key, size, asked->among, owners, asked->count);
-        json_put(object, "owners", list(node, owners, count));
+        json_put(object, "owners", list(agent, owners, count));
     }
     json_put(object, "joining", json_boolean(selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING));
     return object;
@@ -107,7 +108,7 @@ static void on_quorum_checked(void *context, size_t answering) {
     if (lookup->agent->context.is_leaving) {
         respond_error(lookup->request, 503, "the agent is leaving the cluster");
     } else {
-        json_t *object = find_owners(lookup->agent->member.node, &lookup->asked);
+        json_t *object = find_owners(lookup->agent, &lookup->asked);
         json_put(object, "answering", json_count(answering));
         respond(lookup->request, 200, object);
     }
@@ -128,7 +129,7 @@ void get_owners(struct agent *agent, struct http_request *request) {
                own_is_revoked(agent->member.node)) { /* it sees no other member, and would own every job */
         respond_error(request, 403, REVOKED_TEXT);
     } else if (asked->quorum == 0) {
-        respond(request, 200, find_owners(agent->member.node, asked));
+        respond(request, 200, find_owners(agent, asked));
     } else if (request->is_restricted) {
         audit_refuse(request, "the parameter quorum is only accepted on the control socket");
     } else if (agent->context.is_leaving) {

@@ -51,6 +51,10 @@ bool agent_event_is_about_service(const struct agent_event *event) {
     return event->instance.data.service != NULL;
 }
 
+bool agent_event_is_about_member(const struct agent_event *event) {
+    return strncmp(event->kind, "member-", strlen("member-")) == 0;
+}
+
 static const char *or_empty(const char *text) {
     return text != NULL ? text : "";
 }
@@ -142,7 +146,8 @@ size_t agent_event_copy_size(const struct agent_event *event) {
     size_t service_size = instance->service != NULL ? strlen(instance->service) + 1 + strlen(instance->tags) + 1 : 0;
     return selkie_node_copy_member(&unused, &event->member, NULL, 0) + service_size + event_size +
            optional_size(event->certified_name) + optional_size(event->instance.host) +
-           optional_size(event->instance.id) + (event->accusers != NULL ? sizeof *event->accusers : 0);
+           optional_size(event->instance.id) + event->instances.size +
+           (event->accusers != NULL ? sizeof *event->accusers : 0);
 }
 
 static const void *put(char **buffer, const void *bytes, size_t size) {
@@ -170,6 +175,9 @@ struct agent_event agent_event_copy(const struct agent_event *event, char *buffe
         copy.name = put(&buffer, event->name, strlen(event->name) + 1);
         copy.payload = put(&buffer, copy.payload_size > 0 ? event->payload : "", copy.payload_size);
         *buffer++ = '\0';
+    }
+    if (event->instances.size > 0) {
+        copy.instances.bytes = put(&buffer, event->instances.bytes, event->instances.size);
     }
     if (event->accusers != NULL) { /* no alignment is needed: all fields are bytes */
         copy.accusers = put(&buffer, event->accusers, sizeof *event->accusers);
@@ -214,7 +222,7 @@ json_t *agent_event_describe(const struct agent_event *event, const char *time) 
     if (event->is_about_leader) {
         json_put(object, "term", json_count(event->term));
     }
-    json_t *member = agent_event_has_member(event) ? describe_member(&event->member) : json_null();
+    json_t *member = agent_event_has_member(event) ? view_member_with(&event->member, event->instances) : json_null();
     accusers_describe(event->accusers, member);
     json_put(object, "member", member);
     return object;

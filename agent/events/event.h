@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_EVENTS_EVENT_H
 
 #include "agent/events/accusers.h"
+#include "agent/events/instance_views.h"
 #include "agent/instances/instance.h"
 #include "cli/json.h"
 #include "selkie/node.h"
@@ -53,11 +54,13 @@ struct agent_event {
     struct selkie_node_member member; /* that joined, leads, or sent the event; see agent_event_has_member */
     const struct accusers *accusers;  /* of a failed member; NULL: none */
     enum selkie_node_change change;   /* of a member event */
-    struct event_instance instance;   /* of that member; see agent_event_is_about_service */
-    bool is_only_record;              /* the instance is not in member data */
-    const char *name;                 /* of a custom event or query; otherwise NULL */
-    const char *certified_name;       /* of its sender; NULL: it is not signed */
-    const void *payload;              /* any bytes, followed by a NUL */
+    /* Of a member event. Other events have only member data: one change can cause a service event for each instance. */
+    struct packed_instances instances;
+    struct event_instance instance; /* of that member; see agent_event_is_about_service */
+    bool is_only_record;            /* the instance is not in member data */
+    const char *name;               /* of a custom event or query; otherwise NULL */
+    const char *certified_name;     /* of its sender; NULL: it is not signed */
+    const void *payload;            /* any bytes, followed by a NUL */
     size_t payload_size;
     uint64_t time;  /* the Lamport time of a custom event or query */
     uint64_t query; /* the number of a query */
@@ -78,6 +81,9 @@ struct agent_event agent_event_from_service(const struct selkie_node_member *mem
 /* A `leader` with term 0 means that there is no leader. */
 struct agent_event agent_event_from_leader(const selkie_node *node, const char *election,
                                            const struct agent_leader *leader);
+
+/* Returns true for the types of MEMBER_EVENT_TYPES. */
+bool agent_event_is_about_member(const struct agent_event *event);
 
 /* Returns false for the event that there is no leader any more. */
 bool agent_event_has_member(const struct agent_event *event);

@@ -184,12 +184,19 @@ static void deliver_instances(const struct roster *roster, const struct selkie_n
 
 /* ---- Members ---- */
 
+/* `known` has the member's instances, and may be NULL. */
 static void deliver_member(const struct roster *roster, enum selkie_node_change kind,
-                           const struct selkie_node_member *member) {
+                           const struct selkie_node_member *member, const struct catalog_member *known) {
     struct agent_event event;
     if (agent_event_from_change(&event, kind, member)) {
+        event.instances = packed_instances_make(roster->catalog, known);
         roster->deliver(roster->context, &event);
+        packed_instances_free(event.instances);
     }
+}
+
+static const struct catalog_member *if_live(const struct catalog_member *member) {
+    return member != NULL && !member->is_failed ? member : NULL;
 }
 
 static bool is_announced(const struct roster *roster, const struct catalog_member *member) {
@@ -201,21 +208,22 @@ static void deliver_present(const struct roster *roster, enum selkie_node_change
     struct selkie_node_member member = catalog_describe_member(present);
     member.status = SELKIE_MEMBER_ALIVE;
     if (is_announced(roster, present)) {
-        deliver_member(roster, kind, &member);
+        deliver_member(roster, kind, &member, present);
     }
     deliver_instances(roster, &member, NULL, present);
     if (present->is_impaired) {
-        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, &member);
+        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, &member, present);
     }
 }
 
-/* Consumers that key by name remove this name. If other members have it, the latest of them is delivered again. */
+/* Consumers that key by name remove this name. If other members have it, the latest of them is delivered again.
+ * `last` is the member as the catalog had it, or NULL. If it had failed, its instances are removed already. */
 static void deliver_end(const struct roster *roster, enum selkie_node_change kind,
-                        const struct selkie_node_member *member, const struct catalog_member *before) {
+                        const struct selkie_node_member *member, const struct catalog_member *last) {
     const struct catalog_members others = catalog_find_name(roster->catalog, member->name);
     const struct catalog_member *latest = NULL;
-    deliver_member(roster, kind, member);
-    deliver_instances(roster, member, before, NULL);
+    deliver_member(roster, kind, member, last);
+    deliver_instances(roster, member, if_live(last), NULL);
     for (size_t i = 0; i < others.count; i++) {
         const struct catalog_member *other = others.items[i];
         if (is_announced(roster, other) &&
@@ -245,20 +253,20 @@ static void deliver_live(const struct roster *roster, enum selkie_node_change ki
                          const struct selkie_node_member *member, const struct catalog_member *before,
                          const struct catalog_member *after) {
     if (kind == SELKIE_NODE_JOINED || kind == SELKIE_NODE_RESTARTED) {
-        deliver_member(roster, kind, member);
+        deliver_member(roster, kind, member, after);
     } else if (before == NULL || before->has_name != after->has_name) {
-        deliver_member(roster, SELKIE_NODE_JOINED, member);
+        deliver_member(roster, SELKIE_NODE_JOINED, member, after);
     } else if (!has_same_labels(before, after)) {
-        deliver_member(roster, SELKIE_NODE_UPDATED, member);
+        deliver_member(roster, SELKIE_NODE_UPDATED, member, after);
     }
     if (before == NULL || before->version != after->version || before->services != after->services) {
         deliver_instances(roster, member, before, after);
     }
     if (kind == SELKIE_NODE_SUSPECTED || kind == SELKIE_NODE_RECOVERED) {
-        deliver_member(roster, kind, member);
+        deliver_member(roster, kind, member, after);
     }
     if (after->is_impaired != (before != NULL && before->is_impaired)) {
-        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, member);
+        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, member, after);
     }
 }
 
@@ -277,10 +285,6 @@ static struct selkie_node_member describe_unreported(const struct roster *roster
                             memcmp(&found.address, &known->address, sizeof found.address) == 0;
     found.is_impaired = known->is_impaired;
     return is_current ? with_data_of(found, known) : catalog_describe_member(known);
-}
-
-static const struct catalog_member *if_live(const struct catalog_member *member) {
-    return member != NULL && !member->is_failed ? member : NULL;
 }
 
 void roster_follow(const struct roster *roster, const struct catalog_change *change) {
@@ -302,14 +306,15 @@ void roster_follow(const struct roster *roster, const struct catalog_change *cha
         member = with_data_of(member, known);
     }
     /* The previous member may run elsewhere by now, as when two hosts swap their addresses: that is no failure. */
+    const struct catalog_member *last = change->before;
     if (before != NULL && before->has_name && strcmp(before->name, member.name) != 0) {
         deliver_gone(roster, SELKIE_NODE_LEFT, before);
-        before = NULL;
+        last = NULL;
     }
     if (after != NULL) {
-        deliver_live(roster, change->kind, &member, before, after);
-    } else {
-        deliver_end(roster, change->kind, &member, before);
+        deliver_live(roster, change->kind, &member, if_live(last), after);
+    } else { /* a member from before this agent's restart can enter the catalog as failed */
+        deliver_end(roster, change->kind, &member, last != NULL ? last : change->after);
     }
 }
 

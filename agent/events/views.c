@@ -1,6 +1,7 @@
 #include "agent/events/views.h"
 
 #include "agent/events/describe.h"
+#include "agent/events/instance_views.h"
 #include "cli/memory.h"
 
 #include <ctype.h>
@@ -8,39 +9,6 @@
 #include <string.h>
 
 /* ---- Services ---- */
-
-/* A dot would end a tag. A host has to be a valid target of an SRV record, as in dns_write_name. */
-static bool is_in_dns(const struct instance_record *record) {
-    enum { LABEL_MAX = 63 };
-    for (const char *rest = record->host; *rest != '\0';) {
-        const size_t label = strcspn(rest, ".");
-        if (label == 0 || label > LABEL_MAX) {
-            return false;
-        }
-        rest += label + (rest[label] == '.');
-    }
-    return strchr(record->service, '.') == NULL;
-}
-
-static json_t *describe_merged(const struct catalog *catalog, const struct catalog_instance *instance) {
-    const struct instance_record *record = &instance->record;
-    const struct selkie_node_instance converted = catalog_describe_instance(instance);
-    char text[INSTANCE_ID_SIZE];
-    json_t *object = describe_instance(&converted);
-    for (size_t i = 0; i < record->tag_count; i++) {
-        json_append(json_object_get(object, "tags"), json_text(record->tags[i]));
-    }
-    json_put(object, "left_out", json_boolean(catalog_is_left_out(catalog, instance)));
-    if (instance->has_record) {
-        const struct instance_id id = record_identity(record);
-        json_put(object, "id", json_text(record->id));
-        json_put(object, "address", describe_host_and_port(instance->address, record->port));
-        json_put(object, "endpoint", json_string(instance_id_format_endpoint(&id, text)));
-        json_put(object, "warning", json_boolean(instance->status == RECORD_WARNING));
-        json_put(object, "in_dns", json_boolean(is_in_dns(record)));
-    }
-    return object;
-}
 
 static void describe_record(json_t *object, const struct instance_record *record) {
     json_t *meta = json_object(), *checks = json_array();
@@ -65,7 +33,7 @@ json_t *view_service(const struct catalog *catalog, const struct catalog_instanc
     if (member->is_failed) {
         return NULL;
     }
-    json_t *object = describe_merged(catalog, instance);
+    json_t *object = view_instance(catalog, instance);
     if (instance->has_record) {
         describe_record(object, &instance->record);
     }
@@ -76,14 +44,6 @@ json_t *view_service(const struct catalog *catalog, const struct catalog_instanc
     json_put(object, "maintenance", json_text_or_null(member->maintenance));
     json_put(object, "origin", json_null());
     return object;
-}
-
-json_t *view_member_services(const struct catalog *catalog, const struct catalog_member *member) {
-    json_t *services = json_array();
-    for (size_t i = 0; i < member->instances.count; i++) {
-        json_append(services, describe_merged(catalog, member->instances.items[i]));
-    }
-    return services;
 }
 
 void view_count_passing(json_t *counts, const struct catalog_member *member) {

@@ -9,9 +9,6 @@
 json_t *view_service(const struct catalog *catalog, const struct catalog_instance *instance);
 json_t *view_target(const struct catalog *catalog, const struct catalog_instance *instance);
 
-/* The `services` of a member in GET /v1/members, which `selkie wait` reads. */
-json_t *view_member_services(const struct catalog *catalog, const struct catalog_member *member);
-
 /* For the metrics: adds the passing instances of a member to an object with a number per service, in lower case. */
 void view_count_passing(json_t *counts, const struct catalog_member *member);
 

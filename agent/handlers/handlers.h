@@ -22,6 +22,7 @@ struct handler_counts {
 struct handlers {
     const struct agent_context *context;
     struct kv_store *store;
+    struct catalog *const *catalog; /* it is created later */
     void (*replay)(void *host, agent_event_cb *deliver,
                    void *context); /* delivers the present state to a new handler */
     void *host;

@@ -60,19 +60,38 @@ void run_log_failure(const struct run *run, const struct program_end *end) {
 /* ---- The run ---- */
 
 /* Uses the latest tags and services of a live member, unless the handler would no longer match it. A restart at the
- * same address is another member. */
-static struct agent_event with_latest_data(const struct run *run, const char *text, const struct waiting *waiting) {
-    struct agent_event latest = waiting->event;
+ * same address is another member. Returns false if it leaves the event as it is. */
+static bool use_latest_data(const struct run *run, const char *text, struct agent_event *event) {
     struct selkie_node_member now = {.struct_size = sizeof now, .name = ""};
-    bool is_live = latest.member.status <= SELKIE_MEMBER_SUSPECT;
-    if (latest.name == NULL && is_live &&
-        selkie_node_find(run->handlers->context->member->node, &latest.member.address, &now) && now.name[0] != '\0' &&
-        memcmp(&now.address, &latest.member.address, sizeof now.address) == 0) {
-        latest.member.name = now.name;
-        latest.member.tags = now.tags;
-        latest.member.services = now.services;
+    if (event->name != NULL || event->member.status > SELKIE_MEMBER_SUSPECT) {
+        return false;
     }
-    return handler_match(text, &latest) != NULL ? latest : waiting->event;
+    if (!selkie_node_find(run->handlers->context->member->node, &event->member.address, &now) || now.name[0] == '\0' ||
+        memcmp(&now.address, &event->member.address, sizeof now.address) != 0) {
+        return false;
+    }
+    struct agent_event latest = *event;
+    latest.member.name = now.name;
+    latest.member.tags = now.tags;
+    latest.member.services = now.services;
+    if (handler_match(text, &latest) == NULL) {
+        return false;
+    }
+    *event = latest;
+    return true;
+}
+
+/* The records of a member usually arrive after its join. */
+static struct handler_input make_input(const struct run *run, const char *text, bool for_serf) {
+    const struct handlers *handlers = run->handlers;
+    struct agent_event event = run->events->event;
+    if (!use_latest_data(run, text, &event) || !agent_event_is_about_member(&event)) {
+        return handler_input_make(handlers->context, &event, for_serf);
+    }
+    event.instances = packed_instances_find(*handlers->catalog, &event.member.address);
+    const struct handler_input input = handler_input_make(handlers->context, &event, for_serf);
+    packed_instances_free(event.instances);
+    return input;
 }
 
 static void on_ended(void *context, const struct program_end *end) {
@@ -83,13 +102,13 @@ static void on_ended(void *context, const struct program_end *end) {
 void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                void (*ended)(struct run *run, const struct program_end *end)) {
     bool for_serf = run->handlers->context->options->serf_handlers;
-    struct agent_event first = with_latest_data(run, text, run->events);
     run->ended = ended;
     run->started_ms = uv_now(run->handlers->context->loop);
     run->invocation = invocation_make(handler_program(text), for_serf);
-    run->input = handler_input_make(run->handlers->context, &first, for_serf);
+    run->input = make_input(run, text, for_serf);
     LIST_EACH (next, &run->more_events, const struct waiting, link) {
-        struct agent_event event = with_latest_data(run, text, next);
+        struct agent_event event = next->event;
+        (void)use_latest_data(run, text, &event);
         handler_input_add_member(&run->input, &event.member);
     }
     const struct program program = {.arguments = run->invocation.words,
@@ -97,7 +116,7 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                                     .input = run->input.input,
                                     .input_size = run->input.input_size,
                                     .timeout_ms = timeout_ms,
-                                    .answer_max = first.query != 0 ? SELKIE_NODE_MESSAGE_MAX : 0,
+                                    .answer_max = run->events->event.query != 0 ? SELKIE_NODE_MESSAGE_MAX : 0,
                                     .answers_with_errors = for_serf,
                                     .ended = on_ended,
                                     .context = run};

@@ -12,16 +12,44 @@ void history_init(struct history *history) {
     history->started_at = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
     history->events = (struct ring){.memory = history->event_memory, .size = sizeof history->event_memory};
     history->lines = (struct ring){.memory = history->line_memory, .size = sizeof history->line_memory};
+    history->instances = (struct ring){.memory = history->instance_memory, .size = sizeof history->instance_memory};
+}
+
+/* Both rings are in the same order, so only the newest `count` events with instances still have theirs. */
+static void forget_overwritten_instances(struct history *history, size_t count) {
+    for (size_t i = history->events.count; i > 0; i--) {
+        struct past *past = (struct past *)ring_get(&history->events, i - 1);
+        if (past->event.instances.size == 0) {
+            continue;
+        }
+        if (count > 0) {
+            count--;
+        } else {
+            past->event.instances = (struct packed_instances){.bytes = NULL};
+        }
+    }
+}
+
+static struct packed_instances keep_instances(struct history *history, struct packed_instances instances) {
+    char *copy = instances.size > 0 ? ring_add(&history->instances, instances.size) : NULL;
+    if (copy == NULL) {
+        return (struct packed_instances){.bytes = NULL};
+    }
+    forget_overwritten_instances(history, history->instances.count - 1);
+    return (struct packed_instances){memcpy(copy, instances.bytes, instances.size), instances.size};
 }
 
 uint64_t history_add_event(struct history *history, const char *time, const struct agent_event *event) {
-    struct past *past = ring_add(&history->events, sizeof *past + agent_event_copy_size(event));
+    struct agent_event bare = *event;
+    bare.instances = (struct packed_instances){.bytes = NULL};
+    struct past *past = ring_add(&history->events, sizeof *past + agent_event_copy_size(&bare));
     uint64_t number = history->count++;
     if (past == NULL) {
         return number;
     }
-    *past = (struct past){.number = number, .event = agent_event_copy(event, (char *)(past + 1))};
+    *past = (struct past){.number = number, .event = agent_event_copy(&bare, (char *)(past + 1))};
     snprintf(past->time, sizeof past->time, "%s", time);
+    past->event.instances = keep_instances(history, event->instances);
     return number;
 }
 
@@ -56,5 +84,5 @@ const struct past *history_previous(const struct history *history, struct histor
 }
 
 size_t history_size(const struct history *history) {
-    return ring_used(&history->events) + ring_used(&history->lines);
+    return ring_used(&history->events) + ring_used(&history->lines) + ring_used(&history->instances);
 }

@@ -12,12 +12,17 @@
  * text. */
 enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECORDS * 768 };
 
+/* The instances of one member event can be larger than hundreds of events, so they have a ring of their own. An event
+ * that outlasts them lists only the instances of member data. */
+enum { HISTORY_INSTANCES_SIZE = 2 << 20 };
+
 struct history {
-    struct ring events, lines;
+    struct ring events, lines, instances;
     uint64_t started_at; /* in milliseconds since the Unix epoch; identifies this run of the agent */
     uint64_t count;      /* entries ever added */
     _Alignas(max_align_t) unsigned char event_memory[HISTORY_EVENTS_SIZE];
     _Alignas(max_align_t) unsigned char line_memory[HISTORY_LINES_SIZE];
+    _Alignas(max_align_t) unsigned char instance_memory[HISTORY_INSTANCES_SIZE];
 };
 
 /* A history entry: either an event, with the names and tags of that time, or a log line. */
