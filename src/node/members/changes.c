@@ -385,6 +385,39 @@ static void reconcile(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
+/* Such a member still waits for its data, but the end of the wait changes nothing for the host. */
+static bool is_withdrawn(const selkie_node *node, const struct selkie_member *member,
+                         const struct reported_member *reported) {
+    return reported->status == 0 && member->state != SELKIE_DOWN && signed_data_is_missing(node, member);
+}
+
+static void end_overdue_waits(selkie_node *node) {
+    struct selkie_member member;
+    struct selkie_cursor cursor = {0};
+    unsigned count = 0;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        const struct reported_member *reported = find_reported(node, member.slot);
+        if (reported == NULL || !reported->waits_for_data) {
+            continue;
+        }
+        const uint64_t end = wait_ends_at(node, &member, reported);
+        if (end > node->now) {
+            node_lower_deadline(node, DEADLINE_CHANGES, end);
+            continue;
+        }
+        if (is_withdrawn(node, &member, reported)) {
+            continue;
+        }
+        if (count == REPORTS_PER_WAKE) {
+            /* Without memory, the same reports would fail again at once. */
+            node_lower_deadline(node, DEADLINE_CHANGES, node->changes.has_gaps ? node->now + AWAIT_US : node->now);
+            return;
+        }
+        count++;
+        (void)stop_waiting(node, &member);
+    }
+}
+
 void changes_run(selkie_node *node) {
     struct selkie_member member;
     struct selkie_cursor cursor = {0};
@@ -393,22 +426,7 @@ void changes_run(selkie_node *node) {
     while (had_gaps && selkie_next(node->engine, &cursor, &member)) {
         reconcile(node, &member);
     }
-    cursor = (struct selkie_cursor){0};
-    for (unsigned count = 0; selkie_next(node->engine, &cursor, &member);) {
-        const struct reported_member *reported = find_reported(node, member.slot);
-        if (reported == NULL || !reported->waits_for_data) {
-            continue;
-        }
-        uint64_t end = wait_ends_at(node, &member, reported);
-        if (end > node->now) {
-            node_lower_deadline(node, DEADLINE_CHANGES, end);
-        } else if (count++ < REPORTS_PER_WAKE) {
-            (void)stop_waiting(node, &member);
-        } else {
-            node_lower_deadline(node, DEADLINE_CHANGES, node->now);
-            return;
-        }
-    }
+    end_overdue_waits(node);
 }
 
 void changes_notify(selkie_node *node, const struct selkie_notification *notification) {

@@ -323,6 +323,29 @@ static void a_member_that_is_no_owner_gets_only_direct_messages(void **state) {
     assert_int_equal(messages_received[1], 1);
 }
 
+/* One wake ends the waits of at most 128 members. */
+static void a_node_sleeps_while_many_members_lack_signed_data(void **state) {
+    (void)state;
+    enum { WITHOUT_DATA = 200, WAKES_MAX = 1000 };
+    signers_form(1, "none", 0);
+    for (unsigned i = 0; i < WITHOUT_DATA; i++) {
+        struct selkie_inet identity = signer_seen(0, 0).address;
+        selkie_inet_set_port(&identity, (uint16_t)(10000 + i));
+        const struct selkie_member alive = {.struct_size = sizeof alive, .identity = &identity, .state = SELKIE_ALIVE};
+        assert_int_equal(selkie_apply_many(node_of(0)->engine, &alive, 1, false), 0);
+    }
+    const uint64_t end = network.now + SELKIE_S(20);
+    for (unsigned wakes = 0; network.now < end; wakes++) {
+        assert_in_range(wakes, 0, WAKES_MAX);
+        selkie_node_wake(node_of(0));
+        if (network.members[0].wake_at > network.now) {
+            network.now = network.members[0].wake_at;
+        }
+    }
+    assert_in_range(selkie_active_count(node_of(0)->engine), 129, WITHOUT_DATA);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(members_and_their_copies_have_the_certified_name),
@@ -334,6 +357,7 @@ int main(void) {
         NETWORK_TEST(the_format_of_signed_data_is_stable),
         NETWORK_TEST(relayed_data_that_is_old_or_changed_has_no_effect),
         NETWORK_TEST(a_member_without_valid_data_is_not_reported_and_rarely_asked),
+        NETWORK_TEST(a_node_sleeps_while_many_members_lack_signed_data),
         NETWORK_TEST(a_member_that_restarts_with_invalid_data_is_withdrawn),
         NETWORK_TEST(all_members_agree_on_the_owners_that_have_the_right),
         NETWORK_TEST(a_member_that_is_no_owner_gets_only_direct_messages),
