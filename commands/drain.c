@@ -92,7 +92,7 @@ static int wait_until_stepped_down(const struct client_options *options, uint64_
 static int maintenance_begin(const struct client_options *options, const char *reason, uint64_t deadline_us,
                              struct error *error) {
     int code;
-    json_t *before = rotation_list(options, &code, error);
+    json_t *before = rotation_passing_services(options, &code, error);
     if (before == NULL) {
         return code;
     }
@@ -178,7 +178,7 @@ static int drain(void *values, const struct arguments *arguments, struct error *
     if (options->all) {
         return maintenance_begin(&options->common, options->reason, deadline_us, error);
     }
-    json_t *before = rotation_list(&options->common, &code, error);
+    json_t *before = rotation_passing_services(&options->common, &code, error);
     if (before == NULL) {
         return code;
     }

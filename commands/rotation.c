@@ -6,7 +6,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 enum { POLL_MS = 100 };
 
@@ -19,10 +18,6 @@ static json_t *get_list(const struct client_options *options, const char *target
     (void)json_array_extend(list, json_object_get(answer, "services"));
     json_decref(answer);
     return list;
-}
-
-json_t *rotation_list(const struct client_options *options, int *code, struct error *error) {
-    return get_list(options, "/v1/services?stale=true", code, error);
 }
 
 /* ---- The snapshot ---- */
@@ -49,37 +44,54 @@ void rotation_warn_if_not_stored(const struct client_options *options, const cha
 
 /* ---- The last instance ---- */
 
-static bool is_own(const json_t *service) {
-    return json_flag_of(service, "self");
-}
-
-/* Returns the first passing instance of a service, or NULL. */
-static const json_t *find_passing(const json_t *list, const char *name) {
-    const json_t *service;
-    size_t i;
-    json_array_foreach(list, i, service) {
-        if (strcmp(json_text_of(service, "state"), "passing") == 0 &&
-            strcasecmp(json_text_of(service, "name"), name) == 0) {
-            return service;
+json_t *rotation_passing_services(const struct client_options *options, int *code, struct error *error) {
+    json_t *own = get_list(options, "/v1/services?self=true&state=passing", code, error);
+    if (own == NULL) {
+        return NULL;
+    }
+    json_t *names = json_object();
+    for (size_t i = 0; i < json_array_size(own); i++) {
+        const char *name = json_text_of(json_array_get(own, i), "name");
+        char lower[SERVICE_NAME_SIZE];
+        if (json_object_get(names, service_name_lower(name, lower)) == NULL) {
+            json_put(names, lower, json_text(name));
         }
     }
-    return NULL;
+    json_decref(own);
+    return names;
 }
 
-/* The agent lists its own instances first, so each service is named once. */
-void rotation_warn_of_last(const struct client_options *options, const json_t *before) {
+/* The name of a service needs no escaping in a URL or a pattern. */
+static void warn_if_none_passes(const struct client_options *options, const char *name) {
+    char target[sizeof "/v1/services?stale=true&state=passing&name=" + SERVICE_NAME_SIZE];
     struct error ignored;
-    const json_t *service;
-    size_t i;
+    int code;
+    snprintf(target, sizeof target, "/v1/services?stale=true&state=passing&name=%s", name);
+    json_t *passing = get_list(options, target, &code, &ignored);
+    if (passing != NULL && json_array_size(passing) == 0) {
+        fprintf(stderr, "selkie: warning: %s has no passing instance left in the cluster\n", name);
+    }
+    json_decref(passing);
+}
+
+void rotation_warn_of_last(const struct client_options *options, json_t *before) {
+    struct error ignored;
     int code;
     json_t *agent = client_try_agent_info(options);
-    json_t *after = json_flag_of(agent, "isolated") ? NULL : rotation_list(options, &code, &ignored);
+    const bool is_isolated = json_flag_of(agent, "isolated");
     json_decref(agent);
-    json_array_foreach(before, i, service) {
-        const char *name = json_text_of(service, "name");
-        if (after != NULL && is_own(service) && find_passing(before, name) == service &&
-            find_passing(after, name) == NULL) {
-            fprintf(stderr, "selkie: warning: %s has no passing instance left in the cluster\n", name);
+    if (is_isolated) {
+        return;
+    }
+    json_t *after = rotation_passing_services(options, &code, &ignored);
+    if (after == NULL) {
+        return;
+    }
+    const char *lower;
+    json_t *name;
+    json_object_foreach(before, lower, name) {
+        if (json_object_get(after, lower) == NULL) {
+            warn_if_none_passes(options, json_string_value(name));
         }
     }
     json_decref(after);
@@ -94,7 +106,7 @@ static json_t *select_own(const json_t *list, const char *instances) {
     json_t *own = json_array(), *service;
     size_t i;
     json_array_foreach(list, i, service) {
-        if (is_own(service) && (instances != NULL || !json_flag_of(service, "drained"))) {
+        if (json_flag_of(service, "self") && (instances != NULL || !json_flag_of(service, "drained"))) {
             json_append(own, json_incref(service));
         }
     }

@@ -5,12 +5,13 @@
 
 #include "commands/client.h"
 
-/* Returns the instances of all members, which the caller frees. On error, it returns NULL and sets *code. */
-json_t *rotation_list(const struct client_options *options, int *code, struct error *error);
+/* Returns the names of the services that have a passing instance on this machine, as an object whose keys are in lower
+ * case. The caller frees it. On error, it returns NULL and sets *code. */
+json_t *rotation_passing_services(const struct client_options *options, int *code, struct error *error);
 
-/* Warns on standard error of each service that had a passing instance on this machine in `before`, a result of
- * rotation_list, and now has none anywhere. An isolated agent cannot tell, so there is no warning. */
-void rotation_warn_of_last(const struct client_options *options, const json_t *before);
+/* Warns on standard error of each service in `before`, a result of that function, that now has no passing instance
+ * anywhere. An isolated agent cannot tell, so there is no warning. */
+void rotation_warn_of_last(const struct client_options *options, json_t *before);
 
 /* Waits for the agent to write its snapshot, if it has one, and warns on standard error if that fails. Otherwise it
  * warns of `problem`, which the agent has reported for another file, unless that is "". */

@@ -49,10 +49,17 @@ static bool has_state(const struct service_filter *filter, const json_t *service
     return !filter->has_any_state;
 }
 
+bool service_filter_matches_name(const struct service_filter *filter, const char *service) {
+    return filter->name == NULL || fnmatch(filter->name, service, FNM_CASEFOLD) == 0;
+}
+
+bool service_filter_matches_member(const struct service_filter *filter, const char *member) {
+    return filter->member == NULL || fnmatch(filter->member, member, 0) == 0;
+}
+
 bool service_filter_matches(const struct service_filter *filter, const json_t *service) {
-    return has_state(filter, service) &&
-           (filter->name == NULL || fnmatch(filter->name, json_text_of(service, "name"), FNM_CASEFOLD) == 0) &&
-           (filter->member == NULL || fnmatch(filter->member, json_text_of(service, "member"), 0) == 0);
+    return has_state(filter, service) && service_filter_matches_name(filter, json_text_of(service, "name")) &&
+           service_filter_matches_member(filter, json_text_of(service, "member"));
 }
 
 /* ---- Selecting ---- */

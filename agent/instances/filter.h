@@ -23,6 +23,10 @@ bool service_filter_wants_only_lost(const struct service_filter *filter);
 /* A starting instance matches both "starting" and, as in version 0.2, "failing". */
 bool service_filter_matches(const struct service_filter *filter, const json_t *service);
 
+/* Parts of that test, which need no description of the instance. */
+bool service_filter_matches_name(const struct service_filter *filter, const char *service);
+bool service_filter_matches_member(const struct service_filter *filter, const char *member);
+
 /* Returns the state as people see it: "passing", "starting", "failing" or "draining". */
 const char *service_shown_state(const json_t *service);
 
