@@ -10,6 +10,7 @@
 #include "agent/start.h"
 #include "cli/help.h"
 #include "cli/memory.h"
+#include "cli/platform/processes.h"
 #include "commands/commands.h"
 
 #include <signal.h>
@@ -61,6 +62,26 @@ void selkie_panic(const char *what) {
     abort();
 }
 
+/* ---- The loop ---- */
+
+enum { TRIM_INTERVAL_MS = 60000 };
+
+static void on_trim(uv_timer_t *timer) {
+    (void)timer;
+    process_return_free_memory();
+}
+
+/* Runs until the agent has left. Without the timer, it would keep the memory of its largest burst. */
+static void run_loop(uv_loop_t *loop) {
+    uv_timer_t trim;
+    (void)uv_timer_init(loop, &trim);
+    (void)uv_timer_start(&trim, on_trim, TRIM_INTERVAL_MS, TRIM_INTERVAL_MS);
+    uv_unref((uv_handle_t *)&trim);
+    (void)uv_run(loop, UV_RUN_DEFAULT);
+    uv_close((uv_handle_t *)&trim, NULL);
+    (void)uv_run(loop, UV_RUN_DEFAULT);
+}
+
 /* ---- The command ---- */
 
 static int run(struct agent *agent, struct origins *origins, struct error *error) {
@@ -82,7 +103,7 @@ static int run(struct agent *agent, struct origins *origins, struct error *error
     services_use_settings(&agent->services);
     agent->watchdog = watchdog_start(&agent->loop);
     systemd_notify("READY=1");
-    (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
+    run_loop(&agent->loop);
     (void)uv_loop_close(&agent->loop);
     json_decref(agent->kv.owner_names);
     (void)unlink(agent->options.socket);

@@ -33,7 +33,7 @@ set(large agent/slow_recipes_authority agent/slow_recipes_machines
     agent/slow_credential_cluster agent/slow_credentials agent/slow_instance_ids agent/slow_processes
     agent/test_revoke cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning
     lab/test_help node/impairment/test_large node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
-    agent/slow_consul_hostile agent/test_consul_connections node/impairment/test_faults
+    agent/slow_consul_hostile agent/slow_memory_returns agent/test_consul_connections node/impairment/test_faults
     agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"

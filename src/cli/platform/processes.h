@@ -31,6 +31,9 @@ void process_set_undumpable(void);
 /* Makes free() give large blocks back to the system. */
 void process_return_large_blocks(void);
 
+/* Gives the unused pages of the heap back to the system. */
+void process_return_free_memory(void);
+
 /* Makes the kernel send SIGKILL to `target`, which is as for kill(2), when the other end of a pipe is closed. Clearing
  * the status flags of `end` cancels that. */
 void pipe_kill_on_close(int end, pid_t target);

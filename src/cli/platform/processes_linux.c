@@ -50,6 +50,13 @@ void process_return_large_blocks(void) {
 #endif
 }
 
+/* By itself, glibc shrinks its heap only at the end, so one block in use keeps all pages below it. */
+void process_return_free_memory(void) {
+#ifdef __GLIBC__
+    (void)malloc_trim(0);
+#endif
+}
+
 void pipe_kill_on_close(int end, pid_t target) {
     (void)fcntl(end, F_SETOWN, target);
     (void)fcntl(end, F_SETSIG, SIGKILL);

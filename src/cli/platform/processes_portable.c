@@ -25,6 +25,9 @@ void process_die_with_parent(void) {
 void process_return_large_blocks(void) {
 }
 
+void process_return_free_memory(void) {
+}
+
 void process_set_undumpable(void) {
 }
 
