@@ -307,6 +307,7 @@ def requests_over_tcp() -> Seeds:
         *(f"kv/{rest}" for rest in ("a", "app/?keys", f"a?token={token}&cas=0", "app/a?dc=b", "app/a?ns=default")),
         *("session/create", "absent", "health/node/", "agent/maintenance", "agent/checks", "health/state/any"),
         *("/catalog//node/a_1", "agent/service/a", "agent/health/service/name/web?format=text", "agent/members?wan"),
+        *(f"agent/services?filter={text}" for text in ("Service+==+%22web%22", "Service==%22a%22b", "ID", "&filter=a")),
     )
     for first in range(0, len(consul), 7):
         reads = (get("9", f"/v1/{path}", host) for path in consul[first : first + 7])

@@ -155,7 +155,7 @@ PARTLY = {
     "commands/services.c": "",
     "agent/discovery/lost.c": "is_valid_record",
     "agent/consul/call.c": "consul_parse_duration",
-    "agent/consul/parameters.c": "consul_parameters_parse",
+    "agent/consul/parameters.c": "consul_parameters_parse skip_token consul_parse_service_filter",
     "agent/consul/reads.c": "read_wait",
     "agent/consul/routes.c": "check_parameters has_consul_token check_access find_consul_route "
     "skip_path_prefix match_route refuse_unknown_route",

@@ -108,9 +108,15 @@ static void write_own_service(struct consul_answer *answer, const char *before, 
 
 static bool step_services(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     struct own_view own = {.checks = NULL};
+    char name[SERVICE_NAME_SIZE + 1]; /* a truncated name is too long to match */
+    const char *filter = consul_parameter(call, "filter");
+    const bool has_filter = filter != NULL && consul_parse_service_filter(filter, name, sizeof name);
     (void)cursor;
     answer_raw(answer, "{");
-    while (by_id_next(call->consul->services, NULL, &own)) {
+    while (by_id_next(call->consul->services, has_filter ? name : NULL, &own)) {
+        if (has_filter && strcmp(own.record.service, name) != 0) { /* case matters in Consul's filters */
+            continue;
+        }
         answer_separate(answer);
         answer_string(answer, "", own.record.id);
         write_own_service(answer, ":", call, &own);

@@ -1,8 +1,8 @@
 /* A request to the Consul-compatible API (docs/consul-api.md), as the handler of a route sees it.
  *
  * The table in routes.c lists the routes. Before it calls a handler, it has checked the method and the access, and has
- * refused `dc`, `filter`, `ns`, `partition`, `peer`, an escaped NUL, and for kv/ also `cas`, `acquire`, `release` and
- * `flags`. */
+ * refused `dc`, `ns`, `partition`, `peer`, an unsupported `filter`, an escaped NUL, and for kv/ also `cas`, `acquire`,
+ * `release` and `flags`. */
 #ifndef SELKIE_AGENT_CONSUL_CALL_H
 #define SELKIE_AGENT_CONSUL_CALL_H
 

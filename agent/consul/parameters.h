@@ -24,4 +24,7 @@ const char *consul_next_parameter(const struct consul_parameters *parameters, co
 /* Returns true if the parameter is present, unless its value is 0 or false. */
 bool consul_parameters_have_flag(const struct consul_parameters *parameters, const char *name);
 
+/* Parses the filter expression Service == "NAME". Returns false for any other. A long name is truncated. */
+bool consul_parse_service_filter(const char *expression, char *name, size_t name_size);
+
 #endif

@@ -428,7 +428,7 @@ static void on_idle(uv_idle_t *idle) {
 /* Returns the selecting parameters as a query string, after a "?". The caller frees it. */
 static char *format_selection(const struct consul_call *call) {
     static const char *const names[] = {"tag",       "node-meta", "passing", "recurse", "keys",
-                                        "separator", "raw",       "wan",     "format"};
+                                        "separator", "raw",       "wan",     "format",  "filter"};
     char *text = memory_copy("?");
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const char *value;

@@ -121,7 +121,6 @@ static const struct {
     unsigned status;
     const char *message;
 } refused_parameters[] = {
-    {"filter", "", false, 400, "selkie has no filter expressions: use the parameters tag, node-meta and passing"},
     {"peer", "", false, 400, NO_TENANTS},
     {"ns", "default", false, 400, NO_TENANTS},
     {"partition", "default", false, 400, NO_TENANTS},
@@ -146,10 +145,31 @@ static bool has_other_value(const struct consul_call *call, const char *name, co
     return false;
 }
 
+/* An empty filter has no effect. Only the first is applied, so any further one must be empty. */
+static bool has_unsupported_filter(const struct consul_call *call, const struct consul_route *route) {
+    char name[SERVICE_NAME_SIZE];
+    const char *filter;
+    bool may_select = route->read == &consul_agent_services;
+    for (size_t position = 0; (filter = consul_next_parameter(&call->parameters, "filter", &position)) != NULL;) {
+        const bool selects = may_select && consul_parse_service_filter(filter, name, sizeof name);
+        if (*filter != '\0' && !selects) {
+            return true;
+        }
+        may_select = false;
+    }
+    return false;
+}
+
 /* Responds if it returns false. */
 static bool check_parameters(const struct consul_call *call, const struct consul_route *route) {
     const char *datacenter = call->consul->settings->datacenter;
     struct error error;
+    if (has_unsupported_filter(call, route)) {
+        consul_refuse(call, 400, "filter",
+                      "selkie's only filter expression is Service == \"NAME\" on agent/services: use the parameters "
+                      "tag, node-meta and passing");
+        return false;
+    }
     for (size_t i = 0; i < sizeof refused_parameters / sizeof *refused_parameters; i++) {
         const char *name = refused_parameters[i].name;
         if ((is_for_store(route) || !refused_parameters[i].is_for_store) &&

@@ -4,6 +4,7 @@ import resource
 import signal
 import socket
 import unittest
+import urllib.parse
 import uuid
 
 import _consul_api
@@ -265,6 +266,33 @@ class Blocking(_consul_api.Case):
         agent.signal(signal.SIGTERM)
         self.assertIn(receive(waiters[0]).status, (200, 503))
         self.assertEqual(agent.exit_code(), 0)
+
+    def test_agent_services_has_one_filter_expression(self):
+        longest = 63 * "x"
+        agent = self.start("m0", "--service", f"web:80,web:81,Web:82,web2:80,{longest}:80")
+
+        def query(*expressions):
+            return urllib.parse.urlencode([("filter", expression) for expression in expressions])
+
+        selections = {
+            'Service == "web"': ["web:80", "web:81"],
+            ' Service=="Web" ': ["Web:82"],
+            'Service == ""': [],
+            f'Service == "{longest}"': [f"{longest}:80"],
+            f'Service == "{longest}xx"': [],
+            "": ["Web:82", "web2:80", "web:80", "web:81", f"{longest}:80"],
+        }
+        connections = [send(agent, f"agent/services?{query(expression)}") for expression in selections]
+        self.assertEqual([sorted(receive(each).json) for each in connections], list(selections.values()))
+        for expressions in (
+            *([text] for text in ('Service != "web"', 'ID == "web"', "Service == web", 'Service == "web', "Service")),
+            *([text] for text in ('Service == "web" or Port == 80', r'Service == "w\x65b"', r'Service == "web\"')),
+            ['Service == "web"', 'Service == "web2"'],
+            ["", 'Service == "web"'],
+        ):
+            self.assertEqual(ask(agent, f"agent/services?{query(*expressions)}").status, 400, expressions)
+        for path in ("agent/checks", "agent/service/web:80", "catalog/services", "health/service/web"):
+            self.assertEqual(ask(agent, f"{path}?" + query('Service == "web"')).status, 400, path)
 
     def test_absurd_parameters_get_status_400(self):
         agent, _ = self.cluster([], [])

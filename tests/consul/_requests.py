@@ -92,6 +92,7 @@ READS = WATCHES + """
     catalog/node/m1 catalog/service/web?tag=a health/node/m1 health/state/critical health/state/warning
     agent/services agent/checks agent/service/web-1 agent/health/service/id/web-1 agent/health/service/name/web
     agent/health/service/id/web-1?format=text agent/health/service/name/web?format=text
+    agent/services?filter=Service%20==%20%22web%22 agent/services?filter=Service==%22WEB%22
     kv/app/color?raw kv/?keys kv/app/?keys&separator=/
 """.split()
 UNUSUAL_READS = """
