@@ -73,7 +73,8 @@ struct consul_reader {
     bool has_hash;
     uint64_t hash; /* of the answer that matched its index */
     bool is_long_poll;
-    bool is_waiting; /* it gets no response while the answer matches its index */
+    bool is_over_limit; /* it is refused if the answer matches its index */
+    bool is_waiting;    /* it gets no response while the answer matches its index */
     uv_timer_t timeout;
 };
 
@@ -314,6 +315,15 @@ static void keep_waiting(struct consul_reader *reader) {
     list_append(&query->readers, &reader->link);
 }
 
+static void refuse_to_wait(const struct consul_reader *reader) {
+    struct consul_call call = reader->query->call;
+    struct error error;
+    call.request = reader->request;
+    error_set(&error, "this agent is at its limit of %u blocking reads: try again later, or ask another agent",
+              call.consul->waiting_max);
+    consul_refuse(&call, 429, "too many blocking reads", error.text);
+}
+
 static void serve_reader(struct consul_reader *reader) {
     const struct consul_query *query = reader->query;
     const bool is_unchanged = has_answer(reader, query->hash);
@@ -324,6 +334,9 @@ static void serve_reader(struct consul_reader *reader) {
         consul_fail(reader->request, 503, query->failure);
     } else if (is_unchanged && reader->is_waiting) {
         keep_waiting(reader);
+    } else if (is_unchanged && reader->is_over_limit) {
+        remove_reader(reader);
+        refuse_to_wait(reader);
     } else {
         remove_reader(reader);
         send_answer(query, reader->request,
@@ -461,13 +474,20 @@ static struct consul_query *find_or_add_query(const struct consul_call *call, co
     return query;
 }
 
+static bool has_room_to_wait(const struct consul *consul) {
+    return consul->waiting_count < consul->waiting_max && consul->unsent_count < 2 * consul->waiting_max;
+}
+
 /* A reader without an index needs a new evaluation, so that it sees all writes before its request. */
 static void add_reader(struct consul_query *query, struct http_request *request, uint64_t index, uint64_t wait_ms) {
     struct consul_reader *reader = memory_zeroed(1, sizeof *reader);
     *reader = (struct consul_reader){.query = query, .request = request, .index = index};
     (void)uv_timer_init(query->timer.loop, &reader->timeout);
     reader->timeout.data = reader;
-    reader->is_waiting = reader->is_long_poll = index != 0 && http_begin_long_poll(request, on_client_gone, reader);
+    reader->is_over_limit = index != 0 && !has_room_to_wait(query->call.consul);
+    if (index != 0 && !reader->is_over_limit) {
+        reader->is_waiting = reader->is_long_poll = http_begin_long_poll(request, on_client_gone, reader);
+    }
     if (reader->is_waiting) {
         query->call.consul->waiting_count++;
         (void)uv_timer_start(&reader->timeout, on_wait_over, wait_ms + uv_hrtime() % (wait_ms / 16 + 1), 0);
@@ -482,7 +502,8 @@ static void add_reader(struct consul_query *query, struct http_request *request,
     if (is_current && has_answer(reader, query->hash)) {
         keep_waiting(reader);
     } else {
-        query->is_urgent |= !reader->is_waiting;
+        /* Refused clients may retry at once, so they share the evaluations of waiting readers. */
+        query->is_urgent |= !reader->is_waiting && !reader->is_over_limit;
         mark_outdated(query);
     }
 }
@@ -505,8 +526,6 @@ static bool read_wait(const struct consul_call *call, uint64_t *wait_ms, struct 
 void consul_read(const struct consul_call *call, const struct consul_read *read) {
     struct consul *consul = call->consul;
     const char *unavailable = prepare_source(call, read);
-    const bool is_full =
-        consul->waiting_count >= consul->waiting_max || consul->unsent_count >= 2 * consul->waiting_max;
     uint64_t index = 0, wait_ms = 0;
     struct error error;
     consul->consistent_reads += consul_parameter(call, "consistent") != NULL;
@@ -515,10 +534,6 @@ void consul_read(const struct consul_call *call, const struct consul_read *read)
     } else if (unavailable != NULL) {
         consul->unavailable_reads++;
         consul_fail(call->request, 503, unavailable);
-    } else if (index != 0 && is_full) {
-        error_set(&error, "this agent is at its limit of %u blocking reads: try again later, or ask another agent",
-                  consul->waiting_max);
-        consul_refuse(call, 429, "too many blocking reads", error.text);
     } else {
         add_reader(find_or_add_query(call, read), call->request, index, wait_ms);
     }

@@ -260,6 +260,13 @@ class Blocking(_consul_api.Case):
         waiters = [send(agent, path) for _ in range(1024)]
         until_waiting(agent, 1024)
         self.assertEqual([ask(agent, path).status, ask(agent, "catalog/nodes").status], [429, 200])
+        outdated = ask(agent, "kv/a").index
+        self.assertEqual(ask(agent, f"kv/a?index={outdated}").status, 429)
+        self.put(agent, "kv/a", "new")
+        changed = ask(agent, f"kv/a?raw&index={outdated}")
+        self.assertEqual((changed.status, changed.text), (200, "new"))
+        self.assertEqual(ask(agent, f"kv/a?raw&index={changed.index}").status, 429)
+        self.assertEqual(metric(agent, "waiting_reads"), 1024)
         for waiter in waiters[1:]:
             waiter.close()
         until_waiting(agent, 1)
