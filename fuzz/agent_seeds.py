@@ -314,6 +314,7 @@ def requests_over_tcp() -> Seeds:
         yield f"consul-{first // 7}", b"---\n".join(reads)
     clients = (f"X-Consul-Token: {token}", f"Authorization: {given[0]}", "Origin: null", "Host: example.com")
     yield "consul-access", b"---\n".join(get("9", "/v1/agent/members", field) for field in clients)
+    yield "consul-name", get("9", "/v1/agent/members", "Host: consul.service.:8500")  # the fuzzer's domain is empty
 
 
 # ---- dns: a query, after a byte for the kind of client ----

@@ -4,6 +4,7 @@
 #include "agent/consul/kv_routes.h"
 #include "agent/consul/registration.h"
 #include "agent/http/access.h"
+#include "agent/settings/options.h"
 #include "base/minmax.h"
 
 #include <stdio.h>
@@ -226,6 +227,8 @@ static void refuse_path(const struct consul_call *call) {
 
 /* ---- Access ---- */
 
+#define HOST_DENIED "Permission denied: without the token, the host in the URL must be an IP address"
+
 /* A browser adds none of these by itself, unlike a password. */
 static bool has_consul_token(const struct consul_call *call) {
     const char *token = call->consul->token, *parameter = consul_parameter(call, "token");
@@ -233,6 +236,22 @@ static bool has_consul_token(const struct consul_call *call) {
     return http_token_equals(token, http_request_field(call->request, HTTP_X_CONSUL_TOKEN)) ||
            (parameter != NULL && http_token_equals(token, parameter)) ||
            (strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0 && http_token_matches(token, authorization));
+}
+
+/* Guards against DNS rebinding. Many sites give their clients the name under which Consul lists its servers. */
+static bool check_host(const struct consul_call *call, bool is_loopback, struct error *error) {
+    char name[sizeof "consul.service." + DNS_DOMAIN_MAX];
+    if (access_has_local_host(call->request, is_loopback)) {
+        return true;
+    }
+    if (is_loopback) {
+        return error_set(error, HOST_DENIED " or localhost");
+    }
+    snprintf(name, sizeof name, "consul.service.%s", call->consul->context->options->dns_settings.domain);
+    if (access_has_network_host(call->request, name)) {
+        return true;
+    }
+    return error_set(error, HOST_DENIED " or a name without a dot. Except on loopback, it can also be %s", name);
 }
 
 /* A wrong token counts as none: clients may still send the one that they had for Consul. */
@@ -250,9 +269,7 @@ static bool check_access(const struct consul_call *call, enum consul_access acce
     if (access_is_cross_site(call->request)) {
         return error_set(error, "Permission denied: requests from the pages of other sites are refused");
     }
-    return access_has_local_host(call->request, is_loopback) ||
-           error_set(error, "Permission denied: without the token, the host in the URL must be an IP address or %s",
-                     is_loopback ? "localhost" : "a name without a dot");
+    return check_host(call, is_loopback, error);
 }
 
 /* ---- Routing ---- */

@@ -37,6 +37,17 @@ bool access_has_local_host(const struct http_request *request, bool is_loopback)
     return host[0] == '\0' || has_address_as_host(request) || (!is_loopback && strchr(host, '.') == NULL);
 }
 
+/* Whoever controls the name can point it at 127.0.0.1, where a wildcard address listens too. */
+bool access_has_network_host(const struct http_request *request, const char *name) {
+    const char *host = http_request_field(request, HTTP_HOST);
+    const size_t length = strcspn(host, ":");
+    struct selkie_inet local;
+    if (length != strlen(name) || strncasecmp(host, name, length) != 0) {
+        return false;
+    }
+    return http_request_local_address(request, &local) && !selkie_inet_is_loopback(&local);
+}
+
 /* A wildcard address does not count, also if the client used 127.0.0.1: a local proxy may forward remote clients. */
 bool access_is_at_loopback(const struct http_listener *listeners, size_t count, const struct http_request *request) {
     struct selkie_inet local;

@@ -19,6 +19,10 @@ bool access_is_at_loopback(const struct http_listener *listeners, size_t count, 
  * the request arrived at loopback, a name without a dot. */
 bool access_has_local_host(const struct http_request *request, bool is_loopback);
 
+/* Returns true if the Host header has exactly this name, with any port, and the client did not connect to a loopback
+ * address. */
+bool access_has_network_host(const struct http_request *request, const char *name);
+
 /* Returns true if a browser sent the request for a page of another site. */
 bool access_is_cross_site(const struct http_request *request);
 

@@ -58,6 +58,11 @@ class Access(_consul_api.Case):
         self.assertEqual(ask(agent, "agent/self", Host="consul", Origin="http://evil.example").status, 403)
         self.assertEqual(ask(self.start("m0"), "agent/self", Host="consul:8500").status, 403)
 
+    def test_the_name_of_the_service_consul_is_refused_on_loopback(self):
+        for address in ("127.0.0.1:0", "0.0.0.0:0"):
+            agent = self.agents.start("--consul-api", address, "--consul-anonymous", "catalog")
+            self.assertEqual(ask(agent, "agent/self", Host="consul.service.selkie:8500").status, 403, address)
+
     def test_nothing_outside_the_anonymous_prefix_is_revealed(self):
         agent = self.start_with_store("--consul-anonymous", "kv:app/", "--consul-anonymous", "kv-write:inbox/")
         self.assertEqual(ask(agent, "kv/app%2Fkey?raw").text, "shown")
