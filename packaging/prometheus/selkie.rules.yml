@@ -200,7 +200,7 @@ groups:
           description: Machines or the network are overloaded. Check `selkie rtt` and the load on the machines.
 
       # Any agent can report it, because a machine that loses most of its packets cannot be scraped. Such a member also
-      # fails now and then, and is not impaired meanwhile. One outage impairs a member for only a minute.
+      # fails now and then, and is not impaired meanwhile. Trouble that ends impairs for only a minute.
       - alert: SelkieAgentImpaired
         expr: max by (job, name, address) (max_over_time(selkie_member_impaired[3m])) == 1
         for: 10m
