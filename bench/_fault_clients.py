@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import random
 import socket
 import struct
 import time
@@ -14,6 +13,8 @@ from _fixtures import dns
 
 WAYS = "dns", "catalog"
 RATE, TIMEOUT_S, RETRY_S = 10, 0.5, 1
+GOLDEN_RATIO = (1 + 5**0.5) / 2
+OUTCOMES = {b"HTTP/1.1 200": "ok", b"HTTP/1.1 429": "overloaded"}
 Instance = tuple[str, int]
 
 
@@ -21,7 +22,7 @@ class Request(NamedTuple):
     way: str
     at_s: float  # since the start of the fault
     late_s: float  # behind its schedule: the machine is overloaded
-    outcome: str  # ok, no-answer, empty or bad-instance
+    outcome: str  # ok, overloaded, no-answer, empty or bad-instance
     working: int | None  # how many working instances the answer had; None: there was no answer
     has_victim: bool
 
@@ -64,15 +65,24 @@ def resolve() -> list[Instance] | None:
     return read_instances(response) if dns.read(response)[1] in ("NOERROR", "NXDOMAIN") else None
 
 
-def is_served(instance: Instance) -> bool:
+def choose(instances: list[Instance], way: str, number: int) -> Instance:
+    """Multiples of the golden ratio spread evenly over a list of any length, so the choice adds almost no noise.
+
+    The clients are half a list apart, because they send at the same moments."""
+    position = (number * GOLDEN_RATIO + WAYS.index(way) / len(WAYS)) % 1
+    return sorted(instances)[int(position * len(instances))]
+
+
+def fetch(instance: Instance) -> str:
+    """Returns the outcome."""
     try:
         with socket.socket() as connection:
             connection.settimeout(TIMEOUT_S)
             connection.connect(instance)
             connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
-            return connection.recv(4096).startswith(b"HTTP/1.1 200")
+            return OUTCOMES.get(connection.recv(4096)[:12], "bad-instance")
     except OSError:
-        return False
+        return "bad-instance"
 
 
 class Clients:
@@ -85,7 +95,7 @@ class Clients:
         """Like a load balancer, it keeps its last list after an error."""
         index = "0"
         while True:
-            status, body, index = ask_agent(f"health/service/web?passing&wait=30s&index={index}")
+            status, body, index = ask_agent(f"health/service/web?passing&stale&wait=30s&index={index}")
             if status == 200:
                 self.catalog = [(entry["Node"]["Address"], entry["Service"]["Port"]) for entry in json.loads(body)]
             else:
@@ -100,7 +110,8 @@ class Clients:
                 raise TimeoutError("the site did not come up")
             time.sleep(0.5)
 
-    def send(self, way: str, start: float, at_s: float) -> None:
+    def send(self, way: str, start: float, number: int) -> None:
+        at_s = number / RATE
         late_s = round(time.monotonic() - start - at_s, 3)
         instances = resolve() if way == "dns" else self.catalog
         if instances is None:
@@ -108,7 +119,7 @@ class Clients:
             return
         working = sum(web.is_working and (web.ip, web.port) in instances for web in self.site.webs)
         has_victim = any(ip == self.site.victim.ip for ip, _ in instances)
-        outcome = "empty" if not instances else "ok" if is_served(random.choice(instances)) else "bad-instance"
+        outcome = fetch(choose(instances, way, number)) if instances else "empty"
         self.requests.append(Request(way, at_s, late_s, outcome, working, has_victim))
 
     def run(self, start: float, seconds: int) -> list[Request]:
@@ -116,7 +127,7 @@ class Clients:
         threads = []
         for number in range(RATE * seconds):
             time.sleep(max(0, start + number / RATE - time.monotonic()))
-            threads += [spawn(self.send, way, start, number / RATE) for way in WAYS]
+            threads += [spawn(self.send, way, start, number) for way in WAYS]
         for thread in threads:
             thread.join()
         return sorted(self.requests)

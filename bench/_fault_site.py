@@ -24,20 +24,43 @@ from _fixtures import BUILD, CONDA, namespaces, network
 
 CONSUL = shutil.which("consul", path=f"{CONDA}:{os.environ['PATH']}")
 SELKIE = BUILD.resolve() / "selkie"
+# Without these, Consul would answer only while its servers have a leader, and would be slower to elect one.
+CONSUL_TUNING = {
+    "performance": {"raft_multiplier": 1},
+    "retry_interval": "2s",
+    "discovery_max_stale": "87600h",
+    "dns_config": {"allow_stale": True, "max_stale": "87600h", "use_cache": True},
+}
 NUMBERS = {"infra1": 1, "infra2": 2, "infra3": 3, **{f"web{n}": 10 + n for n in range(1, 7)}, "client": 20, "new": 21}
 SEEDS, STALE_SEED = ("10.0.0.1", "10.0.0.2", "10.0.0.3"), "10.0.0.99"
 DNS, API = "127.0.0.1:8600", "127.0.0.1:8500"  # Consul's defaults
 WEB_PORTS = range(8080, 8082)  # before and after a deployment
 HEAD_START_S = 1.2
+
+# The clients send 20 requests per second, so five of the six servers suffice. Health checks use no capacity.
 WEB_SERVER = r"""
-import socket, sys
+import socket, sys, time
+CAPACITY_PER_S, BURST = 4.5, 4
 listener = socket.create_server(("", int(sys.argv[1])))
+tokens, refilled_at = BURST, time.monotonic()
+
+def choose_status(request):
+    global tokens, refilled_at
+    if request.startswith(b"GET /health"):
+        return b"200 OK"
+    now = time.monotonic()
+    tokens, refilled_at = min(BURST, tokens + CAPACITY_PER_S * (now - refilled_at)), now
+    if tokens < 1:
+        return b"429 Too Many Requests"
+    tokens -= 1
+    return b"200 OK"
+
 while True:
     try:
         with listener.accept()[0] as peer:
             peer.settimeout(0.5)
-            peer.recv(4096)
-            peer.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+            status = choose_status(peer.recv(4096))
+            peer.sendall(b"HTTP/1.1 %s\r\nContent-Length: 0\r\nConnection: close\r\n\r\n" % status)
     except OSError:
         pass
 """
@@ -69,7 +92,7 @@ def configure_consul() -> None:
     everyone |= {"ca_file": "consul-agent-ca.pem", "verify_outgoing": True}
     certificate = {"cert_file": "dc1-server-consul-0.pem", "key_file": "dc1-server-consul-0-key.pem"}
     server: dict[str, object] = {"server": True, "bootstrap_expect": 3}
-    pathlib.Path("all.json").write_text(json.dumps(everyone))
+    pathlib.Path("all.json").write_text(json.dumps(everyone | CONSUL_TUNING))
     pathlib.Path("server.json").write_text(json.dumps(server | certificate))
 
 
@@ -79,7 +102,7 @@ class Machine:
     def __init__(self, switch: Any, system: str, name: str) -> None:
         self.switch, self.system, self.name = switch, system, name
         self.ip, self.port = f"10.0.0.{NUMBERS[name]}", WEB_PORTS[0]
-        self.is_working = False  # its web server runs, and no fault is aimed at the machine
+        self.is_working = False  # its web server runs, and no fault keeps requests from it
         self.agent: subprocess.Popen[bytes] | None = None
         self.web: subprocess.Popen[bytes] | None = None
         self.host: str = switch.add_host(f"{self.ip}/24")
@@ -105,11 +128,11 @@ class Machine:
     def start_agent(self, seeds: tuple[str, ...] = SEEDS) -> None:
         """Waits until the previous agent has ended."""
         name = self.name
-        if self.system == "selkie":
+        if self.system != "consul":
             flags = f"--name {name} --bind {self.ip} --join {','.join(seeds)} --socket {name}/socket"
             flags += f" --snapshot {name}/snapshot --kv-file {name}/kv --kv-size 1MiB --dns {DNS} --dns-domain consul"
             flags += f" --consul-api {API} --consul-anonymous catalog,register,kv-write:"
-            command = [SELKIE, "agent", "--key", self.switch.key]
+            command = [SELKIE if self.system == "selkie" else self.system, "agent", "--key", self.switch.key]
         else:
             flags = f"-node {name} -bind {self.ip} -data-dir {name} -config-file all.json"
             flags += "".join(f" -retry-join {seed}" for seed in seeds)
@@ -123,7 +146,7 @@ class Machine:
         """Like most programs that register themselves, it retries."""
         self.web = self.start(sys.executable, "-IS", "-c", WEB_SERVER, self.port)
         self.is_working = True
-        check = {"HTTP": f"http://127.0.0.1:{self.port}/", "Interval": "2s"}
+        check = {"HTTP": f"http://127.0.0.1:{self.port}/health", "Interval": "2s"}
         service = {"ID": f"{self.name}-{self.port}", "Name": "web", "Port": self.port, "Check": check}
         registration = json.dumps({**service, "Tags": ["http"], "Meta": {"version": "1"}})
         time.sleep(0.5)
@@ -143,13 +166,25 @@ class Machine:
         self.start_web()
 
     def set_link(self, state: str) -> None:
-        self.is_working = False
+        self.is_working = state == "up"
         network.run("ip", "link", "set", self.host, state)
 
     def signal(self, number: int) -> None:
-        self.is_working = False
+        self.is_working = number == signal.SIGCONT
         for process in filter(None, (self.agent, self.web)):
             process.send_signal(number)
+
+    def freeze(self, seconds: float) -> None:
+        self.signal(signal.SIGSTOP)
+        time.sleep(seconds)
+        self.signal(signal.SIGCONT)
+
+    def freeze_agent(self, seconds: float) -> None:
+        """The web server keeps working."""
+        assert self.agent is not None
+        self.agent.send_signal(signal.SIGSTOP)
+        time.sleep(seconds)
+        self.agent.send_signal(signal.SIGCONT)
 
     def crash(self) -> None:
         self.set_link("down")  # first, so that no ICMP error or TCP reset gets out
@@ -166,7 +201,9 @@ class Machine:
 
 
 class Site:
-    """The machines, and the faults that involve several of them. The victim is the web machine for single faults."""
+    """The machines, and the faults that involve several of them. The victim is the web machine for single faults.
+
+    The system is "consul", "selkie", or the absolute path of another selkie program."""
 
     def __init__(self, switch: Any, system: str) -> None:
         if system == "consul":
@@ -188,22 +225,31 @@ class Site:
         for machine in self.machines[1:]:
             spawn(machine.start_agent)
 
-    def isolate(self, group: list[Machine], condition: str = "") -> None:
-        """The switch silently drops matching packets between the group and the rest."""
-        for machine in group:
-            machine.is_working = False
+    def drop(self, group: list[Machine], condition: str) -> None:
+        """The switch silently drops matching packets between the group and the rest. This replaces earlier rules."""
         ips = "{" + ",".join(machine.ip for machine in group) + "}"
         directions = ("saddr", "daddr"), ("daddr", "saddr")
         self.switch.filter(*(f"ip {one} {ips} ip {other} != {ips} {condition} drop" for one, other in directions))
 
+    def isolate(self, group: list[Machine], condition: str = "") -> None:
+        for machine in group:
+            machine.is_working = False
+        self.drop(group, condition)
+
+    def isolate_for(self, machine: Machine, seconds: float) -> None:
+        self.isolate([machine])
+        time.sleep(seconds)
+        self.switch.filter()
+        machine.is_working = True
+
+    def lose_outgoing(self, machine: Machine, percent: int) -> None:
+        machine.is_working = False
+        self.switch.filter(f"ip saddr {machine.ip} numgen random mod 100 < {percent} drop")
+
     def cut_gossip(self) -> None:
         """Only the client's web requests pass. With single ports, some versions of nft merge the comparisons."""
         ports = f"{WEB_PORTS[0]}-{WEB_PORTS[-1]}"
-        self.isolate([self.client], f"th sport != {ports} th dport != {ports}")
-
-    def heal(self) -> None:
-        self.switch.filter()
-        self.victim.is_working = True
+        self.drop([self.client], f"th sport != {ports} th dport != {ports}")
 
     def crash_leader(self) -> None:
         """Consul names its Raft leader. selkie has none, and names the agent that is asked."""
