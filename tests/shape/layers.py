@@ -42,6 +42,7 @@ MAY = {
     "bench": (PUBLIC | {"bench", "common"}, None),
     "bench/query.c": (PUBLIC | {"node"}, None),
     "bench/api.c": (PUBLIC | {"bench", "agent", "common"}, None),
+    "bench/rotation.c": ({"bench", "catalog"}, None),
     "tests/base": ({"base", "common"} | PUBLIC, None),
     "tests/engine": ({"engine", "base", "common"} | PUBLIC, None),
     "tests/codec": ({"codec", "base", "common"} | PUBLIC, None),
