@@ -1,6 +1,7 @@
 """The benchmarks run, and the check of instruction counts can fail."""
 
 import json
+import pathlib
 import re
 import shutil
 import subprocess
@@ -48,6 +49,10 @@ class Tables(unittest.TestCase):
         self.assertTrue(0 < seconds["join"] < seconds["crash"] < seconds["partition"], seconds)
         self.assertGreater(seconds["heal"], 0)
 
+    def test_rotation_is_measured(self):
+        rows = self.rows(BUILD / "bench/bench_rotation", "reader", 1, separator=" | ")
+        self.assertEqual({row[0] for row in rows[1:]}, {"is cut off", "is paused", "loses 60 %"})
+
     def test_every_bulk_operation_is_measured_and_documented(self):
         rows = self.rows(SOURCE / "bench/bulk", "--entries", 100, "--runs", 2, separator=" | ")
         self.assertEqual(rows[-1][:2], ["merge", "receiving"])
@@ -72,7 +77,19 @@ class Tables(unittest.TestCase):
             (result,) = json.load(file)
         self.assertEqual(len(result["requests"]), 2 * 50)
         self.assertLessEqual({"ok", "bad-instance"}, {request["outcome"] for request in result["requests"]})
-        self.assertRegex(done.stdout, r"\n\| `crash` \| [\d.]+ / [\d.]+ \| \d / \d \|\n")
+        self.assertRegex(done.stdout, r"\n\| `crash` (\| [\d.]+ / [\d.]+ ){2}\| \d / \d \|\n")
+
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    def test_half_of_the_servers_are_overloaded_with_another_program(self):
+        with tempfile.TemporaryDirectory() as folder:
+            program = pathlib.Path(folder, "other")
+            program.write_text(f'#!/bin/sh\ntouch "$0.ran"\nexec {BUILD.resolve() / "selkie"} "$@"\n')
+            program.chmod(0o700)
+            done = run(SOURCE / "bench/faults", "--systems", program, "--seconds", 20, "partition")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertTrue(program.with_suffix(".ran").exists())
+        failed, limited = re.search(r"`partition` \| [\d.]+ / ([\d.]+) \| [\d.]+ / ([\d.]+) ", done.stdout).groups()
+        self.assertGreater(float(limited), float(failed) + 2)
 
     def test_every_fault_is_documented(self):
         rows = re.search(r"by default all:(.*?)\n\n", run(SOURCE / "bench/faults", "--help").stdout, re.S)[1]
