@@ -7,8 +7,10 @@
 #include "agent/events/roster.h"
 #include "agent/instances/own_states.h"
 #include "agent/registry/contents.h"
+#include "check_absence.h"
 #include "check_durable.h"
 #include "check_readers.h"
+#include "check_truth.h"
 #include "operator.h"
 
 #define RETRY_EVERY_US SELKIE_S(2)
@@ -159,7 +161,7 @@ static void schedule_tick(struct process *process, uint64_t at_us) {
 
 static void run_tick(struct world *world, const struct action *action) {
     struct process *process = action->process;
-    if (process->node == NULL || process->guest->tick_us != world->now_us) {
+    if (process->node == NULL || process->guest->tick_us > world->now_us) {
         return;
     }
     process->guest->tick_us = NEVER;
@@ -182,7 +184,15 @@ static struct roster roster_of(struct process *process) {
 }
 
 static void deliver_events(void *context, const struct catalog_change *change) {
-    const struct roster roster = roster_of(context);
+    struct process *process = context;
+    const struct catalog_member *member = change->after;
+    const struct roster roster = roster_of(process);
+    if (member != NULL && member->is_failed) {
+        trace(process->world, TOPIC_INSTANCES, process, "lists %s as failed%s, with %zu instances",
+              network_name(process->world, network_address(&member->address)), member->is_doubted ? " and doubted" : "",
+              member->instances.count);
+    }
+    truth_check_rotation(process);
     roster_follow(&roster, change);
 }
 
@@ -206,6 +216,9 @@ static void start_catalog(struct process *process) {
 }
 
 void agent_on_change(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member) {
+    if (change == SELKIE_NODE_FAILED) {
+        absence_on_failure(process, member);
+    }
     if (process->guest != NULL) {
         catalog_follow(process->guest->catalog, change, member);
     }
@@ -270,6 +283,7 @@ void agent_on_start(struct process *process) {
 
 void agent_on_stop(struct process *process) {
     struct guest_process *agent = process->guest;
+    site_of(process)->stopped_us = process->world->now_us;
     dns_responder_free(&agent->responder);
     catalog_free(agent->catalog);
     own_table_free(&agent->table);

@@ -1,6 +1,6 @@
 /* readers-agree  DNS, the sum of the events, `selkie services`, the metrics, the targets and the Consul API show each
  *                instance of an agent's catalog as the table in docs/discovery.md says, and show no other instance.
- *                What they leave out of impaired members is computed here, from all instances of the service.
+ *                What they leave out of impaired and unresponsive members is computed here, from all instances.
  *                While the catalog is not ready, none of them claims that a service does not exist. */
 #ifndef DISCOVERY_SWARM_CHECK_READERS_H
 #define DISCOVERY_SWARM_CHECK_READERS_H
@@ -15,5 +15,11 @@ void readers_check_members(struct process *process);
 
 /* Checks the other readers. Returns one that answers successfully without a usable instance, or NULL. */
 const char *readers_check_service(struct process *process, enum service service);
+
+/* Changes whenever the readers may have to answer differently for the instances of the service. */
+uint64_t readers_hash_service(const struct process *process, enum service service);
+
+/* Asks DNS and the Consul API, unless nothing has changed since the last call. */
+const struct answer *readers_answer(struct process *process, enum service service);
 
 #endif

@@ -2,6 +2,7 @@
  *
  *   no-false-emptiness  A successful answer never lacks a service that has passed for 30 s on a healthy member with a
  *                       working path to this agent. Without a store, only instances in member data count.
+ *   healthy-stay-in     Such a member is not unresponsive at this agent, whatever happens to other members and paths.
  *   hurts-only-itself   While one machine or one path stays broken, also across a restart of all, the other agents
  *                       accept changes. Within 30 s they serve the catalog, with exactly each other's instances and
  *                       impairments.
@@ -13,8 +14,16 @@
 
 #include "state.h"
 
-/* Checks no-false-emptiness and instance-rights. */
+bool truth_is_healthy(const struct process *process);
+
+/* Returns true if the owner is healthy, and neither process nor their path has had a fault since that time. */
+bool truth_has_working_path(const struct process *reader, const struct process *owner, uint64_t since_us);
+
+/* Checks no-false-emptiness, healthy-stay-in and instance-rights. */
 void truth_check_process(struct process *process);
+
+/* Checks healthy-stay-in. A false suspicion is often too short for the samples, so call it after each change. */
+void truth_check_rotation(struct process *reader);
 
 void truth_check_settled(struct world *world);
 

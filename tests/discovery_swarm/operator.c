@@ -32,6 +32,9 @@ static void note_change(struct process *process, unsigned slot) {
     const bool passes = intent->is_registered && operator_expected_health(site, slot) == INSTANCE_PASSING;
     intent->changed_us = process->world->now_us;
     intent->passing_since_us = passes ? smaller(intent->passing_since_us, intent->changed_us) : NEVER;
+    const bool is_withdrawn = !intent->is_registered || operator_expected_health(site, slot) == INSTANCE_DRAINING;
+    intent->withdrawn_since_us = is_withdrawn ? smaller(intent->withdrawn_since_us, intent->changed_us) : NEVER;
+    site->changed_us = intent->changed_us;
     durable_on_change(intent);
 }
 
@@ -260,6 +263,21 @@ static void change_any_instance(struct process *process) {
 void operator_deploy(struct process *process) {
     register_slot(process, draw_slot(process));
     change_any_instance(process);
+}
+
+void operator_withdraw(struct process *process) {
+    struct draw *draw = &process->world->guest->draw;
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        if (site_of(process)->intents[slot].passing_since_us == NEVER || draw_chance(draw, 40)) {
+            continue;
+        }
+        if (draw_chance(draw, 50)) {
+            toggle_drain(process, slot);
+        } else {
+            deregister_slot(process, slot);
+        }
+    }
+    agent_store_changes(process);
 }
 
 static void continue_operations(struct world *world, const struct action *action) {

@@ -13,6 +13,9 @@ void operator_run_checks(struct process *process);
 /* Registers an instance, or replaces it, and changes another one. */
 void operator_deploy(struct process *process);
 
+/* Drains or deregisters some of the passing instances. */
+void operator_withdraw(struct process *process);
+
 bool operator_may_offer(const struct site *site, unsigned slot);
 enum instance_health operator_expected_health(const struct site *site, unsigned slot);
 

@@ -5,6 +5,7 @@
 #include "agent/dns/answer.h"
 #include "agent/instances/own_table.h"
 #include "check_watchers.h"
+#include "episodes.h"
 #include "node_swarm/world.h"
 #include "slots.h"
 
@@ -18,6 +19,7 @@ struct intent {
     enum record_status reported; /* what the last run found */
     uint64_t changed_us;
     uint64_t passing_since_us, in_data_since_us; /* NEVER: it is not */
+    uint64_t withdrawn_since_us;                 /* drained or not registered; NEVER: it is neither */
 
     /* Sets of states (check_durable.c): since the last acknowledgement, and since the running write began. */
     uint64_t since_ack, since_write;
@@ -31,6 +33,8 @@ struct site {
     bool is_in_maintenance;
     uint64_t demoted_us; /* when it lost the right to PAY; 0: never */
     bool lies;           /* since then it runs a program that announces records, and has none */
+    uint64_t changed_us; /* any of its instances */
+    uint64_t stopped_us; /* when its latest process ended */
     uint64_t write_within_us;
     char *registrations, *saved_catalog; /* NULL: there is no such file */
 };
@@ -43,6 +47,14 @@ struct guest_world {
     struct dns_settings dns;
     bool has_liar;  /* two would be more than one broken machine */
     bool is_judged; /* no deadline of the breakage is open */
+    struct episode episode;
+};
+
+/* What the clients of an agent get for a service. */
+struct answer {
+    uint64_t endpoints[MACHINES_MAX]; /* a set for each machine: what DNS offers */
+    const char *denied_by;            /* a reader that answers successfully without a usable instance, or NULL */
+    bool is_refused;                  /* by any reader */
 };
 
 /* A simulated agent. */
@@ -58,6 +70,11 @@ struct guest_process {
     uint64_t read_hashes[SERVICE_COUNT];                        /* of each service when the readers last read it */
     uint64_t wrong_since_us[MACHINES_MAX]; /* about each machine, beside a breakage; 0: it is right */
     struct watcher watcher;
+
+    struct answer answers[SERVICE_COUNT];
+    uint64_t answer_hashes[SERVICE_COUNT]; /* of what each answer was made from */
+    uint64_t contact_us[MACHINES_MAX];     /* it has seen what each machine did before this time */
+    uint64_t agreed_us;                    /* when it last had no reason to differ from its neighbours */
 };
 
 /* Identifier, group, name, and when --require-coverage needs it. */
@@ -71,6 +88,14 @@ struct guest_process {
     X(DID_STUTTER, "operation", "two-pauses", ALWAYS)                                                                  \
     X(DID_DEMOTE, "operation", "remove-right", WITH_CREDENTIALS)                                                       \
     X(DID_LIE, "operation", "wrong-digest", WITH_CREDENTIALS)                                                          \
+    X(DID_CUT, "operation", "cut-of-several", ALWAYS)                                                                  \
+    X(DID_RESTART_IN_CUT, "operation", "restart-in-cut", ALWAYS)                                                       \
+    X(DID_LEAVE, "operation", "leave-for-good", NEVER)                                                                 \
+    X(DID_OFF_MINUTES, "operation", "off-for-minutes", NEVER)                                                          \
+    X(DID_OFF_HOURS, "operation", "off-for-hours", NEVER)                                                              \
+    X(DID_OFF_DAYS, "operation", "off-for-two-days", ALWAYS)                                                           \
+    X(SAW_SAMPLE, "situation", "sample", ALWAYS)                                                                       \
+    X(SAW_TWO_FAILED, "situation", "sample-with-two-failed", ALWAYS)                                                   \
     X(SAW_REFUSAL, "situation", "change-refused", ALWAYS)                                                              \
     X(SAW_UNACKNOWLEDGED, "situation", "unacknowledged-change-lost", ALWAYS)                                           \
     X(SAW_OVERFLOW, "situation", "member-data-full", ALWAYS)                                                           \
@@ -80,8 +105,13 @@ struct guest_process {
     X(SAW_LEFT_OUT, "situation", "impaired-left-out", ALWAYS)                                                          \
     X(SAW_NEEDED, "situation", "impaired-needed", ALWAYS)                                                              \
     X(SAW_NEEDED_BY_TAG, "situation", "impaired-needed-by-tag", ALWAYS)                                                \
+    X(SAW_UNRESPONSIVE_OUT, "situation", "unresponsive-left-out", ALWAYS)                                              \
+    X(SAW_UNRESPONSIVE_NEEDED, "situation", "unresponsive-needed", ALWAYS)                                             \
     X(SAW_FALLBACK, "situation", "dns-fallback", ALWAYS)                                                               \
     X(SAW_REDEFINITION, "situation", "only-definition-changed", ALWAYS)                                                \
+    X(EXCUSE_CHANGED, "exception", "changed-while-down", NEVER)                                                        \
+    X(EXCUSE_ONE_BY_ONE, "exception", "failed-one-by-one", NEVER)                                                      \
+    X(EXCUSE_FAILED_FIRST, "exception", "failed-first", NEVER)                                                         \
     X(EXCUSE_OWN_STORE_FULL, "exception", "own-store-full", NEVER)                                                     \
     X(EXCUSE_RECORD_LATE, "exception", "record-late", NEVER)                                                           \
     X(EXCUSE_TWO_SICK, "exception", "two-sick-members", NEVER)                                                         \

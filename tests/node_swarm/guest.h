@@ -23,6 +23,7 @@ struct guest {
     void (*init)(struct world *world);
     void (*sample)(struct world *world);
     void (*check_settled)(struct world *world);
+    bool (*run_own_phase)(struct world *world); /* false: this run has a breakage instead */
     void (*finish_breakage)(struct world *world);
     void (*free)(struct world *world);
 

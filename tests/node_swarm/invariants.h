@@ -93,6 +93,11 @@
     X(NOTHING_UNDONE, "nothing-undone", TOPIC_INSTANCES | TOPIC_MEMBERS)                                               \
     X(WATCHERS_WAKE, "watchers-wake", TOPIC_INSTANCES | TOPIC_MEMBERS)                                                 \
     X(CATALOG_CONVERGES, "catalog-converges", TOPIC_INSTANCES | TOPIC_MEMBERS)                                         \
+    X(HEALTHY_STAY_IN, "healthy-stay-in", TOPIC_INSTANCES | TOPIC_MEMBERS)                                             \
+    X(DEAD_LEAVE, "dead-leave", TOPIC_INSTANCES | TOPIC_MEMBERS)                                                       \
+    X(NOTHING_RETURNS, "nothing-returns", TOPIC_INSTANCES | TOPIC_MEMBERS)                                             \
+    X(CUT_EMPTIES_NOTHING, "cut-empties-nothing", TOPIC_INSTANCES | TOPIC_MEMBERS)                                     \
+    X(RESTART_CHANGES_NOTHING, "restart-changes-nothing", TOPIC_INSTANCES | TOPIC_MEMBERS)                             \
     X(INSTANCE_RIGHTS, "instance-rights", TOPIC_INSTANCES | TOPIC_MEMBERS)
 
 enum invariant {

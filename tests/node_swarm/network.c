@@ -63,6 +63,15 @@ bool network_is_cut_off(const struct world *world, const struct machine *machine
     return true;
 }
 
+void network_end_cuts(struct world *world) {
+    for (unsigned from = 0; from < MACHINES_MAX; from++) {
+        for (unsigned to = 0; to < MACHINES_MAX; to++) {
+            struct impairment *cut = &world->network.links[from][to][LINK_CUT];
+            cut->until_us = smaller(cut->until_us, world->now_us);
+        }
+    }
+}
+
 bool network_is_silent_until(const struct world *world, unsigned from, unsigned to, uint64_t until_us) {
     const struct impairment *link = link_between(world, from, to);
     return link[LINK_CUT].until_us >= until_us && link[LINK_DELAY].until_us + LINK_DELAY_MAX_US <= world->now_us;

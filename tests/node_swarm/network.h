@@ -53,6 +53,8 @@ struct process *network_process_at(const struct world *world, unsigned address);
 /* Returns true if a machine cannot exchange datagrams with any other one now. */
 bool network_is_cut_off(const struct world *world, const struct machine *machine);
 
+void network_end_cuts(struct world *world);
+
 /* Returns true if no datagram from one address can arrive at the other between now and `until_us`. */
 bool network_is_silent_until(const struct world *world, unsigned from, unsigned to, uint64_t until_us);
 

@@ -228,7 +228,9 @@ static void on_left(void *ctx, bool heard) {
     trace(process->world, TOPIC_FAULTS, process, "has left%s", heard ? "" : ", but nobody confirmed it");
     process->machine->refuses_datagrams = true;
     process_end(process);
-    faults_schedule_restart(process->world, process->machine);
+    if (!process->machine->stays_off) {
+        faults_schedule_restart(process->world, process->machine);
+    }
 }
 
 static struct selkie_host host_of(struct process *process) {

@@ -104,6 +104,11 @@ static bool settle(struct world *world, uint64_t hold_us, uint64_t limit_us) {
     return true;
 }
 
+bool run_recovery(struct world *world) {
+    world->phase = PHASE_RECOVERY;
+    return settle(world, RECOVERY_HOLD_US, RECOVERY_LIMIT_US);
+}
+
 static bool run_calmly(struct world *world) {
     if (world->plan->focus != FOCUS_STORE) {
         count_check(world, LEADER_STABLE);
@@ -200,18 +205,20 @@ static void run_phases(struct world *world) {
     }
     world_run_until(world, plan->faults_until_us);
 
-    world->phase = PHASE_RECOVERY;
     trace(world, TOPIC_FAULTS, NULL, "the faults and the workload end");
-    if (!settle(world, RECOVERY_HOLD_US, RECOVERY_LIMIT_US)) {
+    if (!run_recovery(world)) {
         return;
     }
-    if (kv_workload_begin_making_space(world) && !settle(world, RECOVERY_HOLD_US, RECOVERY_LIMIT_US)) {
+    if (kv_workload_begin_making_space(world) && !run_recovery(world)) {
         return;
     }
 
     world->phase = PHASE_CALM;
     trace(world, TOPIC_FAULTS, NULL, "the cluster has settled; every member sends and changes its tags");
     if (!run_calmly(world) || (plan->credentials.is_on && !run_credential_phases(world))) {
+        return;
+    }
+    if (guest != NULL && guest->run_own_phase(world)) {
         return;
     }
     if (plan->focus == FOCUS_STORE) {

@@ -29,4 +29,7 @@ struct result {
 /* Runs a plan, and prints the lines of the trace that pass the filter. */
 void run_plan(const struct plan *plan, const struct trace_filter *filter, struct result *result);
 
+/* Runs without faults until the cluster has settled. Returns false if it does not. */
+bool run_recovery(struct world *world);
+
 #endif

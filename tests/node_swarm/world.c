@@ -86,7 +86,7 @@ static bool run_step(struct world *world, uint64_t end_us) {
     if (next_us > end_us) {
         return false;
     }
-    world->now_us = next_us;
+    world->now_us = larger(world->now_us, next_us);
     if (sleeper != NULL) {
         process_wake(sleeper);
     } else {
@@ -104,6 +104,14 @@ void world_run_until(struct world *world, uint64_t end_us) {
             violate(world, NODE_CONTRACT, NO_SUBJECTS, "a node asks to be woken at once, again and again");
             world->is_stuck = true;
         }
+    }
+    world->now_us = end_us;
+}
+
+void world_skip_until(struct world *world, uint64_t end_us) {
+    trace(world, TOPIC_FAULTS, NULL, "all processes are paused until %.3f", seconds(end_us));
+    FOR_EACH_PROCESS(world, process) {
+        process->paused_until_us = larger(process->paused_until_us, end_us);
     }
     world->now_us = end_us;
 }

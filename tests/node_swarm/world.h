@@ -41,6 +41,7 @@ struct machine {
     struct selkie_inet only_seed; /* port 0: all machines are its seeds */
     bool refuses_datagrams;       /* while no process runs: the machine is up and answers with ICMP errors */
     bool is_lost;                 /* it never starts again */
+    bool stays_off;               /* after a leave, until the guest starts it */
     uint64_t declared_left_us;    /* when an operator last did that; 0: never */
 
     struct clock clock;
@@ -77,7 +78,8 @@ enum phase {
     PHASE_FAULTS,   /* the workload runs, and faults are injected */
     PHASE_RECOVERY, /* neither; the cluster has to settle */
     PHASE_CALM,     /* the workload runs in the settled cluster, which must not be disturbed by it */
-    PHASE_BREAKAGE  /* one machine or one path stays broken, and no operator helps */
+    PHASE_BREAKAGE, /* one machine or one path stays broken, and no operator helps */
+    PHASE_GUEST     /* instead of that, the guest injects its own faults */
 };
 
 struct world {
@@ -145,6 +147,9 @@ struct machine *world_add_hostile_machine(struct world *world, char name);
 
 void world_schedule(struct world *world, uint64_t at_us, struct action action);
 void world_run_until(struct world *world, uint64_t end_us);
+
+/* Lets time pass at no cost: all processes are paused, and what was due meanwhile happens at the end. */
+void world_skip_until(struct world *world, uint64_t end_us);
 
 /* Returns the process of the first machine from this index on that has one, or NULL. */
 struct process *world_next_process(struct world *world, unsigned machine_index);

@@ -1,0 +1,362 @@
+/* Compares the answers of an agent with what the operator did; check_absence.h states the invariants. */
+#include "check_absence.h"
+
+#include "check_readers.h"
+#include "check_truth.h"
+
+#define DEAD_US SELKIE_S(30)
+#define UNTROUBLED_US SELKIE_S(60)
+#define CUT_US MINUTES(14)
+#define RESTARTED_US SELKIE_S(35)
+#define DETECTED_US SELKIE_S(15) /* until a dead member has failed everywhere, with the longest failed-after */
+#define TRUSTED_US HOURS(24)
+
+/* ---- What the operator knows ---- */
+
+static const struct history *history_of(const struct world *world, unsigned machine) {
+    return &world->guest->episode.histories[machine];
+}
+
+static bool is_cut(const struct world *world, unsigned one, unsigned other) {
+    const struct episode *episode = &world->guest->episode;
+    return episode->cut_us != NEVER && ((episode->sides[0] >> one) & 1) != ((episode->sides[0] >> other) & 1);
+}
+
+static bool reaches(const struct process *reader, unsigned machine) {
+    return reader->world->machines[machine].process != NULL && !is_cut(reader->world, reader->machine->index, machine);
+}
+
+/* Returns since when the reader cannot reach the machine. */
+static uint64_t unreachable_since(const struct process *reader, unsigned machine) {
+    const struct world *world = reader->world;
+    if (is_cut(world, reader->machine->index, machine) && !world->machines[machine].is_lost) {
+        return smaller(world->guest->episode.cut_us, history_of(world, machine)->first_stopped_us);
+    }
+    return world->guest->sites[machine].stopped_us;
+}
+
+static bool has_gone_with(const struct process *reader, unsigned machine, unsigned other) {
+    return other != machine && !reaches(reader, other) &&
+           unreachable_since(reader, other) == unreachable_since(reader, machine);
+}
+
+static bool has_failed_alone(const struct process *reader, unsigned machine) {
+    for (unsigned i = 0; i < reader->world->plan->machine_count; i++) {
+        if (has_gone_with(reader, machine, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* An agent that is killed loses what it has not stored yet. */
+static bool has_missed(const struct process *reader, uint64_t at_us) {
+    const uint64_t stopped_us = history_of(reader->world, reader->machine->index)->first_stopped_us;
+    return at_us + ABSENCE_STORED_US > stopped_us && at_us < reader->started_us;
+}
+
+/* ---- The exception failed-first ---- */
+
+/* Returns true if the node of the reader still reports all members as alive that went at the same time as this one. */
+static bool is_first_of_several(const struct process *reader, unsigned machine) {
+    const struct world *world = reader->world;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        const struct reported_member *other = &reader->members.reported[world->machines[i].address];
+        if (has_gone_with(reader, machine, i) && (!other->is_listed || other->status != SELKIE_MEMBER_ALIVE)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void absence_on_failure(struct process *reader, const struct selkie_node_member *member) {
+    struct world *world = reader->world;
+    const unsigned machine = world->network.machine_at[network_address(&member->address)]->index;
+    if (world->phase == PHASE_GUEST && !has_failed_alone(reader, machine) && is_first_of_several(reader, machine)) {
+        world->guest->episode.histories[reader->machine->index].failed_first |= bit(machine);
+    }
+}
+
+static bool has_failed_first(const struct process *reader, unsigned machine) {
+    return (history_of(reader->world, reader->machine->index)->failed_first & bit(machine)) != 0;
+}
+
+/* ---- The dead leave ---- */
+
+/* An agent that is alone cannot tell that it is not the one that is cut off. */
+static bool was_untroubled_since(const struct process *reader, uint64_t since_us) {
+    const struct world *world = reader->world;
+    bool has_neighbour = false;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        if (!network_was_reliable_since(world, reader->machine->address, world->machines[i].address, since_us)) {
+            return false;
+        }
+        const struct process *other = world->machines[i].process;
+        if (other != reader && truth_has_working_path(reader, other, since_us)) {
+            has_neighbour = true;
+        }
+    }
+    return has_neighbour && truth_has_working_path(reader, reader, since_us);
+}
+
+/* Returns a set of services. */
+static uint64_t find_reachable_services(const struct process *reader, uint64_t since_us) {
+    uint64_t services = 0;
+    FOR_EACH_PROCESS(reader->world, owner) {
+        if (!truth_has_working_path(reader, owner, since_us)) {
+            continue;
+        }
+        for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+            const struct intent *intent = &site_of(owner)->intents[slot];
+            if (intent->passing_since_us <= since_us && (has_store(reader) || intent->in_data_since_us <= since_us)) {
+                services |= bit(slots[slot].service);
+            }
+        }
+    }
+    return services;
+}
+
+static void check_dead_member(struct process *reader, const struct machine *dead, uint64_t since_us) {
+    const struct site *site = &reader->world->guest->sites[dead->index];
+    const uint64_t services = find_reachable_services(reader, since_us);
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        const enum service service = slots[slot].service;
+        if ((site->slots & bit(slot)) == 0 || (services & bit(service)) == 0) {
+            continue;
+        }
+        count_check(reader->world, DEAD_LEAVE);
+        if (readers_answer(reader, service)->endpoints[dead->index] != 0) {
+            violate(reader->world, DEAD_LEAVE, NO_SUBJECTS, "%s offers %s of %s, which has been dead for %.0f s",
+                    reader->name, service_names[service], dead->name,
+                    seconds(reader->world->now_us - site->stopped_us));
+        }
+    }
+}
+
+static void check_dead_leave(struct process *reader) {
+    const struct world *world = reader->world;
+    if (world->now_us < UNTROUBLED_US) {
+        return;
+    }
+    for (const struct machine *dead = world->machines; dead < world->machines + world->plan->machine_count; dead++) {
+        const bool is_dead =
+            dead->process == NULL && world->guest->sites[dead->index].stopped_us + DEAD_US <= world->now_us;
+        if (is_dead && was_untroubled_since(reader, world->now_us - UNTROUBLED_US)) {
+            check_dead_member(reader, dead, world->now_us - DEAD_US);
+        }
+    }
+}
+
+/* ---- Nothing returns ---- */
+
+static void note_contacts(struct process *witness) {
+    const struct world *world = witness->world;
+    const uint64_t since_us = world->now_us - ABSENCE_SPREAD_US;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        const struct process *owner = world->machines[i].process;
+        const uint64_t left_us = history_of(world, i)->left_us;
+        if (owner != NULL && witness->started_us <= since_us && truth_has_working_path(witness, owner, since_us)) {
+            witness->guest->contact_us[i] = since_us;
+        } else if (left_us <= since_us && witness->guest->contact_us[i] + 2 * ABSENCE_SPREAD_US >= left_us) {
+            witness->guest->contact_us[i] = left_us;
+        }
+    }
+}
+
+/* Returns the time up to which all members that the reader reaches have seen what a machine did, or 0. */
+static uint64_t find_witnessed_until(const struct process *reader, unsigned machine) {
+    uint64_t until_us = NEVER;
+    FOR_EACH_PROCESS(reader->world, witness) {
+        if (witness != reader && reaches(reader, witness->machine->index)) {
+            until_us = smaller(until_us, witness->guest->contact_us[machine]);
+        }
+    }
+    return until_us != NEVER ? smaller(until_us, reader->started_us - ABSENCE_SPREAD_US) : 0;
+}
+
+/* The twins can share an endpoint, so it is withdrawn only when both are. */
+static uint64_t find_withdrawn_since(const struct world *world, unsigned machine, unsigned slot) {
+    const struct intent *intents = world->guest->sites[machine].intents;
+    uint64_t since_us = 0;
+    for (unsigned other = 0; other < SLOT_COUNT; other++) {
+        if (slot_port(other, machine, 0) == slot_port(slot, machine, 0)) {
+            since_us = larger(since_us, intents[other].withdrawn_since_us);
+        }
+    }
+    return since_us != 0 ? smaller(since_us, history_of(world, machine)->left_us) : NEVER;
+}
+
+static void check_nothing_returns(struct process *reader, const struct machine *owner) {
+    struct world *world = reader->world;
+    const uint64_t witnessed_us = find_witnessed_until(reader, owner->index);
+    for (unsigned slot = 0; slot < SLOT_COUNT && witnessed_us != 0; slot++) {
+        if ((world->guest->sites[owner->index].slots & bit(slot)) == 0 ||
+            find_withdrawn_since(world, owner->index, slot) > witnessed_us) {
+            continue;
+        }
+        const uint64_t endpoints =
+            bit(slot_endpoint(slot_port(slot, owner->index, 0))) | bit(slot_endpoint(slot_port(slot, owner->index, 1)));
+        count_check(world, NOTHING_RETURNS);
+        if ((readers_answer(reader, slots[slot].service)->endpoints[owner->index] & endpoints) != 0) {
+            violate(world, NOTHING_RETURNS, NO_SUBJECTS, "%s offers slot %u (%s) of %s, which was withdrawn at %.3f s",
+                    reader->name, slot, service_names[slots[slot].service], owner->name,
+                    seconds(find_withdrawn_since(world, owner->index, slot)));
+        }
+    }
+}
+
+/* ---- A cut empties nothing ---- */
+
+static void check_cut_member(struct process *reader, const struct machine *owner) {
+    struct world *world = reader->world;
+    const struct history *history = history_of(world, owner->index);
+    const uint64_t cut_us = world->guest->episode.cut_us;
+    const uint64_t heard_until_us = smaller(cut_us, history_of(world, reader->machine->index)->first_stopped_us);
+    for (enum service service = 0; service < SERVICE_COUNT; service++) {
+        if (service == DB || history->passing_us[service] > heard_until_us - ABSENCE_SPREAD_US) {
+            continue;
+        }
+        count_check(world, CUT_EMPTIES_NOTHING);
+        const char *denied_by = readers_answer(reader, service)->denied_by;
+        if (denied_by != NULL && has_missed(reader, history->changed_before_cut_us)) {
+            count(world, EXCUSE_CHANGED);
+        } else if (denied_by != NULL && has_failed_first(reader, owner->index)) {
+            count(world, EXCUSE_FAILED_FIRST);
+        } else if (denied_by != NULL) {
+            violate(world, CUT_EMPTIES_NOTHING, NO_SUBJECTS, "on %s (up for %.0f s), %s denies %s of %s after %.0f s",
+                    reader->name, seconds(world->now_us - reader->started_us), denied_by, service_names[service],
+                    owner->name, seconds(world->now_us - cut_us));
+        }
+    }
+}
+
+static void check_cut(struct process *reader) {
+    const struct world *world = reader->world;
+    const struct episode *episode = &world->guest->episode;
+    if (episode->cut_us == NEVER || world->now_us > episode->cut_us + CUT_US || !has_store(reader)) {
+        return;
+    }
+    const uint64_t far = episode->sides[(episode->sides[0] >> reader->machine->index) & 1];
+    uint64_t cut_off = 0;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        if ((far & bit(i)) != 0 && history_of(world, i)->first_stopped_us >= episode->cut_us) {
+            cut_off |= bit(i);
+        }
+    }
+    for (unsigned i = 0; i < world->plan->machine_count && __builtin_popcountll(cut_off) >= 2; i++) {
+        if ((cut_off & bit(i)) != 0) {
+            check_cut_member(reader, &world->machines[i]);
+        }
+    }
+}
+
+/* ---- A restart changes nothing ---- */
+
+/* An agent that is alone cannot tell whether its seeds are gone or cut off. */
+static bool reaches_most(const struct process *reader) {
+    const struct world *world = reader->world;
+    unsigned members = 0, reached = 0;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        members += history_of(world, i)->left_us == NEVER;
+        reached += reaches(reader, i);
+    }
+    return reached > 1 && 2 * reached > members;
+}
+
+/* An agent without a store sees fewer instances. */
+static struct process *find_neighbour(const struct process *reader) {
+    FOR_EACH_PROCESS(reader->world, other) {
+        const unsigned index = other->machine->index;
+        if (history_of(reader->world, index)->first_stopped_us == NEVER && reaches(reader, index) &&
+            has_store(other) == has_store(reader)) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* Returns the exception that applies to a difference about a machine, or COUNTER_COUNT. */
+static enum counter find_excuse(const struct process *reader, const struct process *neighbour, unsigned machine,
+                                bool offers_more) {
+    const struct world *world = reader->world;
+    if (reaches(reader, machine)) {
+        return COUNTER_COUNT;
+    }
+    const uint64_t gone_us = unreachable_since(reader, machine);
+    const bool failed_while_down = has_missed(reader, gone_us) || has_missed(reader, gone_us + DETECTED_US);
+    if (failed_while_down && has_failed_alone(reader, machine)) {
+        return EXCUSE_ONE_BY_ONE;
+    }
+    if (has_failed_first(offers_more ? neighbour : reader, machine)) {
+        return EXCUSE_FAILED_FIRST;
+    }
+    const uint64_t changed_us = world->guest->episode.cut_us != NEVER
+                                    ? history_of(world, machine)->changed_before_cut_us
+                                    : world->guest->sites[machine].changed_us;
+    const bool is_too_old = reader->started_us - site_of(reader)->stopped_us >= TRUSTED_US;
+    return !offers_more && (has_missed(reader, changed_us) || is_too_old) ? EXCUSE_CHANGED : COUNTER_COUNT;
+}
+
+/* A difference is a violation only if it outlasts the time that a change takes to reach both agents. */
+static bool check_same_answer(struct process *reader, struct process *neighbour, enum service service) {
+    struct world *world = reader->world;
+    const struct answer *ours = readers_answer(reader, service), *theirs = readers_answer(neighbour, service);
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        if (ours->endpoints[i] == theirs->endpoints[i]) {
+            continue;
+        }
+        const bool offers_more = (ours->endpoints[i] & ~theirs->endpoints[i]) != 0;
+        const enum counter excuse = find_excuse(reader, neighbour, i, offers_more);
+        if (excuse != COUNTER_COUNT) {
+            count(world, excuse);
+            continue;
+        }
+        if (world->now_us >= reader->guest->agreed_us + ABSENCE_SPREAD_US) {
+            violate(world, RESTART_CHANGES_NOTHING, NO_SUBJECTS, "%s offers %s %s of %s than %s", reader->name,
+                    offers_more ? "more" : "less", service_names[service], world->machines[i].name, neighbour->name);
+        }
+        return false;
+    }
+    return true;
+}
+
+static void check_restart(struct process *reader) {
+    struct world *world = reader->world;
+    const uint64_t quiet_us = world->now_us - world->guest->episode.disturbed_us;
+    bool agrees = true;
+    if (quiet_us + ABSENCE_SPREAD_US >= RESTARTED_US && reaches_most(reader)) {
+        struct process *neighbour = find_neighbour(reader);
+        count_check(world, RESTART_CHANGES_NOTHING);
+        for (enum service service = 0; service < SERVICE_COUNT; service++) {
+            if (quiet_us >= RESTARTED_US && readers_answer(reader, service)->is_refused) {
+                violate(world, RESTART_CHANGES_NOTHING, NO_SUBJECTS, "%s refuses %s: %s", reader->name,
+                        service_names[service], catalog_unavailable(reader->guest->catalog, service_names[service]));
+            }
+            if (neighbour != NULL && !check_same_answer(reader, neighbour, service)) {
+                agrees = false;
+            }
+        }
+    }
+    if (agrees) {
+        reader->guest->agreed_us = world->now_us;
+    }
+}
+
+void absence_check_process(struct process *process) {
+    const struct world *world = process->world;
+    check_dead_leave(process);
+    if (world->phase != PHASE_GUEST || process->is_leaving) {
+        return;
+    }
+    note_contacts(process);
+    check_cut(process);
+    if (history_of(world, process->machine->index)->first_stopped_us == NEVER) {
+        return;
+    }
+    check_restart(process);
+    for (const struct machine *owner = world->machines; owner < world->machines + world->plan->machine_count; owner++) {
+        if (owner != process->machine) {
+            check_nothing_returns(process, owner);
+        }
+    }
+}

@@ -1,0 +1,25 @@
+/* The invariants about members that an agent cannot hear. Their preconditions use only what the operator did, and they
+ * judge the answers of DNS and the Consul API. README.md lists their exceptions.
+ *
+ *   dead-leave               A member that has been dead for 30 s is not offered, while the agent reaches a passing
+ *                            instance of that service and has had no trouble of its own for a minute.
+ *   nothing-returns          Once a healthy member that keeps running has seen a drain, a deregistration or a leave, no
+ *                            agent that starts later and reaches only such members offers that instance.
+ *   cut-empties-nothing      Two or more members are cut off at once. For 14 minutes, no agent with a store that had a
+ *                            service of theirs, not strict, denies it, however often it is restarted or killed.
+ *   restart-changes-nothing  35 s after the last start or fault, an agent that reaches most members refuses nothing,
+ *                            and offers the same instances as a neighbour that kept running.
+ *
+ * The first applies in all phases. The others apply in episodes, where agents keep their files. */
+#ifndef DISCOVERY_SWARM_CHECK_ABSENCE_H
+#define DISCOVERY_SWARM_CHECK_ABSENCE_H
+
+#include "state.h"
+
+#define ABSENCE_SPREAD_US SELKIE_S(3)  /* until a change has reached the members with a working path */
+#define ABSENCE_STORED_US SELKIE_S(15) /* until it is also in their files, which are written every 10 s */
+
+void absence_on_failure(struct process *reader, const struct selkie_node_member *member);
+void absence_check_process(struct process *process);
+
+#endif
