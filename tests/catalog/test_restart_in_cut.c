@@ -1,0 +1,70 @@
+/* A gossip cut empties no service, whenever the agent restarts. tests/discovery_swarm has found these orders. */
+#include "reader.h"
+
+static bool is_kept(const char *name) {
+    return service(name) != NULL && catalog_is_kept(catalog, service(name)->instances.items[0]);
+}
+
+static void start_numbered(unsigned member) {
+    const char name[] = {'m', (char)('0' + member), '\0'};
+    start_named(member, name);
+}
+
+/* Returns the catalog's file. */
+static char *kill_reader(void) {
+    char *saved = catalog_save(catalog);
+    network_crash(&network, READER);
+    catalog_free(catalog);
+    return saved;
+}
+
+static void restart_reader(void) {
+    char *saved = kill_reader();
+    start_reader(saved);
+    free(saved);
+}
+
+static void expect_no_denial(const char *name, unsigned duration_s) {
+    for (unsigned ms = 0; ms < duration_s * 1000; ms += STEP_MS) {
+        run_ms(STEP_MS);
+        const bool is_listed_live = service(name) != NULL && !service(name)->instances.items[0]->member->is_failed;
+        assert_true(view->readiness != CATALOG_READY || is_listed_live || is_kept(name));
+    }
+    assert_int_equal(view->readiness, CATALOG_READY);
+}
+
+static void one_absent_member_is_awaited_in_full_beside_a_doubted_one(void **state) {
+    (void)state;
+    OFFER(7, "web");
+    crash(2);
+    crash(3);
+    run_ms(15000);
+    char *saved = kill_reader();
+    network_crash(&network, 7);
+    network_run(&network, SELKIE_S(20));
+    start_reader(saved);
+    free(saved);
+    expect_no_denial("web", 35);
+}
+
+static void members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once(void **state) {
+    (void)state;
+    for (unsigned i = 1; i < MEMBERS; i++) {
+        network_crash(&network, i);
+    }
+    restart_reader();
+    for (unsigned i = 1; i < 6; i++) {
+        start_numbered(i);
+        RUN_UNTIL(member_at(i) != NULL, 15)
+        run_ms(500);
+    }
+    RUN_UNTIL(view->readiness == CATALOG_READY, 31)
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_doubted_one),
+        CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
