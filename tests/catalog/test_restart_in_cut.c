@@ -61,10 +61,22 @@ static void members_that_do_not_return_from_a_restart_of_all_are_awaited_only_on
     RUN_UNTIL(view->readiness == CATALOG_READY, 31)
 }
 
+static void an_instance_without_its_record_does_not_replace_the_kept_ones(void **state) {
+    (void)state;
+    OFFER(3, "web");
+    crash(2);
+    crash(3);
+    assert_int_equal(selkie_node_set_record_digest(node_of(4), 1), 0);
+    OFFER(4, "web", .has_record = true);
+    assert_int_equal(service("web")->withheld_count, 1);
+    assert_true(is_kept("web"));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_doubted_one),
         CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
+        CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
