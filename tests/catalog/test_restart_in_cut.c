@@ -72,11 +72,33 @@ static void an_instance_without_its_record_does_not_replace_the_kept_ones(void *
     assert_true(is_kept("web"));
 }
 
+/* Depending on the time of its start, the agent hears of the two members as alive, suspect or failed. */
+static void gossip_about_a_member_does_not_replace_its_remembered_data(void **state) {
+    for (unsigned off_ms = 0; off_ms <= 9000; off_ms += 750) {
+        OFFER(6, "web");
+        OFFER(7, "db");
+        run_ms(15000);
+        char *saved = kill_reader();
+        network.partition = 6;
+        network_run(&network, SELKIE_MS(off_ms));
+        start_reader(saved);
+        run_ms(12000);
+        free(kill_reader());
+        start_reader(saved);
+        free(saved);
+        expect_no_denial("web", 35);
+        assert_true(is_kept("db"));
+        (void)tear_down(state);
+        (void)set_up(state);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_doubted_one),
         CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
         CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones),
+        CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

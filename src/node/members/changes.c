@@ -357,6 +357,9 @@ static void report_down(selkie_node *node, const struct selkie_member *member) {
 void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported) {
     struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member live;
+    if (reported->status == 1 + SELKIE_MEMBER_FAILED) {
+        is_unreported = false; /* it has failed in this run, without its data */
+    }
     reported->status = 1 + (unsigned)(is_unreported ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
     reported->is_inherited = true;
     if (is_unreported) {

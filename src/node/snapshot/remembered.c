@@ -134,6 +134,24 @@ bool remembered_find_former(const selkie_node *node, const struct selkie_inet *a
     return read_former(former, &offset, member) && !is_forgotten(node, member);
 }
 
+bool remembered_is_hearsay(const selkie_node *node, const struct remembered *former,
+                           const struct selkie_member *present) {
+    const struct member_history *history = history_find(node, present->slot);
+    if (former->status == SELKIE_MEMBER_LEFT) {
+        return false;
+    }
+    if (history == NULL || history->known_since == 0) {
+        return present->state == SELKIE_DOWN;
+    }
+    const bool is_listed_from_snapshot = history->known_since == node->created_at;
+    if (is_listed_from_snapshot || member_has_left(node, present) ||
+        selkie_inet_generation(present->identity) != selkie_inet_generation(&former->identity)) {
+        return false;
+    }
+    size_t size;
+    return former->data_size > 0 && (history_data(node, present, &size) == NULL || size == 0);
+}
+
 /* ---- The next run ---- */
 
 /* Describes a member of the engine. Returns false if it is not worth storing: it was replaced, was forced to leave
@@ -161,9 +179,16 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
     return !has_left || age_ms < REMEMBERED_FOR_MS; /* P33.8 */
 }
 
+/* P33.8: otherwise a restart during the wait for absent members would lose their data. */
+static bool keeps_former_entry(const selkie_node *node, const struct selkie_member *present) {
+    struct remembered former;
+    return !member_has_left(node, present) && remembered_find_former(node, present->identity, &former) &&
+           remembered_is_hearsay(node, &former, present);
+}
+
 static bool is_known(const selkie_node *node, const struct remembered *member) {
     struct selkie_member found;
-    return selkie_find(node->engine, &member->identity, &found);
+    return selkie_find(node->engine, &member->identity, &found) && !keeps_former_entry(node, &found);
 }
 
 static bool is_self(const selkie_node *node, const struct remembered *member) {
@@ -173,7 +198,7 @@ static bool is_self(const selkie_node *node, const struct remembered *member) {
 bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, struct remembered *member) {
     struct selkie_member present;
     while (!cursor->present_done && selkie_next(node->engine, &cursor->present, &present)) {
-        if (describe_member(node, &present, member) && !is_self(node, member)) {
+        if (!keeps_former_entry(node, &present) && describe_member(node, &present, member) && !is_self(node, member)) {
             return true;
         }
     }

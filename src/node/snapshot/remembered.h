@@ -41,6 +41,10 @@ bool remembered_next_former(const selkie_node *node, size_t *offset, struct reme
 /* Finds the member of the previous run at an address, of whatever generation. */
 bool remembered_find_former(const selkie_node *node, const struct selkie_inet *address, struct remembered *member);
 
+/* Returns true if the engine has a member of the previous run only from gossip, which has not brought its data. */
+bool remembered_is_hearsay(const selkie_node *node, const struct remembered *former,
+                           const struct selkie_member *present);
+
 /* ---- The next run ---- */
 
 /* Iterates over the members to store for the next run: those of the engine, and then those of the previous run that
