@@ -93,12 +93,50 @@ static void gossip_about_a_member_does_not_replace_its_remembered_data(void **st
     }
 }
 
+static void saved_records_are_not_offered_without_the_member_data_that_drains_them(void **state) {
+    for (unsigned off_ms = 0; off_ms <= 9000; off_ms += 750) {
+        PUBLISH(6, "web", .id = "a");
+        assert_int_equal(selkie_node_set_maintenance(node_of(6), "kernel"), 0);
+        run_ms(15000);
+        char *saved = kill_reader();
+        network.partition = 6;
+        network_run(&network, SELKIE_MS(off_ms));
+        start_reader(saved);
+        free(saved);
+        for (unsigned ms = 0; ms < 35000; ms += STEP_MS) {
+            run_ms(STEP_MS);
+            assert_false(is_kept("web"));
+        }
+        (void)tear_down(state);
+        (void)set_up(state);
+    }
+}
+
+static void saved_records_are_not_offered_if_their_member_has_announced_others(void **state) {
+    (void)state;
+    PUBLISH(6, "web", .id = "a");
+    run_ms(15000);
+    char *saved = catalog_save(catalog);
+    assert_int_equal(selkie_node_set_record_digest(node_of(6), 0), 0);
+    run_ms(15000);
+    free(kill_reader());
+    network.partition = 6;
+    network_run(&network, SELKIE_S(20));
+    start_reader(saved);
+    free(saved);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
+    assert_true(member_at(6)->is_doubted);
+    assert_null(service("web"));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_doubted_one),
         CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
         CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones),
         CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
+        CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
+        CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
