@@ -129,6 +129,24 @@ static void saved_records_are_not_offered_if_their_member_has_announced_others(v
     assert_null(service("web"));
 }
 
+static void the_former_address_of_a_member_does_not_return_when_that_member_fails(void **state) {
+    (void)state;
+    OFFER(7, "web");
+    run_ms(15000);
+    char *saved = kill_reader();
+    network_crash(&network, 6);
+    network_crash(&network, 7);
+    start_named(6, "m7");
+    start_reader(saved);
+    free(saved);
+    run_ms(400000);
+    crash(6);
+    run_ms(15000);
+    restart_reader();
+    run_ms(35000);
+    assert_null(member_at(7));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_doubted_one),
@@ -137,6 +155,7 @@ int main(void) {
         CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
         CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
         CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
+        CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

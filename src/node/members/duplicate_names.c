@@ -133,10 +133,26 @@ bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struc
     return next_live(node, own_name(node), link, member);
 }
 
+/* A member that is only listed from the snapshot has not. */
+static bool has_failed_in_this_run(const selkie_node *node, const struct selkie_member *member) {
+    const struct member_history *history = history_find(node, member->slot);
+    return history != NULL && history->failed && history->known_since != node->created_at &&
+           !duplicate_names_is_replaced(node, member->slot);
+}
+
 bool duplicate_names_is_in_use(const selkie_node *node, const char *name) {
     struct selkie_member member;
-    uint32_t link = 0;
-    return name[0] != '\0' && (strcmp(name, own_name(node)) == 0 || next_live(node, name, &link, &member));
+    if (name[0] == '\0') {
+        return false;
+    }
+    const uint32_t hash = name_index_hash(name);
+    for (uint32_t link = 0; (link = name_index_next(node, hash, link)) != 0;) {
+        if (get_member_named(node, link - 1, name, &member) &&
+            (is_live_holder(node, &member) || has_failed_in_this_run(node, &member))) {
+            return true;
+        }
+    }
+    return strcmp(name, own_name(node)) == 0;
 }
 
 bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member) {

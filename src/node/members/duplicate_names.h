@@ -29,7 +29,7 @@ void name_index_remove(selkie_node *node, uint32_t slot);
 /* Finds the next live member with the name of this node. Start with *link 0. */
 bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struct selkie_member *member);
 
-/* Returns true if this node or another live member has this name. */
+/* Returns true if this node has this name, or another member that is live or has failed in this run. */
 bool duplicate_names_is_in_use(const selkie_node *node, const char *name);
 
 /* Returns true if this live member may be our own previous process: it started earlier, and its crash may not have been
