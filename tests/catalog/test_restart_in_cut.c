@@ -129,6 +129,31 @@ static void saved_records_are_not_offered_if_their_member_has_announced_others(v
     assert_null(service("web"));
 }
 
+static void members_that_restarted_in_an_earlier_cut_know_of_later_changes(void **state) {
+    (void)state;
+    OFFER(7, "web");
+    run_ms(15000);
+    network.partition = 6;
+    run_ms(30000);
+    for (unsigned i = 1; i < 6; i++) {
+        network_crash(&network, i);
+        start_numbered(i);
+    }
+    run_ms(60000);
+    network.partition = 0;
+    run_ms(90000);
+    char *saved = kill_reader();
+    assert_int_equal(selkie_node_set_maintenance(node_of(7), "retired"), 0);
+    network_run(&network, SELKIE_S(3));
+    network.partition = 6;
+    network_run(&network, SELKIE_S(20));
+    start_reader(saved);
+    free(saved);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
+    assert_true(member_at(6)->is_doubted);
+    assert_false(is_kept("web"));
+}
+
 static void the_former_address_of_a_member_does_not_return_when_that_member_fails(void **state) {
     (void)state;
     OFFER(7, "web");
@@ -155,6 +180,7 @@ int main(void) {
         CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
         CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
         CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
+        CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes),
         CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

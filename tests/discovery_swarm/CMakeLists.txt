@@ -12,6 +12,8 @@ selkie_register(discovery_swarm/credential_seeds discovery_swarm --credentials -
 selkie_register(discovery_swarm/regression_seeds discovery_swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 # Of two instances at one endpoint, only the drained one stayed in member data.
 selkie_register(discovery_swarm/shared_endpoint_seed discovery_swarm --credentials --seed 702844)
+# A member that had returned from a cut still counted as only remembered, so its neighbours did not report its changes.
+selkie_register(discovery_swarm/returned_member_seed discovery_swarm --credentials --seed 95)
 selkie_register(discovery_swarm/same_seed_same_trace discovery_swarm --seeds 1 4 --twice --only determinism)
 if(SELKIE_CHECK_TREE) # optimised
     selkie_register(discovery_swarm/more_seeds discovery_swarm --seeds 61 1000 --require-coverage)

@@ -107,7 +107,9 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     history->earlier_us = 0;
     history->trust = MEMORY_TRUSTED;
     set_reporter(node, history, node->peer);
-    if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0) {
+    /* Once a member from the snapshot has returned, what this node knows about it is no longer a memory. */
+    const bool ends_restoration = history->known_since == node->created_at && member->state != SELKIE_DOWN;
+    if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0 || ends_restoration) {
         history->known_since = node->now;
     }
     if (member->state == SELKIE_ALIVE) {
