@@ -154,6 +154,21 @@ static void members_that_restarted_in_an_earlier_cut_know_of_later_changes(void 
     assert_false(is_kept("web"));
 }
 
+static void failures_just_before_and_after_a_restart_count_as_together(void **state) {
+    (void)state;
+    OFFER(6, "web");
+    OFFER(7, "db");
+    char *saved = catalog_save(catalog);
+    crash(6);
+    run_ms(11000);
+    free(kill_reader());
+    start_reader(saved);
+    free(saved);
+    run_ms(3000);
+    crash(7);
+    assert_true(is_kept("web") && is_kept("db"));
+}
+
 static void the_former_address_of_a_member_does_not_return_when_that_member_fails(void **state) {
     (void)state;
     OFFER(7, "web");
@@ -181,6 +196,7 @@ int main(void) {
         CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
         CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
         CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes),
+        CLUSTER_TEST(failures_just_before_and_after_a_restart_count_as_together),
         CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
