@@ -332,7 +332,7 @@ static void abort_run(const struct check *check) {
     }
 }
 
-void checks_restart(struct checks *checks) {
+void checks_restart(struct checks *checks, uint64_t delay_ms) {
     LIST_EACH (check, &checks->list, struct check, link) {
         if (check->target.kind == TARGET_TTL) {
             continue;
@@ -346,7 +346,7 @@ void checks_restart(struct checks *checks) {
         if (check->attempt != NULL) {
             enter_phase(check, CHECK_OUTDATED, PROGRAM_GRACE_MS + timeout_ms(check));
         } else {
-            enter_phase(check, CHECK_NEW, 0);
+            enter_phase(check, CHECK_NEW, delay_ms);
         }
     }
     if (checks_state(checks) != HEALTH_UNKNOWN) { /* only TTL checks can have a verdict now */

@@ -53,9 +53,9 @@ void checks_replace(struct checks *checks, const struct check_set *set, uint64_t
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, bool is_of_client,
                   struct error *error);
 
-/* Forgets all results, including those of runs in progress, and runs the checks again at once. TTL checks keep their
- * state, because the agent cannot ask for a report. */
-void checks_restart(struct checks *checks);
+/* Forgets all results, including those of runs in progress, and runs the checks again after `delay_ms`. TTL checks keep
+ * their state, because the agent cannot ask for a report. */
+void checks_restart(struct checks *checks, uint64_t delay_ms);
 
 /* Returns the worst state of a check: FAILING, UNKNOWN, WARNING or PASSING. Without checks, an instance passes. */
 enum health_state checks_state(const struct checks *checks);

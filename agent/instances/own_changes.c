@@ -1,5 +1,6 @@
 /* The operations of the table (own_table.h), and their commit. */
 #include "agent/base/own_member.h"
+#include "agent/instances/own_index.h"
 #include "agent/instances/own_records.h"
 #include "agent/instances/own_rules.h"
 #include "agent/instances/own_states.h"
@@ -13,11 +14,6 @@
 
 /* ---- Rows ---- */
 
-static void drop_index(struct own_table *table) {
-    free((void *)table->index);
-    table->index = NULL;
-}
-
 static enum instance_origin origin_of(const struct definition *registration) {
     return registration->client_socket[0] != '\0' ? ORIGIN_CLIENT : ORIGIN_REGISTRATION;
 }
@@ -29,16 +25,22 @@ static struct own_instance *add_row(struct own_table *table, const struct defini
     row->origin = origin;
     row->definition = *definition;
     (void)json_incref(definition->spec.details);
-    row->is_new = row->is_stale = true;
     row->state_text = memory_copy(replaced != NULL ? replaced->state_text : "");
-    list_insert_after(&table->rows, replaced != NULL ? &replaced->link : table->rows.last, &row->link);
-    drop_index(table);
+    own_index_add(table, row, replaced);
+    return row;
+}
+
+/* `replaced` may be NULL. */
+static struct own_instance *add_tentative_row(struct own_table *table, const struct definition *definition,
+                                              enum instance_origin origin, struct own_instance *replaced) {
+    struct own_instance *row = add_row(table, definition, origin, replaced);
+    row->is_new = true;
+    own_index_mark_stale(table, row);
     return row;
 }
 
 static void free_row(struct own_table *table, struct own_instance *row) {
-    list_remove(&table->rows, &row->link);
-    drop_index(table);
+    own_index_remove(table, row);
     instance_spec_free(&row->definition.spec);
     free(row->drain);
     free(row->checks);
@@ -52,7 +54,7 @@ void own_table_free(struct own_table *table) {
     LIST_EACH_SAFE (row, &table->rows, struct own_instance, link) {
         free_row(table, row);
     }
-    drop_index(table);
+    hash_table_free(&table->groups, NULL);
     json_decref(table->held_states);
     table->held_states = NULL;
 }
@@ -76,7 +78,8 @@ static const char *append_text(char **end, const char *text) {
     return copy;
 }
 
-static void copy_checks(struct own_instance *instance, const struct record_check *checks, size_t count) {
+static void copy_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,
+                        size_t count) {
     size_t size = count * sizeof *checks + 1;
     for (size_t i = 0; i < count; i++) {
         size += strlen(checks[i].id) + strlen(checks[i].name) + strlen(checks[i].type) + 3;
@@ -89,9 +92,11 @@ static void copy_checks(struct own_instance *instance, const struct record_check
         copy[i].type = append_text(&end, checks[i].type);
         copy[i].status = checks[i].status;
     }
+    own_index_remove_checks(table, instance);
     free(instance->checks);
     instance->checks = copy;
     instance->check_count = count;
+    own_index_add_checks(table, instance);
 }
 
 static void derive_health(struct own_instance *instance, enum selkie_health while_starting) {
@@ -101,34 +106,35 @@ static void derive_health(struct own_instance *instance, enum selkie_health whil
             instance->health = instance->checks[i].status == RECORD_STARTING ? while_starting : SELKIE_HEALTH_FAILING;
         }
     }
-    instance->is_stale = true;
 }
 
 void own_table_set_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,
                           size_t count) {
     SELKIE_ASSERT(own_instance_is_offered(instance));
-    copy_checks(instance, checks, count);
+    copy_checks(table, instance, checks, count);
     derive_health(instance, instance->health);
+    own_index_mark_stale(table, instance);
     own_states_update(table, instance);
 }
 
-void own_table_recheck(struct own_instance *instance) {
+void own_table_recheck(struct own_table *table, struct own_instance *instance) {
     for (size_t i = 0; i < instance->check_count; i++) {
         if (strcmp(instance->checks[i].type, "ttl") != 0) {
             instance->checks[i].status = RECORD_STARTING;
         }
     }
     derive_health(instance, SELKIE_HEALTH_UNCHECKED);
+    own_index_mark_stale(table, instance);
 }
 
 void own_table_drain(struct own_table *table, struct own_instance *instance, const char *reason) {
     SELKIE_ASSERT(own_instance_is_offered(instance));
     char *before = instance->drain;
     if (before != NULL && reason == NULL) {
-        own_table_recheck(instance);
+        own_table_recheck(table, instance);
     }
     instance->drain = reason != NULL ? memory_copy(reason) : NULL;
-    instance->is_stale = true;
+    own_index_mark_stale(table, instance);
     free(before);
     own_states_update(table, instance);
 }
@@ -137,18 +143,17 @@ void own_table_drain(struct own_table *table, struct own_instance *instance, con
 
 void own_table_remove(struct own_table *table, struct own_instance *instance) {
     SELKIE_ASSERT(instance->fate == OWN_KEPT);
-    instance->fate = OWN_REMOVED;
-    drop_index(table);
+    own_index_set_fate(table, instance, OWN_REMOVED);
 }
 
-static void succeed_row(struct own_instance *row, struct own_instance *old) {
+static void succeed_row(struct own_table *table, struct own_instance *row, struct own_instance *old) {
     SELKIE_ASSERT(old->origin == row->origin && old->stream == NULL);
-    old->fate = OWN_REPLACED;
+    own_index_set_fate(table, old, OWN_REPLACED);
     row->health = row->check_count > 0 ? old->health : SELKIE_HEALTH_PASSING;
     row->drain = old->drain != NULL ? memory_copy(old->drain) : NULL;
     row->is_in_node = old->is_in_node && instance_id_same_endpoint(own_id(old), own_id(row));
     row->has_record |= old->has_record;
-    row->is_pending = old->is_pending;
+    own_index_set_pending(table, row, old->is_pending);
     row->runner = old->runner;
     for (size_t i = 0; i < row->check_count; i++) {
         const struct record_check *check = own_instance_find_check(old, row->checks[i].id);
@@ -158,24 +163,10 @@ static void succeed_row(struct own_instance *row, struct own_instance *old) {
     }
 }
 
-/* A new port must not put a drained service back into rotation. Returns true if this change removes instances of the
- * service from the settings or the tags, and all of them are drained. */
-static bool replaces_drained(const struct own_table *table, const char *service) {
-    unsigned removed = 0, drained = 0;
-    OWN_ROWS_EACH (each, table) {
-        if (each->fate == OWN_REMOVED && each->origin < ORIGIN_REGISTRATION &&
-            strcasecmp(own_id(each)->service, service) == 0) {
-            removed++;
-            drained += each->drain != NULL;
-        }
-    }
-    return removed > 0 && drained == removed;
-}
-
 static void begin_row(struct own_table *table, struct own_instance *row) {
     own_states_resume(table, row);
-    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && replaces_drained(table, own_id(row)->service)) {
-        row->drain = memory_copy("");
+    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_removes_drained(row)) {
+        row->drain = memory_copy(""); /* a new port must not put a drained service back into rotation */
     }
     derive_health(row, SELKIE_HEALTH_UNCHECKED);
 }
@@ -189,16 +180,16 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
     }
     struct own_instance *old = own_table_find(table, &spec->id);
     struct own_instance *stored = request->is_setting ? NULL : own_table_find_registration(table, &spec->id);
-    struct own_instance *row = add_row(table, request->definition, origin, old != NULL ? old : stored);
+    struct own_instance *row = add_tentative_row(table, request->definition, origin, old != NULL ? old : stored);
     row->has_record = request->needs_record || instance_spec_needs_record(spec);
-    copy_checks(row, request->checks, request->check_count);
+    copy_checks(table, row, request->checks, request->check_count);
     if (old != NULL) {
-        succeed_row(row, old);
+        succeed_row(table, row, old);
     } else {
         begin_row(table, row);
     }
     if (stored != NULL && stored->is_dormant) {
-        stored->fate = stored->origin == origin ? OWN_REPLACED : OWN_EVICTED;
+        own_index_set_fate(table, stored, stored->origin == origin ? OWN_REPLACED : OWN_EVICTED);
     }
     return SERVICE_OK;
 }
@@ -208,7 +199,6 @@ struct own_instance *own_table_put_dormant(struct own_table *table, const struct
     if (row == NULL) {
         row = add_row(table, definition, origin_of(definition), NULL);
         row->is_dormant = true;
-        row->is_new = row->is_stale = false;
         if (own_table_find(table, own_id(row)) == NULL) {
             own_states_resume(table, row); /* its drain may be only in the snapshot */
         }
@@ -222,24 +212,33 @@ static bool is_stored(const struct own_instance *row) {
     return row->origin >= ORIGIN_REGISTRATION && !row->definition.is_attached;
 }
 
-/* A row directly follows the row that it replaces. */
+static bool is_dropped(const struct own_instance *row) {
+    return row->fate == OWN_REMOVED || row->fate == OWN_EVICTED;
+}
+
 static bool changes_file(const struct own_instance *row) {
-    const struct own_instance *old = LIST_BEFORE(row, struct own_instance, link);
-    if (row->fate == OWN_REMOVED || row->fate == OWN_EVICTED) {
+    if (is_dropped(row)) {
         return is_stored(row) || row->state_text[0] != '\0';
     }
-    return row->is_new && is_stored(row) &&
-           (old == NULL || old->fate != OWN_REPLACED || !definition_equal(&old->definition, &row->definition));
+    if (!row->is_new || !is_stored(row)) {
+        return false;
+    }
+    const struct own_instance *old = own_index_replaced_by(row);
+    return old == NULL || !definition_equal(&old->definition, &row->definition);
 }
 
 static void end_change(struct own_table *table) {
     bool has_freed_room = false;
-    LIST_EACH_SAFE (row, &table->rows, struct own_instance, link) {
+    LIST_EACH_SAFE (row, &table->changed, struct own_instance, changed_link) {
         SELKIE_ASSERT(!own_instance_is_offered(row) || row->is_in_node || row->has_record || row->is_pending);
         SELKIE_ASSERT(!row->is_dormant || (!row->is_in_node && !row->has_record));
         row->is_new = false;
-        row->fate = row->fate == OWN_KEPT ? OWN_KEPT : OWN_GONE;
-        if (row->fate == OWN_GONE && !row->is_in_node && !own_records_have(&table->records, row)) {
+        if (row->fate == OWN_KEPT) {
+            row->is_stale = false;
+            list_remove(&table->changed, &row->changed_link);
+        } else if (row->is_in_node || own_records_have(&table->records, row)) {
+            own_index_set_fate(table, row, OWN_GONE);
+        } else {
             free_row(table, row);
             has_freed_room = true;
         }
@@ -251,20 +250,18 @@ static void end_change(struct own_table *table) {
 
 void own_table_abort(struct own_table *table) {
     struct error ignored; /* the rows are then pending */
-    OWN_ROWS_EACH (row, table) {
+    OWN_CHANGED_EACH (row, table) {
         if (row->is_new) {
-            row->fate = OWN_REMOVED;
+            own_index_set_fate(table, row, OWN_REMOVED);
         } else if (row->fate != OWN_KEPT && row->fate != OWN_GONE) {
-            row->fate = OWN_KEPT;
-            row->is_stale = true;
+            own_index_set_fate(table, row, OWN_KEPT);
         }
     }
-    OWN_ROWS_EACH (row, table) {
+    OWN_CHANGED_EACH (row, table) {
         if (row->is_new && own_table_find(table, own_id(row)) != NULL) {
-            row->fate = OWN_REPLACED;
+            own_index_set_fate(table, row, OWN_REPLACED);
         }
     }
-    drop_index(table);
     (void)own_table_publish(table, &ignored);
     end_change(table);
 }
@@ -275,13 +272,14 @@ static enum service_result commit_rows(struct own_table *table, struct error *er
         own_table_abort(table);
         return result;
     }
-    OWN_ROWS_EACH (row, table) {
-        table->is_unsaved = table->is_unsaved || changes_file(row);
+    OWN_CHANGED_EACH (row, table) {
+        if (!table->is_unsaved) {
+            table->is_unsaved = changes_file(row);
+        }
         if (row->is_new && row->fate == OWN_KEPT) {
             own_states_release(table, row);
             own_states_update(table, row);
-        } else if ((row->fate == OWN_REMOVED || row->fate == OWN_EVICTED) && table->host.removed != NULL) {
-            drop_index(table);
+        } else if (is_dropped(row) && table->host.removed != NULL) {
             table->host.removed(table->host.context, row);
         }
     }
@@ -289,16 +287,34 @@ static enum service_result commit_rows(struct own_table *table, struct error *er
     return SERVICE_OK;
 }
 
+static struct own_instance *find_row_of_tags(const struct own_table *table) {
+    OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_TAGS) {
+        if (own_instance_is_offered(each)) {
+            return each;
+        }
+    }
+    return NULL;
+}
+
+/* `service` is the value of the tag, or NULL. */
+static bool is_only_in_tags(const struct own_table *table, const char *service) {
+    if (service == NULL || !service_name_is_valid(service)) {
+        return false;
+    }
+    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_LOCAL_SERVICE, service) {
+        if (each->origin != ORIGIN_TAGS) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A service that is only in the tags gets a row too, for its drain. Returns true if the table has changed. */
 static bool follow_tags(struct own_table *table) {
     const struct selkie_node_member self = own_member(table->node);
     const char *service = selkie_node_tag(&self, "service");
-    bool needs_row = service != NULL && service_name_is_valid(service);
-    struct own_instance *row = NULL;
-    OWN_INSTANCES_EACH (each, table) {
-        row = each->origin == ORIGIN_TAGS ? each : row;
-        needs_row = needs_row && (each == row || !own_rules_covers_tags(own_id(each), service));
-    }
+    const bool needs_row = is_only_in_tags(table, service);
+    struct own_instance *row = find_row_of_tags(table);
     if (row != NULL && needs_row && strcasecmp(own_id(row)->service, service) == 0) {
         return false;
     }
@@ -308,7 +324,7 @@ static bool follow_tags(struct own_table *table) {
     if (needs_row) {
         struct definition definition = {.is_resumed = true};
         snprintf(definition.spec.id.service, sizeof definition.spec.id.service, "%s", service);
-        begin_row(table, add_row(table, &definition, ORIGIN_TAGS, NULL));
+        begin_row(table, add_tentative_row(table, &definition, ORIGIN_TAGS, NULL));
     }
     return row != NULL || needs_row;
 }
@@ -324,18 +340,16 @@ enum service_result own_table_commit(struct own_table *table, struct error *erro
 
 bool own_table_is_published(const struct own_table *table) {
     const struct selkie_node_member self = own_member(table->node);
-    OWN_ROWS_EACH (row, table) {
-        if (row->is_pending || row->fate == OWN_GONE) {
-            return false;
-        }
-    }
-    return selkie_node_record_digest(&self) == table->records.digest;
+    return table->pending_count == 0 && list_is_empty(&table->changed) &&
+           selkie_node_record_digest(&self) == table->records.digest;
 }
 
 bool own_table_retry(struct own_table *table, bool includes_all) {
     struct error ignored;
     OWN_INSTANCES_EACH (each, table) {
-        each->is_stale |= includes_all || each->is_pending;
+        if (includes_all || each->is_pending) {
+            own_index_mark_stale(table, each);
+        }
     }
     (void)own_table_commit(table, &ignored);
     return !own_table_is_published(table);

@@ -1,285 +1,189 @@
-/* Makes the node follow the table (own_table.h). describe_entry and own_records.c compute what the node should have,
- * and own_table_publish applies the difference, in this order:
+/* Makes the node follow the table (own_table.h). own_entries.c and own_records.c compute what the node should have for
+ * an endpoint and for an instance, and apply the difference. own_table_publish calls them for the stale rows:
  *
  *     1. Removed instances go, which makes room.
- *     2. Each changed instance gets its record, and then its entry.
- *     3. What replaced rows have left behind goes, so an instance that moves is never missing. */
+ *     2. At each endpoint that has changed, the instances get their records, and then their entry.
+ *     3. What replaced rows have left behind goes, so an instance that moves is never missing.
+ *     4. Member data gets the digest of the records.
+ *
+ * Only the node knows whether an entry fits. If it does not, the entry stands for fewer instances, and the others have
+ * only their records: see fit_entry. Functions that return an int return an error of the node. */
 #include "agent/base/own_member.h"
-#include "agent/base/rights.h"
+#include "agent/instances/own_entries.h"
+#include "agent/instances/own_index.h"
 #include "agent/instances/own_records.h"
 #include "agent/instances/own_rules.h"
-#include "base/panic.h"
 
-#include <string.h>
 #include <strings.h>
 
-/* ---- What member data should have ---- */
+/* Asking the node takes as long as writing several records. So after this many entries of one operation have not
+ * fitted, member data counts as full. */
+enum { MISFITS_MAX = 32 };
 
-static bool is_in_entry(const struct own_instance *instance, const struct instance_id *endpoint) {
-    return instance->is_in_node && instance_id_same_endpoint(own_id(instance), endpoint);
-}
+/* One call of own_table_publish. */
+struct publication {
+    struct own_table *table;
+    unsigned misfits;
+    int failed;          /* the latest error */
+    struct error *error; /* its description */
+};
 
-static unsigned rank_in_entry(const struct own_instance *instance) {
-    static const unsigned ranks[] = {
-        [SELKIE_HEALTH_FAILING] = 0, [SELKIE_HEALTH_UNCHECKED] = 1, [SELKIE_HEALTH_PASSING] = 2};
-    return ranks[instance->health] + (instance->drain == NULL ? 3 : 0);
-}
+/* ---- Records ---- */
 
-/* Readers show no record at an endpoint as better than a marked entry. So such an entry also stands for the instances
- * whose tags do not fit into it. */
-static bool is_described(const struct own_instance *instance, const struct instance_id *endpoint, bool is_marked) {
-    return (instance->is_in_node || (is_marked && instance->has_record)) &&
-           instance_id_same_endpoint(own_id(instance), endpoint);
-}
-
-/* A shared entry has the tags of all its instances, and the state and weight of the best one. Returns false if the
- * endpoint has no instance in member data. The entry points into `merged`. */
-static bool describe_entry(const struct own_table *table, const struct instance_id *endpoint,
-                           struct instance_spec *merged, struct selkie_node_instance *entry) {
-    const struct own_instance *best = NULL;
-    struct error ignored;
-    *entry = (struct selkie_node_instance){
-        .struct_size = sizeof *entry, .service = endpoint->service, .address = endpoint->address, .tags = merged->tags};
-    OWN_INSTANCES_EACH (each, table) {
-        entry->has_record |= each->has_record && is_in_entry(each, endpoint);
+/* Leaves the instance to own_table_retry. */
+static void postpone(struct own_table *table, struct own_instance *instance, const struct error *error) {
+    if (!instance->is_pending && table->host.postponed != NULL) {
+        table->host.postponed(table->host.context, instance, error->text);
     }
-    OWN_INSTANCES_EACH (each, table) {
-        const struct instance_spec *spec = &each->definition.spec;
-        if (!is_described(each, endpoint, entry->has_record)) {
-            continue;
-        }
-        if (each->is_in_node && spec->tags[0] != '\0') {
-            (void)instance_spec_set(merged, "tag", spec->tags, &ignored);
-        }
-        entry->is_strict |= spec->is_strict;
-        if (best == NULL || rank_in_entry(each) > rank_in_entry(best)) {
-            best = each;
-            entry->weight = spec->weight != 0 ? spec->weight : 1;
-            entry->health = each->health;
-            entry->is_draining = each->drain != NULL;
-        }
-    }
-    instance_spec_free(merged);
-    return best != NULL;
+    own_index_set_pending(table, instance, true);
+    instance->is_stale = false;
 }
 
-/* ---- The difference. These functions return an error of the node ---- */
-
-static int ignore_unknown(int failed) {
-    return failed == SELKIE_NODE_E_UNKNOWN_SERVICE ? 0 : failed;
+static int publish_record(struct own_table *table, struct own_instance *instance, struct error *error) {
+    const int failed = own_records_write(table, instance, error);
+    if (failed == SELKIE_NODE_E_KV_FULL && (instance->is_pending || table->is_starting)) {
+        /* A full store must not keep the agent from starting, or its instances out of member data. */
+        postpone(table, instance, error);
+    } else if (failed != 0) {
+        return failed;
+    }
+    instance->has_record = true;
+    return 0;
 }
 
-/* Each change of member data takes time that grows with the cluster, so a whole service is drained in one. An instance
- * with checks must start again before its drain ends. */
-static int drain_entry(const struct own_table *table, const struct instance_id *endpoint, bool is_draining) {
-    unsigned count = 0, alike = 0;
-    OWN_ROWS_EACH (each, table) {
-        if ((each->is_in_node || each->has_record) && strcasecmp(own_id(each)->service, endpoint->service) == 0) {
-            count++;
-            alike +=
-                each->is_stale && (is_draining ? each->drain != NULL : each->drain == NULL && each->check_count == 0);
-        }
-    }
-    const struct selkie_inet *address = count > 1 && alike == count ? NULL : &endpoint->address;
-    return ignore_unknown(selkie_node_drain_instance(table->node, endpoint->service, address, is_draining));
-}
-
-static bool is_same_entry(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
-    return strcmp(a->service, b->service) == 0 && strcmp(a->tags, b->tags) == 0 && a->weight == b->weight &&
-           a->is_strict == b->is_strict && a->health == b->health && a->has_record == b->has_record;
-}
-
-/* `is_new`: the table has not published this entry. The tags may show one all the same. */
-static int update_entry(const struct own_table *table, const struct instance_id *endpoint, bool is_new) {
-    struct instance_spec merged = {.details = NULL};
-    struct selkie_node_instance wanted, actual;
-    if (!describe_entry(table, endpoint, &merged, &wanted)) {
-        return ignore_unknown(selkie_node_remove_instance(table->node, endpoint->service, &endpoint->address));
-    }
-    const bool exists = !is_new && own_table_find_entry(table, endpoint, &actual);
-    const bool is_current = exists && is_same_entry(&wanted, &actual);
-    int failed = 0;
-    if (wanted.is_draining && !(exists && actual.is_draining)) {
-        struct selkie_node_instance starting = wanted; /* the node gossips each step, so it must not pass in between */
-        starting.health = SELKIE_HEALTH_UNCHECKED;
-        failed = exists ? 0 : selkie_node_set_instance(table->node, &starting);
-        failed = failed != 0 ? failed : drain_entry(table, endpoint, true);
-    }
-    failed = failed != 0 || is_current ? failed : selkie_node_set_instance(table->node, &wanted);
-    if (failed == 0 && !wanted.is_draining && (!own_table_find_entry(table, endpoint, &actual) || actual.is_draining)) {
-        failed = drain_entry(table, endpoint, false);
-    }
-    return failed;
-}
+/* ---- Entries that do not fit ---- */
 
 /* An election reads the health of its service from member data. */
 static bool must_be_in_node(const struct own_table *table, const struct own_instance *instance) {
     return instance_id_is_name(own_id(instance)) || own_rules_has_election(table, own_id(instance)->service);
 }
 
-/* For a shared entry that would have to grow beyond member data. Its instances go on with their records alone, unless
- * one needs the entry, which then keeps its former state. */
-static int give_up_entry(const struct own_table *table, const struct instance_id *endpoint) {
-    OWN_INSTANCES_EACH (each, table) {
-        if (is_in_entry(each, endpoint) && (!each->has_record || must_be_in_node(table, each))) {
-            return 0;
+static bool may_be_left_out(const struct own_table *table, const struct own_instance *instance) {
+    const bool is_out_already = !instance->is_new && !instance->is_in_node && instance->has_record;
+    return is_out_already || !must_be_in_node(table, instance);
+}
+
+/* Restricts the entry at the row's endpoint to a scope, and first gives a record to each instance outside it. Returns
+ * KV_FULL if there is no room for one, and TOO_LARGE if an instance cannot do without the entry. */
+static int restrict_entry(struct own_table *table, const struct own_instance *row, enum entry_scope scope,
+                          struct error *error) {
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        if (!own_instance_is_offered(each) || own_entries_include(scope, each)) {
+            continue;
+        }
+        if (!may_be_left_out(table, each)) {
+            return SELKIE_NODE_E_TOO_LARGE;
+        }
+        const int failed = each->has_record ? 0 : publish_record(table, each, error);
+        if (failed != 0) {
+            return failed == SELKIE_NODE_E_KV_FULL ? failed : SELKIE_NODE_E_TOO_LARGE;
         }
     }
-    const int failed = ignore_unknown(selkie_node_remove_instance(table->node, endpoint->service, &endpoint->address));
-    OWN_INSTANCES_EACH (each, table) {
-        each->is_in_node = each->is_in_node && (failed != 0 || !is_in_entry(each, endpoint));
-    }
-    return failed;
+    return own_entries_update(table, row, scope);
 }
 
-static int leave_entry(const struct own_table *table, struct own_instance *instance) {
-    const bool was_in_node = instance->is_in_node;
-    instance->is_in_node = false;
-    int failed = update_entry(table, own_id(instance), false);
-    if (failed == SELKIE_NODE_E_TOO_LARGE) {
-        failed = give_up_entry(table, own_id(instance));
+/* Publishes the largest entry that fits: that of all instances at the endpoint, that of the current ones, or none. */
+static int fit_entry(struct publication *publication, const struct own_instance *row, struct error *error) {
+    struct own_table *table = publication->table;
+    if (publication->misfits < MISFITS_MAX || must_be_in_node(table, row)) {
+        const int failed = own_entries_update(table, row, ENTRY_OF_ALL);
+        if (failed != SELKIE_NODE_E_TOO_LARGE) {
+            return failed;
+        }
+        publication->misfits++;
     }
-    instance->is_in_node = was_in_node && failed != 0;
-    return failed;
-}
-
-static int explain_entry(const struct own_table *table, const struct instance_id *id, int failed, struct error *error) {
-    const struct selkie_node_member self = own_member(table->node);
-    struct selkie_node_instance entry;
-    char text[INSTANCE_ID_SIZE];
-    unsigned count = 0;
+    const int failed = restrict_entry(table, row, ENTRY_OF_CURRENT, error);
     if (failed != SELKIE_NODE_E_TOO_LARGE) {
-        error_set(error, "the service %s: %s", instance_id_format(id, text), own_strerror(table->node, failed));
         return failed;
     }
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &entry);) {
-        count++;
-    }
-    error_set(error,
-              "the instance %s does not fit beside the %u instances of this member: the limit is 1,000 bytes for its "
-              "name, tags and instances",
-              instance_id_format(id, text), count);
-    return failed;
+    return restrict_entry(table, row, ENTRY_OF_NONE, error);
 }
 
-/* ---- One instance ---- */
+/* ---- Offered instances ---- */
 
-static void postpone(const struct own_table *table, struct own_instance *instance, const struct error *error) {
-    if (!instance->is_pending && table->host.postponed != NULL) {
-        table->host.postponed(table->host.context, instance, error->text);
+/* A new row is refused, which ends the publication. Any other row is published later. */
+static void fail_instance(struct publication *publication, struct own_instance *instance, int failed,
+                          const struct error *error) {
+    publication->failed = failed;
+    *publication->error = *error;
+    if (instance->is_new) {
+        publication->table->refused = instance;
+    } else {
+        postpone(publication->table, instance, error);
     }
-    instance->is_pending = true;
 }
 
-/* A full store must not keep the agent from starting, or its instances out of member data. */
-static int publish_record(struct own_table *table, struct own_instance *instance, struct error *error) {
-    struct error problem;
-    int failed = own_records_write(table, instance, &problem);
-    if (failed == SELKIE_NODE_E_KV_FULL && (instance->is_pending || table->is_starting)) {
-        postpone(table, instance, &problem);
-        failed = 0;
-    } else if (failed != 0) {
-        *error = problem;
-    }
-    instance->has_record |= failed == 0;
-    return failed;
-}
-
-static struct own_instance *find_sharer(const struct own_table *table, const struct own_instance *instance) {
-    OWN_INSTANCES_EACH (each, table) {
-        if (each != instance && is_in_entry(each, own_id(instance))) {
-            return each;
-        }
-    }
-    return NULL;
-}
-
-/* An instance that does not fit has only a record. */
-static int publish_entry(struct own_table *table, struct own_instance *instance, bool is_shared, struct error *error) {
-    const bool was_in_node = instance->is_in_node;
-    instance->is_in_node = true;
-    int failed = update_entry(table, own_id(instance), !was_in_node && !is_shared);
-    if (failed == SELKIE_NODE_E_TOO_LARGE) {
-        instance->is_in_node = was_in_node;
-        const bool may_stay_out =
-            !must_be_in_node(table, instance) || (!instance->is_new && instance->has_record && !was_in_node);
-        const int record_failed = may_stay_out ? publish_record(table, instance, error) : failed;
-        if (record_failed == SELKIE_NODE_E_KV_FULL) {
-            return record_failed;
-        }
-        if (record_failed == 0) {
-            failed = was_in_node || is_shared ? leave_entry(table, instance) : 0;
-        }
-    }
-    return failed != 0 ? explain_entry(table, own_id(instance), failed, error) : 0;
-}
-
-/* A published entry does not wait for its record, so a problem of the store cannot keep a failing instance in DNS. */
-static int publish_instance(struct own_table *table, struct own_instance *instance, struct error *error) {
-    SELKIE_ASSERT(own_instance_is_offered(instance));
-    struct own_instance *sharer = find_sharer(table, instance);
-    int failed = instance->has_record || sharer != NULL ? publish_record(table, instance, error) : 0;
-    if (failed == 0 && sharer != NULL && !sharer->has_record) {
-        failed = publish_record(table, sharer, error);
-    }
-    if (instance_id_suits_node(own_id(instance)) && (failed == 0 || (instance->is_in_node && !instance->is_new))) {
-        const int entry_failed = publish_entry(table, instance, sharer != NULL, error);
-        failed = entry_failed != 0 ? entry_failed : failed;
-    }
-    if (failed != 0 && !instance->is_new) {
-        postpone(table, instance, error);
-    } else if (failed == 0 && instance->is_pending) {
-        instance->is_pending = instance->has_record && !own_records_have(&table->records, instance);
-    }
-    instance->is_stale = false;
-    return failed;
-}
-
-/* ---- Instances that do not fit into member data ---- */
-
-static bool is_left_out(const struct own_instance *instance) {
-    return !instance->is_in_node && instance_id_suits_node(own_id(instance));
-}
-
-/* Takes the latest endpoint out of member data. A client displaces no instance of the operator. */
-static bool leave_out_last(struct own_table *table, bool is_for_client) {
-    struct own_instance *last = NULL;
-    struct error ignored;
-    OWN_INSTANCES_EACH (each, table) {
-        if (each->is_in_node && !must_be_in_node(table, each) && (!is_for_client || each->origin == ORIGIN_CLIENT)) {
-            last = each;
-        }
-    }
-    bool good = last != NULL;
-    for (; good && last != NULL; last = find_sharer(table, last)) {
-        good = publish_record(table, last, &ignored) == 0 && leave_entry(table, last) == 0;
-    }
-    return good;
-}
-
-bool own_table_make_room(struct own_table *table) {
-    OWN_INSTANCES_EACH (each, table) {
-        if (is_left_out(each) && each->origin != ORIGIN_CLIENT) {
-            return leave_out_last(table, false);
+static bool shares_endpoint(const struct own_instance *instance) {
+    OWN_PEERS_EACH (each, instance, OWN_BY_ENDPOINT) {
+        if (each != instance && own_instance_is_offered(each)) {
+            return true;
         }
     }
     return false;
 }
 
-void own_table_fill_node(struct own_table *table) {
-    struct error ignored;
-    OWN_INSTANCES_EACH (each, table) {
-        if (is_left_out(each) && (publish_instance(table, each, &ignored) != 0 || !each->is_in_node)) {
+static void publish_records(struct publication *publication, const struct own_instance *row) {
+    struct own_table *table = publication->table;
+    const bool is_shared = shares_endpoint(row);
+    struct error error;
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        const bool needs_write = each->has_record ? each->is_stale : is_shared;
+        if (!needs_write || !own_instance_is_offered(each)) {
+            continue;
+        }
+        const int failed = publish_record(table, each, &error);
+        const struct own_instance *replaced = own_index_replaced_by(each);
+        if (failed != 0) {
+            fail_instance(publication, each, failed, &error);
+        } else if (replaced != NULL) {
+            /* Another service means another key. Thousands of instances have no room for both records. */
+            own_records_withdraw(table, replaced);
+        }
+        if (table->refused != NULL) {
             return;
         }
     }
 }
 
-/* ---- The table ---- */
+static void publish_entry(struct publication *publication, const struct own_instance *row) {
+    struct error error;
+    const int failed = fit_entry(publication, row, &error);
+    if (failed == 0) {
+        return;
+    }
+    if (failed != SELKIE_NODE_E_KV_FULL) { /* the record has described that error */
+        own_entries_explain(publication->table, row, failed, &error);
+    }
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        if (own_instance_is_offered(each)) {
+            fail_instance(publication, each, failed, &error);
+        }
+    }
+}
+
+/* The entry does not wait for a postponed record, so a problem of the store cannot keep a failing instance in DNS. */
+static void publish_endpoint(struct publication *publication, const struct own_instance *row) {
+    struct own_table *table = publication->table;
+    publish_records(publication, row);
+    if (table->refused == NULL && instance_id_suits_node(own_id(row))) {
+        publish_entry(publication, row);
+    }
+    if (table->refused != NULL) {
+        return;
+    }
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        if (each->is_stale && own_instance_is_offered(each)) { /* so it was not postponed */
+            own_index_set_pending(table, each, false);
+            each->is_stale = false;
+        }
+    }
+}
+
+/* ---- Removed and replaced rows ---- */
 
 /* Without its entry, the service in the tags is passing. So a drained one stays until the tag has gone, or the commit. */
 static bool must_outlast_tag(const struct own_table *table, const struct own_instance *row) {
-    if (row->fate != OWN_REMOVED || row->drain == NULL || !instance_id_is_name(own_id(row))) {
+    if (row->drain == NULL || !instance_id_is_name(own_id(row))) {
         return false;
     }
     const struct selkie_node_member self = own_member(table->node);
@@ -287,33 +191,129 @@ static bool must_outlast_tag(const struct own_table *table, const struct own_ins
     return service != NULL && strcasecmp(service, own_id(row)->service) == 0;
 }
 
-static void withdraw_rows(struct own_table *table, bool includes_replaced) {
-    OWN_ROWS_EACH (row, table) {
-        if (row->fate == OWN_KEPT || (row->fate == OWN_REPLACED && !includes_replaced) ||
-            must_outlast_tag(table, row)) {
+static bool must_withdraw(const struct own_table *table, const struct own_instance *row, bool includes_replaced) {
+    if (!row->is_stale) {
+        return false;
+    }
+    switch (row->fate) {
+    case OWN_KEPT:
+        return false;
+    case OWN_REPLACED:
+        return includes_replaced;
+    case OWN_REMOVED:
+        return !must_outlast_tag(table, row);
+    case OWN_EVICTED:
+    case OWN_GONE:
+        break;
+    }
+    return true;
+}
+
+/* A shared entry can grow when an instance goes, because it gets the weight of another. If it then neither fits nor can
+ * be given up, it keeps its former state. */
+static int shrink_entry(struct own_table *table, const struct own_instance *row) {
+    struct error ignored;
+    int failed = own_entries_update(table, row, ENTRY_OF_CURRENT);
+    if (failed == SELKIE_NODE_E_TOO_LARGE) {
+        failed = restrict_entry(table, row, ENTRY_OF_NONE, &ignored);
+    }
+    return failed == SELKIE_NODE_E_TOO_LARGE || failed == SELKIE_NODE_E_KV_FULL ? 0 : failed;
+}
+
+/* After an error, the rows outlast the commit, and the next commit tries again. */
+static void withdraw_endpoint(struct own_table *table, const struct own_instance *row, bool includes_replaced) {
+    const int failed = shrink_entry(table, row);
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        if (!must_withdraw(table, each, includes_replaced)) {
             continue;
         }
-        const bool affects_entry = row->is_in_node || (row->has_record && find_sharer(table, row) != NULL);
-        if ((!affects_entry || leave_entry(table, row) == 0) && row->has_record) {
-            own_records_withdraw(table, row);
+        each->is_stale = false;
+        if (failed == 0) {
+            each->is_in_node = false;
+            own_records_withdraw(table, each);
         }
     }
 }
 
-enum service_result own_table_publish(struct own_table *table, struct error *error) {
-    bool is_for_client = true;
-    int result = 0;
-    withdraw_rows(table, false);
-    OWN_INSTANCES_EACH (each, table) {
-        const int failed = each->is_stale ? publish_instance(table, each, error) : 0;
-        if (failed != 0 && each->is_new) {
-            return service_result_of(failed);
+static void withdraw_rows(struct own_table *table, bool includes_replaced) {
+    OWN_CHANGED_EACH (row, table) {
+        if (must_withdraw(table, row, includes_replaced)) {
+            withdraw_endpoint(table, row, includes_replaced);
         }
-        result = failed != 0 ? failed : result;
-        is_for_client = is_for_client && (each->origin == ORIGIN_CLIENT || !each->has_record);
+    }
+}
+
+/* ---- Room in member data ---- */
+
+static bool is_left_out(const struct own_instance *instance) {
+    return !instance->is_in_node && instance_id_suits_node(own_id(instance));
+}
+
+/* Takes the latest endpoint out of member data. A client displaces no instance of the operator. */
+static bool leave_out_last(struct own_table *table, bool is_for_client) {
+    const struct own_instance *last = NULL;
+    struct error ignored;
+    OWN_INSTANCES_EACH (each, table) {
+        const bool may_be_displaced = !is_for_client || each->origin == ORIGIN_CLIENT;
+        if (each->is_in_node && may_be_displaced && !must_be_in_node(table, each)) {
+            last = each;
+        }
+    }
+    return last != NULL && restrict_entry(table, last, ENTRY_OF_NONE, &ignored) == 0;
+}
+
+static bool only_clients_have_records(const struct own_table *table) {
+    OWN_INSTANCES_EACH (each, table) {
+        if (each->has_record && each->origin != ORIGIN_CLIENT) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* After any other error, own_table_retry tries again. */
+static void announce_records(struct own_table *table) {
+    while (own_records_announce(table) == SELKIE_NODE_E_TOO_LARGE) {
+        if (!leave_out_last(table, only_clients_have_records(table))) {
+            return;
+        }
+    }
+}
+
+bool own_table_make_room(struct own_table *table) {
+    OWN_INSTANCES_EACH (each, table) {
+        if (is_left_out(each) && each->origin != ORIGIN_CLIENT) {
+            const bool has_made_room = leave_out_last(table, false);
+            (void)own_records_announce(table);
+            return has_made_room;
+        }
+    }
+    return false;
+}
+
+void own_table_fill_node(struct own_table *table) {
+    OWN_INSTANCES_EACH (each, table) {
+        if (is_left_out(each) && own_entries_update(table, each, ENTRY_OF_ALL) != 0) {
+            return;
+        }
+    }
+}
+
+/* ---- The table ---- */
+
+enum service_result own_table_publish(struct own_table *table, struct error *error) {
+    struct publication publication = {.table = table, .error = error};
+    table->refused = NULL;
+    withdraw_rows(table, false);
+    OWN_CHANGED_EACH (row, table) {
+        if (row->is_stale && own_instance_is_offered(row)) {
+            publish_endpoint(&publication, row);
+        }
+        if (table->refused != NULL) {
+            return service_result_of(publication.failed);
+        }
     }
     withdraw_rows(table, true);
-    while (own_records_announce(table) == SELKIE_NODE_E_TOO_LARGE && leave_out_last(table, is_for_client)) {
-    }
-    return service_result_of(result);
+    announce_records(table);
+    return service_result_of(publication.failed);
 }

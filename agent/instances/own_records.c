@@ -109,6 +109,9 @@ static struct own_record *find_own_record(const struct own_records *own, const c
 
 static struct own_record *find_written(const struct own_records *own, const struct own_instance *instance) {
     char key[RECORD_KEY_SIZE], id[INSTANCE_ID_SIZE];
+    if (!instance->has_record) {
+        return NULL;
+    }
     struct own_record *found =
         find_own_record(own, record_key(own_id(instance)->service, instance_id_format(own_id(instance), id), key));
     return found != NULL && found->writer == instance ? found : NULL;
@@ -220,15 +223,23 @@ static int write_record(struct own_table *table, const struct own_instance *inst
                                            .check_count = (uint16_t)instance->check_count});
     struct own_record *record = find_own_record(own, encoded.key);
     int failed = validate_record(own, &encoded, record, error);
-    failed = failed != 0 ? failed : write_entry(table, &encoded, error);
-    if (failed == 0) {
-        record = record != NULL ? record : add_own_record(own, encoded.key);
-        own->cost += encoded.cost - record->cost;
-        record->cost = encoded.cost;
-        record->writer = instance;
-        (void)own_records_announce(table); /* before the entry takes the room. The publisher tries again */
+    if (failed != 0) {
+        return failed;
     }
-    return failed;
+    failed = write_entry(table, &encoded, error);
+    if (failed != 0) {
+        return failed;
+    }
+    if (record == NULL) {
+        record = add_own_record(own, encoded.key);
+    }
+    own->cost += encoded.cost - record->cost;
+    record->cost = encoded.cost;
+    record->writer = instance;
+    if (own->count == 1) {
+        (void)own_records_announce(table); /* before an entry takes the room. The publisher tries again */
+    }
+    return 0;
 }
 
 int own_records_write(struct own_table *table, const struct own_instance *instance, struct error *error) {

@@ -1,6 +1,7 @@
 #include "agent/instances/own_rules.h"
 
 #include "agent/base/own_member.h"
+#include "agent/instances/own_index.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,9 +26,9 @@ bool own_rules_covers_tags(const struct instance_id *id, const char *service) {
 
 /* Returns an instance of the operator that hides this service of the tags, or NULL. Port 0 matches any port. */
 static const struct own_instance *find_hiding(const struct own_table *table, const char *service, uint16_t port) {
-    OWN_INSTANCES_EACH (each, table) {
+    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_LOCAL_SERVICE, service) {
         const struct instance_id *id = own_id(each);
-        if (each->origin != ORIGIN_CLIENT && own_rules_covers_tags(id, service) && !instance_id_is_name(id) &&
+        if (each->origin != ORIGIN_CLIENT && !instance_id_is_name(id) &&
             (port == 0 || selkie_inet_port(&id->address) == port)) {
             return each;
         }
@@ -70,11 +71,10 @@ static const char *conflict_reason(const struct own_table *table, const struct i
                                                           : NULL;
 }
 
-/* `replaced` may be NULL. */
-static bool check_no_conflict(const struct own_table *table, const struct instance_id *client,
-                              const struct own_instance *replaced, struct error *error) {
+static bool check_no_conflict_in(const struct own_table *table, enum own_index index, const struct instance_id *client,
+                                 const struct own_instance *replaced, struct error *error) {
     char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
-    OWN_INSTANCES_EACH (other, table) {
+    OWN_INSTANCES_LIKE (other, table, index, client) {
         const char *reason = conflict_reason(table, client, own_id(other));
         if (reason != NULL && other != replaced && other->origin != ORIGIN_TAGS) {
             return error_set(error, "%s conflicts with this member's %s: %s", instance_id_format(client, text),
@@ -84,16 +84,24 @@ static bool check_no_conflict(const struct own_table *table, const struct instan
     return true;
 }
 
+/* `replaced` may be NULL. */
+static bool check_no_conflict(const struct own_table *table, const struct instance_id *client,
+                              const struct own_instance *replaced, struct error *error) {
+    return check_no_conflict_in(table, OWN_BY_ID, client, replaced, error) &&
+           check_no_conflict_in(table, OWN_BY_SERVICE, client, replaced, error);
+}
+
 bool own_rules_has_conflict(const struct own_table *table, const struct instance_id *id) {
     struct error ignored;
     return !check_no_conflict(table, id, NULL, &ignored) || would_hide_tags(table, id);
 }
 
+/* The client sockets limit the number of their instances. */
 static void evict_clients(struct own_table *table, const struct instance_id *winner) {
-    OWN_INSTANCES_EACH (each, table) {
-        if (each->origin == ORIGIN_CLIENT && own_id(each) != winner &&
+    OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
+        if (own_instance_is_offered(each) && own_id(each) != winner &&
             conflict_reason(table, own_id(each), winner) != NULL) {
-            each->fate = OWN_EVICTED;
+            own_index_set_fate(table, each, OWN_EVICTED);
         }
     }
 }
@@ -123,26 +131,35 @@ static struct selkie_inet server_address(const struct own_table *table, const st
     return address;
 }
 
-/* NAME:PORT and NAME:ADDRESS:PORT with the member's address are one server, and a drain must not miss half of it.
- * Instances with IDs may share a server. */
-static bool check_no_alias(const struct own_table *table, const struct instance_id *id, struct error *error) {
+/* Checks the instances at one endpoint. Member data has the port of the service in the tags. */
+static bool check_no_alias_at(const struct own_table *table, const struct instance_id *endpoint,
+                              const struct instance_id *id, struct error *error) {
     const struct selkie_inet address = server_address(table, id);
     char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
-    if (id->given[0] != '\0' || !instance_id_suits_node(id)) {
-        return true;
-    }
-    OWN_INSTANCES_EACH (each, table) {
-        if (!each->is_in_node || strcasecmp(own_id(each)->service, id->service) != 0) {
-            continue;
-        }
+    OWN_INSTANCES_LIKE (each, table, OWN_BY_ENDPOINT, endpoint) {
         const struct instance_id other = own_table_public_id(table, each);
         const struct selkie_inet other_address = server_address(table, &other);
-        if (selkie_inet_same_address(&other_address, &address) && !instance_id_same_endpoint(&other, id)) {
+        const bool is_alias =
+            selkie_inet_same_address(&other_address, &address) && !instance_id_same_endpoint(&other, id);
+        if (is_alias && (each->is_in_node || each->is_new)) {
             return error_set(error, "the instance %s exists already as %s, at the address of this member",
                              instance_id_format(id, text), instance_id_format_endpoint(&other, other_text));
         }
     }
     return true;
+}
+
+/* NAME:PORT and NAME:ADDRESS:PORT with the member's address are one server, and a drain must not miss half of it.
+ * Instances with IDs may share a server. */
+static bool check_no_alias(const struct own_table *table, const struct instance_id *id, struct error *error) {
+    if (id->given[0] != '\0' || !instance_id_suits_node(id)) {
+        return true;
+    }
+    struct instance_id other_form = *id, name = *id;
+    name.address = (struct selkie_inet){0};
+    other_form.address = selkie_inet_is_unspecified(&id->address) ? own_member(table->node).address : name.address;
+    selkie_inet_set_port(&other_form.address, selkie_inet_port(&id->address));
+    return check_no_alias_at(table, &other_form, id, error) && check_no_alias_at(table, &name, id, error);
 }
 
 static bool admit_setting(struct own_table *table, const struct instance_id *id, const struct own_instance *old,
@@ -153,9 +170,9 @@ static bool admit_setting(struct own_table *table, const struct instance_id *id,
                error_set(error, "this instance is registered: run `selkie deregister %s%s` first",
                          own_selector_prefix(id), instance_id_format(id, text));
     }
-    OWN_INSTANCES_EACH (each, table) {
-        if (each->origin == ORIGIN_TAGS && own_rules_covers_tags(id, own_id(each)->service)) {
-            each->fate = OWN_REMOVED;
+    OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_TAGS) {
+        if (own_instance_is_offered(each) && own_rules_covers_tags(id, own_id(each)->service)) {
+            own_index_set_fate(table, each, OWN_REMOVED);
         }
     }
     if (!instance_id_is_name(id)) {
@@ -196,7 +213,7 @@ static bool claim_check_ids(struct own_table *table, const struct own_request *r
             return error_set(error, "the instance %s has a check with the ID %s already",
                              instance_id_format(own_id(other), id), request->checks[i].id);
         }
-        other->fate = OWN_EVICTED;
+        own_index_set_fate(table, other, OWN_EVICTED);
     }
     return true;
 }

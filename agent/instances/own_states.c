@@ -51,12 +51,22 @@ static void release_key(struct own_table *table, const char *key) {
 
 /* Returns a row at this endpoint that is in member data, or NULL. */
 static const struct own_instance *find_published(const struct own_table *table, const struct instance_id *endpoint) {
-    OWN_ROWS_EACH (each, table) {
+    OWN_ROWS_LIKE (each, table, OWN_BY_ENDPOINT, endpoint) {
         if (each->is_in_node && instance_id_same_endpoint(own_id(each), endpoint)) {
             return each;
         }
     }
     return NULL;
+}
+
+/* The first instance at an endpoint has taken the drain from the snapshot, perhaps in the same change. */
+static bool has_drained_sharer(const struct own_table *table, const struct own_instance *instance) {
+    OWN_ROWS_LIKE (each, table, OWN_BY_ENDPOINT, own_id(instance)) {
+        if (each != instance && (each->is_in_node || each->is_new)) {
+            return each->drain != NULL;
+        }
+    }
+    return false;
 }
 
 /* Makes the node forget a drain of the previous run, and returns true if it had one. The only instance of a service is
@@ -122,15 +132,17 @@ static void take_over_drain(struct own_table *table, const struct own_instance *
     }
     const bool is_client = instance->origin == ORIGIN_CLIENT;
     const bool is_in_snapshot = take_from_snapshot(table, &endpoint);
+    (void)confirm_drain(table, key, is_in_snapshot || is_client || has_drained_sharer(table, instance));
+    if (!is_in_snapshot) {
+        return;
+    }
     const bool counts = !table->file_owns_drains || (definition->is_attached && !is_client) ||
                         (instance->origin == ORIGIN_SETTINGS && misses_setting(table, endpoint.service));
-    const struct own_instance *sharer = find_published(table, &endpoint);
-    (void)confirm_drain(table, key, is_in_snapshot || is_client || (sharer != NULL && sharer->drain != NULL));
     if (is_client && !table->is_starting) {
         service_name_lower(own_id(instance)->service, endpoint.service);
         format_key(key, OPERATOR, &endpoint);
     }
-    if (is_in_snapshot && counts) {
+    if (counts) {
         hold_drain(table, key);
     }
 }
@@ -275,8 +287,8 @@ static char *format_client_drains(const struct own_table *table) {
     char text[INSTANCE_ID_SIZE];
     const char *key;
     json_append(list, json_null());
-    OWN_INSTANCES_EACH (each, table) {
-        if (each->origin == ORIGIN_CLIENT && each->drain != NULL) {
+    OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
+        if (own_instance_is_offered(each) && each->drain != NULL) {
             json_append(list, json_text(instance_id_format_endpoint(own_id(each), text)));
         }
     }

@@ -7,6 +7,7 @@
  *
  * Operations change only the table. Only the node knows what fits, so added and removed rows are tentative until
  * own_table_commit. If the node refuses a row, the table drops the tentative changes, and is published as always.
+ * An operation visits only the rows that it changes, and those at their endpoints.
  *
  * Member data has one entry per endpoint, which instances with different IDs share. An instance has a record if its
  * description needs one, if it shares its entry, or if it does not fit into member data. It keeps the record until it
@@ -16,6 +17,7 @@
 
 #include "agent/instances/record.h"
 #include "agent/instances/result.h"
+#include "base/hash_table.h"
 #include "base/list.h"
 
 #include <sys/un.h>
@@ -37,9 +39,27 @@ enum instance_origin { ORIGIN_SETTINGS, ORIGIN_TAGS /* `selkie tags` */, ORIGIN_
 /* What the next commit does with a row. After that, a row is GONE until the node no longer has anything of it. */
 enum own_fate { OWN_KEPT, OWN_REPLACED, OWN_REMOVED, OWN_EVICTED, OWN_GONE };
 
+/* The keys by which rows are found. They ignore case. */
+enum own_index {
+    OWN_BY_ID,
+    OWN_BY_ENDPOINT,
+    OWN_BY_SERVICE,
+    OWN_BY_LOCAL_SERVICE, /* only the rows that would hide that service in the tags: see own_rules_covers_tags */
+    OWN_BY_CHECK          /* last, because a row has any number of checks */
+};
+
+/* The place of a row among those with the same key. */
+struct own_link {
+    struct list_link link;
+    struct own_group *group; /* NULL: the index does not list the row */
+    struct own_instance *row;
+};
+
 /* A row. A new definition makes a new row. Other modules write only the last group of fields. */
 struct own_instance {
-    struct list_link link;
+    struct list_link link, origin_link, changed_link;
+    struct own_link links[OWN_BY_CHECK], *check_links;
+
     enum instance_origin origin;
     enum own_fate fate;
     bool is_new;     /* not committed yet */
@@ -78,9 +98,13 @@ struct own_table {
     bool is_starting; /* until the owner clears it: a full store postpones a record, and does not refuse it */
     bool is_unsaved;  /* the contents of the file have changed. Whoever writes the file clears it */
 
-    struct list rows;            /* oldest first */
-    struct own_instance **index; /* sorted by ID; NULL: not built since the last change */
-    size_t index_size;
+    const struct own_instance *refused; /* the new row for which own_table_publish has just failed, or NULL */
+
+    struct list rows; /* oldest first */
+    struct list by_origin[ORIGIN_CLIENT + 1];
+    struct list changed;      /* the rows that the next commit visits */
+    struct hash_table groups; /* the indexes */
+    size_t pending_count;
     struct own_records {
         void *by_key; /* a tree of the published records */
         size_t count, cost;
@@ -111,6 +135,37 @@ struct own_instance *own_table_skip(struct list_link *link);
     for (struct own_instance * (each) = own_table_skip((table)->rows.first); (each) != NULL;                           \
          (each) = own_table_skip((each)->link.next))
 
+#define OWN_ROWS_OF_ORIGIN(each, table, origin)                                                                        \
+    LIST_EACH (each, &(table)->by_origin[origin], struct own_instance, origin_link)
+
+/* These return the first link with a key, or with the key that `id` has in the index, or NULL. */
+const struct own_link *own_table_first_with_key(const struct own_table *table, enum own_index index, const char *key);
+const struct own_link *own_table_first_like(const struct own_table *table, enum own_index index,
+                                            const struct instance_id *id);
+
+static inline const struct own_link *own_link_itself(const struct own_link *link) {
+    return link;
+}
+
+/* Returns the first link of an offered instance from this link on, or NULL. */
+const struct own_link *own_link_skip(const struct own_link *link);
+
+/* Declares `each`, and visits the rows of the links that `skip` returns. Leave it with `return`, not with `break`. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared */
+#define OWN_LINKS_EACH(each, first, skip)                                                                              \
+    for (const struct own_link *each##_link = skip(first); each##_link != NULL;                                        \
+         each##_link = skip(LIST_AFTER(each##_link, struct own_link, link)))                                           \
+        for (struct own_instance *each = each##_link->row; each != NULL; each = NULL)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+/* The rows, or the offered instances, that have a key. */
+#define OWN_ROWS_LIKE(each, table, index, id)                                                                          \
+    OWN_LINKS_EACH (each, own_table_first_like(table, index, id), own_link_itself)
+#define OWN_INSTANCES_LIKE(each, table, index, id)                                                                     \
+    OWN_LINKS_EACH (each, own_table_first_like(table, index, id), own_link_skip)
+#define OWN_INSTANCES_WITH_KEY(each, table, index, key)                                                                \
+    OWN_LINKS_EACH (each, own_table_first_with_key(table, index, key), own_link_skip)
+
 /* Leaves the node alone, and calls no callback. */
 void own_table_free(struct own_table *table);
 
@@ -118,8 +173,8 @@ void own_table_free(struct own_table *table);
 
 struct own_instance *own_table_find(const struct own_table *table, const struct instance_id *id);
 
-/* The same by the exact text of the ID, in logarithmic time. */
-struct own_instance *own_table_look_up(struct own_table *table, const char *id);
+/* The same by the exact text of the ID. */
+struct own_instance *own_table_look_up(const struct own_table *table, const char *id);
 
 /* Also finds a dormant registration. */
 struct own_instance *own_table_find_registration(const struct own_table *table, const struct instance_id *id);
@@ -160,7 +215,7 @@ void own_table_remove(struct own_table *table, struct own_instance *instance);
 void own_table_drain(struct own_table *table, struct own_instance *instance, const char *reason);
 
 /* Forgets the results of all checks but TTL checks. */
-void own_table_recheck(struct own_instance *instance);
+void own_table_recheck(struct own_table *table, struct own_instance *instance);
 
 /* Copies the checks. An instance keeps its health while a check has no result yet, and none fails. */
 void own_table_set_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,

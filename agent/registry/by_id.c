@@ -4,6 +4,7 @@
 #include "agent/registry/registry.h"
 #include "agent/services/own_checks.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -82,8 +83,15 @@ bool by_id_next(const struct services *services, const char *service, struct own
 }
 
 static const struct own_instance *find_by_public_id(const struct services *services, const char *id) {
-    char text[INSTANCE_ID_SIZE];
-    OWN_INSTANCES_EACH (each, &services->table) {
+    const struct own_instance *found = own_table_look_up(&services->table, id);
+    if (found != NULL && !instance_id_is_name(own_id(found))) {
+        return found;
+    }
+
+    /* The service in the tags is indexed by its name, but shown with its port. */
+    char service[SERVICE_NAME_SIZE], text[INSTANCE_ID_SIZE];
+    snprintf(service, sizeof service, "%.*s", (int)strcspn(id, ":"), id);
+    OWN_INSTANCES_WITH_KEY (each, &services->table, OWN_BY_ID, service) {
         const struct instance_id shown = own_table_public_id(&services->table, each);
         if (each->origin != ORIGIN_TAGS && strcmp(instance_id_format(&shown, text), id) == 0) {
             return each;
@@ -191,13 +199,6 @@ enum service_result by_id_report(struct registry *registry, const char *check_id
     if (result != SERVICE_OK || !check_status_read(&state, status, error)) {
         return result != SERVICE_OK ? result : SERVICE_INVALID;
     }
-    OWN_INSTANCES_EACH (each, &registry->services->table) {
-        struct check *check = checks_find(own_checks_of(each), check_id);
-        if (check != NULL) {
-            *has_changed = check_describe(check).state != state;
-            return check_report(check, state, output, error) ? SERVICE_OK : SERVICE_INVALID;
-        }
-    }
-    error_set(error, "this agent has no check with the ID %s", check_id);
-    return SERVICE_UNKNOWN;
+    return services_report_check(registry->services, &(struct check_report){check_id, state, output}, has_changed,
+                                 error);
 }

@@ -7,7 +7,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 static struct own_table *table_of(const struct registry *registry) {
     return &registry->services->table;
@@ -23,7 +22,7 @@ const struct definition *registry_find(const struct registry *registry, const st
 size_t registry_sum(const struct registry *registry, const char *client_socket,
                     size_t (*measure)(const struct definition *)) {
     size_t sum = 0;
-    OWN_ROWS_EACH (each, table_of(registry)) {
+    OWN_ROWS_OF_ORIGIN (each, table_of(registry), ORIGIN_CLIENT) {
         if (own_instance_is_registered(each) && strcmp(each->definition.client_socket, client_socket) == 0) {
             sum += measure(&each->definition);
         }
@@ -59,50 +58,75 @@ static void log_eviction(const struct registry *registry, const struct definitio
 
 /* ---- TTLs ---- */
 
+/* Each commit rewrites the file. So TTLs that end one after another share commits, while a great number of them takes
+ * several, between which the agent does its other work. */
+enum { EXPIRY_EVERY_MS = 50, EXPIRY_STEP_MS = 1, EXPIRY_STEP_MAX = 512 };
+
 static void on_expiry(uv_timer_t *timer);
 
 static uint64_t states_expire_ms(const struct registry *registry) {
     return registry->context->start_ms + OWN_STATES_HELD_MS;
 }
 
-static void schedule_expiry(struct registry *registry) {
+/* Makes on_expiry run at this time, or earlier. */
+static void schedule_expiry(struct registry *registry, uint64_t due_ms) {
     const uint64_t now_ms = uv_now(registry->context->loop);
-    uint64_t next_ms = registry->holds_states ? states_expire_ms(registry) : UINT64_MAX;
+    const bool runs_earlier = uv_is_active((uv_handle_t *)&registry->expiry) && registry->expiry_due_ms <= due_ms;
+    if (due_ms != UINT64_MAX && !runs_earlier) {
+        registry->expiry_due_ms = due_ms;
+        (void)uv_timer_start(&registry->expiry, on_expiry, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+    }
+}
+
+/* Returns the time for the next call, or UINT64_MAX. */
+static uint64_t remove_expired(struct registry *registry, uint64_t now_ms) {
+    uint64_t next_ms = UINT64_MAX;
+    size_t count = 0;
     OWN_ROWS_EACH (each, table_of(registry)) {
-        if (own_instance_is_registered(each) && each->definition.ttl_us != 0) {
-            next_ms = min_u64(next_ms, each->expires_ms);
+        if (!own_instance_is_registered(each) || each->definition.ttl_us == 0) {
+            continue;
         }
+        if (each->expires_ms > now_ms) {
+            next_ms = min_u64(next_ms, each->expires_ms);
+            continue;
+        }
+        if (count == EXPIRY_STEP_MAX) {
+            return now_ms;
+        }
+        remove_registration(registry, each, "ttl-expired", ": its TTL has expired");
+        count++;
     }
-    if (next_ms != UINT64_MAX) {
-        (void)uv_timer_start(&registry->expiry, on_expiry, next_ms > now_ms ? next_ms - now_ms : 0, 0);
-    }
+    return max_u64(next_ms, now_ms + EXPIRY_EVERY_MS);
 }
 
 /* While the agent leaves, it refuses renewals. So nothing expires then. */
 static void on_expiry(uv_timer_t *timer) {
     struct registry *registry = timer->data;
+    const uint64_t now_ms = uv_now(timer->loop);
     if (registry->context->is_leaving) {
         return;
     }
-    OWN_ROWS_EACH (each, table_of(registry)) {
-        if (own_instance_is_registered(each) && each->definition.ttl_us != 0 &&
-            each->expires_ms <= uv_now(timer->loop)) {
-            remove_registration(registry, each, "ttl-expired", ": its TTL has expired");
-        }
-    }
-    if (registry->holds_states && states_expire_ms(registry) <= uv_now(timer->loop)) {
+    uint64_t next_ms = remove_expired(registry, now_ms);
+    if (registry->holds_states && states_expire_ms(registry) <= now_ms) {
         registry->holds_states = false;
         own_states_expire(table_of(registry));
     }
+    if (registry->holds_states) {
+        next_ms = min_u64(next_ms, states_expire_ms(registry));
+    }
     commit_removals(registry);
-    schedule_expiry(registry);
+
+    /* libuv runs a timer that is due already before it polls the sockets. */
+    schedule_expiry(registry, max_u64(next_ms, uv_now(timer->loop) + EXPIRY_STEP_MS));
 }
 
 /* Returns the registration. */
 static struct own_instance *start_ttl(struct registry *registry, const struct instance_id *id) {
     struct own_instance *instance = own_table_find_registration(table_of(registry), id);
-    instance->expires_ms = uv_now(registry->context->loop) + instance->definition.ttl_us / 1000;
-    schedule_expiry(registry);
+    if (instance->definition.ttl_us != 0) {
+        instance->expires_ms = uv_now(registry->context->loop) + instance->definition.ttl_us / 1000;
+        schedule_expiry(registry, instance->expires_ms);
+    }
     return instance;
 }
 
@@ -236,24 +260,29 @@ enum service_result registry_add(struct registry *registry, const struct definit
     return SERVICE_OK;
 }
 
-static bool is_selected(const struct instance_id *id, const struct instance_id *selector, bool is_id) {
+/* Returns the index in which the selected registrations share a key. */
+static enum own_index choose_index(const struct own_table *table, const struct instance_id *selector) {
     if (instance_id_is_name(selector)) {
-        return strcasecmp(id->service, selector->service) == 0;
+        return OWN_BY_SERVICE;
     }
-    return is_id ? instance_id_equal(id, selector) : instance_id_same_endpoint(id, selector);
+    const bool is_id = selector->given[0] != '\0' || own_table_find_registration(table, selector) != NULL;
+    return is_id ? OWN_BY_ID : OWN_BY_ENDPOINT;
 }
 
 json_t *registry_remove(struct registry *registry, const struct instance_id *id, bool *was_stored) {
+    const enum own_index index = choose_index(table_of(registry), id);
     json_t *removed = json_array();
-    const bool is_id = id->given[0] != '\0' || own_table_find_registration(table_of(registry), id) != NULL;
     char text[INSTANCE_ID_SIZE];
     *was_stored = false;
-    OWN_ROWS_EACH (each, table_of(registry)) {
-        if (own_instance_is_registered(each) && is_selected(own_id(each), id, is_id)) {
-            json_append(removed, json_text(instance_id_format(own_id(each), text)));
-            *was_stored |= !each->definition.is_attached && registry_file_is_used(registry->file);
-            remove_registration(registry, each, NULL, "");
+    OWN_ROWS_LIKE (each, table_of(registry), index, id) {
+        if (!own_instance_is_registered(each) || (index == OWN_BY_ID && !instance_id_equal(own_id(each), id))) {
+            continue;
         }
+        json_append(removed, json_text(instance_id_format(own_id(each), text)));
+        if (!each->definition.is_attached) {
+            *was_stored = registry_file_is_used(registry->file);
+        }
+        remove_registration(registry, each, NULL, "");
     }
     commit_removals(registry);
     return removed;
@@ -311,33 +340,38 @@ void registry_restore(struct registry *registry) {
     own_states_drop_removed_settings(table_of(registry));
     registry_file_restore(registry->file, restore_entry, registry);
     registry->holds_states = true;
-    schedule_expiry(registry);
+    schedule_expiry(registry, states_expire_ms(registry));
 }
 
-static const struct own_instance *find_dormant(const struct registry *registry, size_t skipped) {
-    OWN_ROWS_EACH (each, table_of(registry)) {
-        if (each->is_dormant && skipped-- == 0) {
-            return each;
-        }
-    }
-    return NULL;
-}
-
-/* A success frees the dormant row, and may evict others. */
-void registry_retry(struct registry *registry) {
+static void retry_dormant(struct registry *registry, const struct instance_id *id) {
+    const struct own_instance *dormant = own_table_find_registration(table_of(registry), id);
     char text[INSTANCE_ID_SIZE];
     struct error ignored; /* it was logged at the start */
-    size_t refused = 0;
-    for (const struct own_instance *dormant; (dormant = find_dormant(registry, refused)) != NULL;) {
-        const struct definition definition = dormant->definition;
-        if (offer_stored(registry, &definition, &ignored)) {
-            log_write(registry->context->log, SELKIE_LOG_INFO, "restored the registration %s",
-                      instance_id_format(&definition.spec.id, text));
-            (void)start_ttl(registry, &definition.spec.id);
-        } else {
-            refused++;
+    if (dormant == NULL || !dormant->is_dormant) {
+        return;
+    }
+    const struct definition definition = dormant->definition;
+    if (offer_stored(registry, &definition, &ignored)) {
+        log_write(registry->context->log, SELKIE_LOG_INFO, "restored the registration %s",
+                  instance_id_format(id, text));
+        (void)start_ttl(registry, id);
+    }
+}
+
+/* A success frees the dormant row, and may evict others. So the IDs are copied first. */
+void registry_retry(struct registry *registry) {
+    struct instance_id *ids = NULL;
+    size_t count = 0, capacity = 0;
+    OWN_ROWS_EACH (each, table_of(registry)) {
+        if (each->is_dormant) {
+            ids = memory_for_one_more(ids, count, &capacity, sizeof *ids);
+            ids[count++] = *own_id(each);
         }
     }
+    for (size_t i = 0; i < count; i++) {
+        retry_dormant(registry, &ids[i]);
+    }
+    free(ids);
 }
 
 static void on_closed(uv_handle_t *expiry) {

@@ -19,6 +19,7 @@ struct registry {
     struct services *services;
     struct registry_host host;
     struct registry_file *file;
+    uint64_t expiry_due_ms; /* while the timer runs */
     uv_timer_t expiry;
     bool holds_states; /* own_states_expire is still to come */
 };

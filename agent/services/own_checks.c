@@ -4,13 +4,15 @@
 #include "agent/base/own_member.h"
 #include "agent/checks/target.h"
 #include "agent/instances/own_states.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
+
+enum { SPREAD_WITHIN_MS = 1000, SPREAD_STEP_MAX_MS = 20 };
 
 struct runner {
     struct services *services;
@@ -128,10 +130,9 @@ static void enter_results(struct runner *runner) {
 
 static void on_checked(void *context) {
     struct runner *runner = context;
-    struct error ignored; /* it is logged and retried */
     if (!runner->services->context->is_leaving && runner->entered_version != runner->checks.version) {
         enter_results(runner);
-        (void)services_commit(runner->services, &ignored);
+        services_commit_soon(runner->services);
     }
 }
 
@@ -184,15 +185,13 @@ static struct environment make_environment(void *context) {
 static void write_label(void *context, char label[INSTANCE_ID_SIZE]) {
     const struct runner *runner = context;
     const struct instance_id *id = own_id(runner->instance);
-    unsigned count = 0;
-    OWN_INSTANCES_EACH (each, &runner->services->table) {
-        count += strcasecmp(own_id(each)->service, id->service) == 0;
+    OWN_INSTANCES_LIKE (each, &runner->services->table, OWN_BY_SERVICE, id) {
+        if (each != runner->instance) {
+            (void)instance_id_format(id, label);
+            return;
+        }
     }
-    if (count > 1) {
-        (void)instance_id_format(id, label);
-    } else {
-        snprintf(label, INSTANCE_ID_SIZE, "%s", id->service);
-    }
+    snprintf(label, INSTANCE_ID_SIZE, "%s", id->service);
 }
 
 void own_checks_init_host(struct services *services) {
@@ -206,6 +205,11 @@ void own_checks_init_host(struct services *services) {
 }
 
 /* ---- Starting and stopping ---- */
+
+uint64_t own_checks_next_delay(struct check_spread *spread) {
+    const uint64_t position = spread->position++;
+    return min_u64(position * SPREAD_STEP_MAX_MS, position * SPREAD_WITHIN_MS / spread->count);
+}
 
 void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms) {
     if (instance->check_count == 0) {
@@ -231,11 +235,11 @@ void own_checks_start(struct services *services, struct own_instance *instance, 
     enter_results(runner);
 }
 
-void own_checks_restart(struct own_instance *instance) {
+void own_checks_restart(struct own_instance *instance, struct check_spread *spread) {
     struct runner *runner = instance->runner;
     if (runner != NULL) {
-        own_table_recheck(instance);
-        checks_restart(&runner->checks);
+        own_table_recheck(&runner->services->table, instance);
+        checks_restart(&runner->checks, own_checks_next_delay(spread));
     }
 }
 

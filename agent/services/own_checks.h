@@ -11,11 +11,20 @@ void own_checks_init_host(struct services *services);
 enum service_result own_checks_put_instance(struct services *services, const struct definition *definition,
                                             bool is_setting, struct error *error);
 
+/* The checks of many instances start one after another, within a second. They then also run at different times, and do
+ * not stall the loop. Set `count` to the number of instances. */
+struct check_spread {
+    size_t count, position;
+};
+
+/* Returns the delay for the next instance, in milliseconds. */
+uint64_t own_checks_next_delay(struct check_spread *spread);
+
 /* Call it for each new row when it is committed, and commit again. New checks first run after `delay_ms`. */
 void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms);
 
 /* Only checks that begin from now on count. */
-void own_checks_restart(struct own_instance *instance);
+void own_checks_restart(struct own_instance *instance, struct check_spread *spread);
 
 void own_checks_stop(struct own_instance *instance);
 

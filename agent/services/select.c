@@ -9,35 +9,35 @@ enum { DRAIN_REASON_MAX = 1024 };
 
 /* ---- Selectors ---- */
 
-/* Returns how many instances the selector names exactly, and the last of them. */
-static unsigned find_exact(const struct services *services, const struct instance_id *selector,
-                           const struct own_instance **last) {
-    const bool is_name = instance_id_is_name(selector);
-    unsigned count = 0;
-    OWN_INSTANCES_EACH (each, &services->table) {
-        if (is_name ? instance_id_selects(selector, own_id(each)) : instance_id_same_endpoint(selector, own_id(each))) {
-            *last = each;
-            count++;
-        }
+/* Returns the first offered instance with the key that `id` has in the index, or NULL. */
+static const struct own_link *first_instance(const struct own_table *table, enum own_index index,
+                                             const struct instance_id *id) {
+    return own_link_skip(own_table_first_like(table, index, id));
+}
+
+/* Returns NULL if the endpoint has no instance, or several. */
+static const struct own_instance *find_only_instance(const struct own_table *table,
+                                                     const struct instance_id *endpoint) {
+    const struct own_link *first = first_instance(table, OWN_BY_ENDPOINT, endpoint);
+    if (first == NULL || own_link_skip(LIST_AFTER(first, struct own_link, link)) != NULL) {
+        return NULL;
     }
-    return count;
+    return first->row;
 }
 
 bool services_read_selector(const struct services *services, const char *text, struct instance_id *selector,
                             struct error *error) {
+    const struct own_table *table = &services->table;
     const bool is_valid = instance_id_read_selector(selector, text, error);
-    const struct own_instance *exact = NULL;
-    struct instance_id by_id = {.service = ""};
-    struct error ignored;
-    char id[INSTANCE_ID_SIZE];
-    const unsigned count = is_valid ? find_exact(services, selector, &exact) : 0;
     const bool is_name = is_valid && instance_id_is_name(selector);
-    if (selector->given[0] != '\0' || (is_name && count > 0)) {
+    char id[INSTANCE_ID_SIZE];
+    if (selector->given[0] != '\0' || (is_name && first_instance(table, OWN_BY_SERVICE, selector) != NULL)) {
         return true;
     }
-    const struct own_instance *found =
-        instance_id_give(&by_id, text, &ignored) ? own_table_find(&services->table, &by_id) : NULL;
-    found = found == NULL && count == 1 ? exact : found;
+    const struct own_instance *found = own_table_look_up(table, text);
+    if (found == NULL && is_valid) {
+        found = find_only_instance(table, selector);
+    }
     if (found == NULL || !found->has_record) {
         return is_valid;
     }
@@ -48,16 +48,35 @@ bool services_read_selector(const struct services *services, const char *text, s
 struct selection {
     const struct own_table *table;
     const struct instance_id *selector;
+    const struct own_link *candidates; /* the selected instances are among these */
     bool is_exact; /* an instance has this endpoint, so others with the same port are not selected */
 };
 
-static struct selection select_instances(const struct services *services, const struct instance_id *selector) {
-    struct selection selection = {&services->table, selector, false};
-    OWN_INSTANCES_EACH (each, &services->table) {
-        const struct instance_id id = own_table_public_id(&services->table, each);
-        selection.is_exact |= !instance_id_is_name(selector) && instance_id_same_endpoint(selector, &id);
+/* The service in the tags has its port only in member data. */
+static bool is_endpoint_of_tags(const struct own_table *table, const struct instance_id *endpoint) {
+    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_ENDPOINT, endpoint->service) {
+        const struct instance_id id = own_table_public_id(table, each);
+        if (instance_id_same_endpoint(endpoint, &id)) {
+            return true;
+        }
     }
-    return selection;
+    return false;
+}
+
+static struct selection select_instances(const struct services *services, const struct instance_id *selector) {
+    const struct own_table *table = &services->table;
+    if (selector->given[0] != '\0') {
+        return (struct selection){table, selector, first_instance(table, OWN_BY_ID, selector), false};
+    }
+    const struct own_link *of_service = first_instance(table, OWN_BY_SERVICE, selector);
+    if (instance_id_is_name(selector)) {
+        return (struct selection){table, selector, of_service, false};
+    }
+    const struct own_link *at_endpoint = first_instance(table, OWN_BY_ENDPOINT, selector);
+    if (at_endpoint != NULL) {
+        return (struct selection){table, selector, at_endpoint, true};
+    }
+    return (struct selection){table, selector, of_service, is_endpoint_of_tags(table, selector)};
 }
 
 /* The service in the tags has no ID. NAME:ADDRESS:PORT also works with the member's address. */
@@ -77,12 +96,22 @@ static bool is_selected(const struct selection *selection, const struct own_inst
 }
 
 static const struct own_instance *find_selected(const struct selection *selection) {
-    OWN_INSTANCES_EACH (each, selection->table) {
+    OWN_LINKS_EACH (each, selection->candidates, own_link_skip) {
         if (is_selected(selection, each)) {
             return each;
         }
     }
     return NULL;
+}
+
+static size_t count_selected(const struct selection *selection) {
+    size_t count = 0;
+    OWN_LINKS_EACH (each, selection->candidates, own_link_skip) {
+        if (is_selected(selection, each)) {
+            count++;
+        }
+    }
+    return count;
 }
 
 static enum service_result refuse_unknown(const struct selection *selection, struct error *error) {
@@ -106,7 +135,7 @@ static enum service_result refuse_unknown(const struct selection *selection, str
 
 bool services_have_record(const struct services *services, const struct instance_id *selector) {
     const struct selection selection = select_instances(services, selector);
-    OWN_INSTANCES_EACH (each, &services->table) {
+    OWN_LINKS_EACH (each, selection.candidates, own_link_skip) {
         if (each->has_record && is_selected(&selection, each)) {
             return true;
         }
@@ -131,12 +160,13 @@ enum service_result services_drain_selected(struct services *services, const str
         error_set(error, "%s", own_member_strerror(SELKIE_NODE_E_LEAVING));
         return SERVICE_UNAVAILABLE;
     }
-    OWN_INSTANCES_EACH (each, &services->table) {
+    struct check_spread spread = {.count = count_selected(&selection)};
+    OWN_LINKS_EACH (each, selection.candidates, own_link_skip) {
         if (!is_selected(&selection, each)) {
             continue;
         }
         if (reason == NULL && each->drain != NULL) {
-            own_checks_restart(each);
+            own_checks_restart(each, &spread);
         }
         own_table_drain(&services->table, each, reason);
     }
@@ -145,8 +175,9 @@ enum service_result services_drain_selected(struct services *services, const str
 
 void services_recheck_all(struct services *services) {
     struct error ignored; /* it is logged and retried */
+    struct check_spread spread = {.count = list_length(&services->table.rows)};
     OWN_INSTANCES_EACH (each, &services->table) {
-        own_checks_restart(each);
+        own_checks_restart(each, &spread);
     }
     (void)services_commit(services, &ignored);
 }
@@ -164,8 +195,18 @@ static unsigned report_to(struct own_instance *instance, const struct check_repo
             count += check_report(checks_find(own_checks_of(instance), id), report->state, report->output, &ignored);
         }
     }
-    *has_changed |= own_checks_of(instance)->version != version;
+    if (own_checks_of(instance)->version != version) {
+        *has_changed = true;
+    }
     return count;
+}
+
+/* The client may read the new status as soon as it has the response. */
+static void commit_reports(struct services *services) {
+    struct error ignored; /* it is logged and retried */
+    if (uv_is_active((uv_handle_t *)&services->results)) {
+        (void)services_commit(services, &ignored);
+    }
 }
 
 enum service_result services_report(struct services *services, const struct instance_id *selector,
@@ -176,14 +217,33 @@ enum service_result services_report(struct services *services, const struct inst
     if (find_selected(&selection) == NULL) {
         return refuse_unknown(&selection, error);
     }
-    OWN_INSTANCES_EACH (each, &services->table) {
-        count += is_selected(&selection, each) ? report_to(each, report, has_changed) : 0;
+    OWN_LINKS_EACH (each, selection.candidates, own_link_skip) {
+        if (is_selected(&selection, each)) {
+            count += report_to(each, report, has_changed);
+        }
     }
+    commit_reports(services);
     if (count == 0) {
         error_set(error, "%s has no TTL check%s%s", instance_id_format(selector, text),
                   report->check_id != NULL ? " with the ID " : "", report->check_id != NULL ? report->check_id : "");
         return SERVICE_INVALID;
     }
+    return SERVICE_OK;
+}
+
+enum service_result services_report_check(struct services *services, const struct check_report *report,
+                                          bool *has_changed, struct error *error) {
+    const struct own_instance *instance = own_table_find_check(&services->table, report->check_id);
+    struct check *check = instance != NULL ? checks_find(own_checks_of(instance), report->check_id) : NULL;
+    if (check == NULL) {
+        error_set(error, "this agent has no check with the ID %s", report->check_id);
+        return SERVICE_UNKNOWN;
+    }
+    *has_changed = check_describe(check).state != report->state;
+    if (!check_report(check, report->state, report->output, error)) {
+        return SERVICE_INVALID;
+    }
+    commit_reports(services);
     return SERVICE_OK;
 }
 
@@ -202,19 +262,13 @@ static const char *origin_of(const struct own_instance *own) {
     return own->origin == ORIGIN_SETTINGS ? "settings" : "registration";
 }
 
-static const struct own_instance *find_by_text(const struct services *services, const char *text) {
-    struct instance_id id = {.service = ""};
-    struct error ignored;
-    return instance_id_give(&id, text, &ignored) ? own_table_find(&services->table, &id) : NULL;
-}
-
 const char *services_reason(const struct services *services, const struct selkie_node_instance *instance) {
     return instance->health != SELKIE_HEALTH_PASSING ? reason_of(own_table_find_by_entry(&services->table, instance))
                                                      : NULL;
 }
 
 const char *services_reason_by_id(const struct services *services, const char *id) {
-    return reason_of(find_by_text(services, id));
+    return reason_of(own_table_look_up(&services->table, id));
 }
 
 const char *services_explain(const struct services *services, const char *instance) {
@@ -233,5 +287,5 @@ const char *services_origin(const struct services *services, const struct selkie
 }
 
 const char *services_origin_by_id(const struct services *services, const char *id) {
-    return origin_of(find_by_text(services, id));
+    return origin_of(own_table_look_up(&services->table, id));
 }

@@ -4,15 +4,14 @@
 #include "agent/checks/curl.h"
 #include "agent/instances/own_rules.h"
 #include "agent/services/own_checks.h"
-#include "base/minmax.h"
 
 #include <string.h>
 #include <strings.h>
 
-/* New checks start one after another, so that many programs do not start at once. */
-enum { FIRST_CHECKS_WITHIN_MS = 1000, FIRST_CHECKS_STEP_MAX_MS = 20 };
-
-enum { RETRY_MS = 2000 };
+enum {
+    RETRY_MS = 2000,
+    RESULTS_EVERY_MS = 20 /* a result after a quiet time does not wait */
+};
 
 /* ---- The table ---- */
 
@@ -47,6 +46,8 @@ void services_init(struct services *services, const struct agent_context *contex
         .node = context->member->node, .host = {services, has_election, on_removed, on_postponed}, .is_starting = true};
     (void)uv_timer_init(context->loop, &services->retry);
     services->retry.data = services;
+    (void)uv_timer_init(context->loop, &services->results);
+    services->results.data = services;
     own_checks_init_host(services);
 }
 
@@ -55,11 +56,13 @@ void services_stop(struct services *services) {
         own_checks_stop(each);
     }
     uv_close((uv_handle_t *)&services->retry, NULL);
+    uv_close((uv_handle_t *)&services->results, NULL);
 }
 
 static void on_retry(uv_timer_t *timer);
 
 static void follow_commit(struct services *services) {
+    (void)uv_timer_stop(&services->results);
     if (!own_table_is_published(&services->table) && !services->context->is_leaving &&
         !uv_is_active((uv_handle_t *)&services->retry)) {
         (void)uv_timer_start(&services->retry, on_retry, RETRY_MS, 0);
@@ -79,6 +82,21 @@ enum service_result services_commit(struct services *services, struct error *err
     return result;
 }
 
+static void on_results_due(uv_timer_t *timer) {
+    struct services *services = timer->data;
+    struct error ignored; /* it is logged and retried */
+    services->results_due_ms = uv_now(timer->loop) + RESULTS_EVERY_MS;
+    (void)services_commit(services, &ignored);
+}
+
+void services_commit_soon(struct services *services) {
+    const uint64_t now_ms = uv_now(services->context->loop);
+    const uint64_t delay_ms = services->results_due_ms > now_ms ? services->results_due_ms - now_ms : 0;
+    if (!uv_is_active((uv_handle_t *)&services->results)) {
+        (void)uv_timer_start(&services->results, on_results_due, delay_ms, 0);
+    }
+}
+
 /* ---- The settings ---- */
 
 static void remove_old_settings(struct services *services, const struct agent_options *options) {
@@ -89,27 +107,41 @@ static void remove_old_settings(struct services *services, const struct agent_op
     }
 }
 
-/* Publishing them one by one shows which of them does not fit. */
-static bool put_settings(struct services *services, const struct agent_options *options, bool publishes,
-                         struct error *error) {
-    struct definition setting = {.is_resumed = services->table.is_starting};
-    char id[INSTANCE_ID_SIZE];
-    bool good = true;
-    for (size_t cursor = 0; good && service_settings_next_whole(options, &cursor, &setting.spec);) {
-        good = own_checks_put_instance(services, &setting, true, error) == SERVICE_OK &&
-               (!publishes || own_table_publish(&services->table, error) == SERVICE_OK);
-        if (!good && !instance_id_is_name(&setting.spec.id)) { /* lets origins_locate find the file and the line */
-            error_prefix(error, "--service %s: ", instance_id_format_endpoint(&setting.spec.id, id));
-        }
-        instance_spec_free(&setting.spec);
+/* Lets origins_locate find the file and the line. */
+static void name_setting(const struct instance_id *id, struct error *error) {
+    char text[INSTANCE_ID_SIZE];
+    if (!instance_id_is_name(id)) {
+        error_prefix(error, "--service %s: ", instance_id_format_endpoint(id, text));
     }
-    return good;
+}
+
+static bool put_settings(struct services *services, const struct agent_options *options, struct error *error) {
+    struct definition setting = {.is_resumed = services->table.is_starting};
+    for (size_t cursor = 0; service_settings_next_whole(options, &cursor, &setting.spec);) {
+        const enum service_result result = own_checks_put_instance(services, &setting, true, error);
+        instance_spec_free(&setting.spec);
+        if (result != SERVICE_OK) {
+            name_setting(&setting.spec.id, error);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool publish_settings(struct services *services, struct error *error) {
+    if (own_table_publish(&services->table, error) == SERVICE_OK) {
+        return true;
+    }
+    if (services->table.refused != NULL) {
+        name_setting(own_id(services->table.refused), error);
+    }
+    return false;
 }
 
 bool services_check_change(struct services *services, const struct agent_options *options, struct error *error) {
     services->options = options;
     remove_old_settings(services, options);
-    const bool good = put_settings(services, options, false, error);
+    const bool good = put_settings(services, options, error);
     services_abort_change(services);
     return good;
 }
@@ -121,10 +153,11 @@ bool services_withdraw_removed(struct services *services, const struct agent_opt
 
 bool services_change(struct services *services, const struct agent_options *options, struct error *error) {
     services->options = options;
-    const bool good =
-        services_withdraw_removed(services, options, error) && put_settings(services, options, true, error);
+    if (!services_withdraw_removed(services, options, error) || !put_settings(services, options, error)) {
+        return false;
+    }
     own_rules_evict_for_elections(&services->table);
-    return good && own_table_publish(&services->table, error) == SERVICE_OK;
+    return publish_settings(services, error);
 }
 
 void services_abort_change(struct services *services) {
@@ -138,12 +171,9 @@ void services_use_settings(struct services *services) {
     services->options = services->context->options;
     (void)own_table_commit(table, &ignored);
     table->is_starting = false;
-    const uint64_t step_ms =
-        min_u64(FIRST_CHECKS_WITHIN_MS / (list_length(&table->rows) + 1), FIRST_CHECKS_STEP_MAX_MS);
-    uint64_t delay_ms = 0;
+    struct check_spread spread = {.count = list_length(&table->rows)};
     OWN_INSTANCES_EACH (each, table) {
-        own_checks_start(services, each, delay_ms);
-        delay_ms += step_ms;
+        own_checks_start(services, each, own_checks_next_delay(&spread));
     }
     (void)own_table_retry(table, true);
     follow_commit(services);
@@ -204,9 +234,9 @@ enum service_result services_register(struct services *services, const struct de
 }
 
 bool services_has_client(const struct services *services, const struct instance_id *id) {
-    OWN_INSTANCES_EACH (each, &services->table) {
-        if (each->origin == ORIGIN_CLIENT &&
-            (id->given[0] != '\0' ? instance_id_equal : instance_id_same_endpoint)(own_id(each), id)) {
+    const bool is_by_id = id->given[0] != '\0';
+    OWN_INSTANCES_LIKE (each, &services->table, is_by_id ? OWN_BY_ID : OWN_BY_ENDPOINT, id) {
+        if (each->origin == ORIGIN_CLIENT && (!is_by_id || instance_id_equal(own_id(each), id))) {
             return true;
         }
     }

@@ -14,6 +14,8 @@ struct services {
     struct own_table table;
     struct check_host check_host;
     uv_timer_t retry;
+    uv_timer_t results;      /* runs while results of checks wait for their commit */
+    uint64_t results_due_ms; /* the earliest time for that commit */
     /* Callbacks of the registry, which depends on this module: */
     struct services_listener {
         void *context;
@@ -31,6 +33,9 @@ void services_stop(struct services *services);
 
 /* own_table_commit, and what follows from it. */
 enum service_result services_commit(struct services *services, struct error *error);
+
+/* Commits from a timer, so that the results of many checks share one commit. */
+void services_commit_soon(struct services *services);
 
 /* ---- The settings. They evict conflicting instances of client sockets, and leave other registrations alone ---- */
 
@@ -88,6 +93,10 @@ struct check_report {
 /* Renews TTL checks of the selected instances. Sets *has_changed if a status has. */
 enum service_result services_report(struct services *services, const struct instance_id *selector,
                                     const struct check_report *report, bool *has_changed, struct error *error);
+
+/* The same for one check, of any instance. */
+enum service_result services_report_check(struct services *services, const struct check_report *report,
+                                          bool *has_changed, struct error *error);
 
 /* Makes all instances with checks start again. Call it before maintenance ends. */
 void services_recheck_all(struct services *services);

@@ -22,6 +22,13 @@ static int start(void **state) {
     return 0;
 }
 
+static int start_with_room(void **state) {
+    (void)state;
+    served_init_with_store(&served, 32 << 20);
+    table = (struct own_table){.node = served.agent.member.node};
+    return 0;
+}
+
 static int stop(void **state) {
     (void)state;
     own_table_free(&table);
@@ -212,6 +219,53 @@ static void an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit(void **s
     assert_string_equal(entry_state(), "draining");
 }
 
+static void a_refusal_names_the_row_among_many(void **state) {
+    (void)state;
+    fill_reserved_space();
+    put("db:1");
+    put("web:80 id=a");
+    put("db:2");
+    assert_int_equal(own_table_publish(&table, &error), SERVICE_STORE_FULL);
+    assert_ptr_equal(table.refused, own_table_look_up(&table, "a"));
+    own_table_abort(&table);
+    assert_null(table.refused);
+    assert_string_equal(published(), "");
+    assert_int_equal(table.groups.count, 0);
+}
+
+static void one_change_cannot_add_both_forms_of_an_endpoint(void **state) {
+    (void)state;
+    const struct selkie_inet self = own_member(table.node).address;
+    struct definition alias = {.is_resumed = true};
+    put("web:80");
+    assert_true(instance_spec_read(&alias.spec, "web:80", &error));
+    memcpy(alias.spec.id.address.ip, self.ip, sizeof self.ip);
+    assert_int_equal(own_table_put(&table, &(struct own_request){.definition = &alias}, &error), SERVICE_INVALID);
+    assert_non_null(strstr(error.text, "exists already as web:80"));
+}
+
+enum { NEARLY_ALL = MEMBER_RECORDS_MAX - 1 }; /* a new record is written before the old one goes */
+
+static void put_all_records(const char *service) {
+    char words[100];
+    for (unsigned i = 0; i < NEARLY_ALL; i++) {
+        snprintf(words, sizeof words, "%s:%u id=i%u", service, 1000 + i, i);
+        put(words);
+    }
+}
+
+static void thousands_of_records_can_change_their_service_at_once(void **state) {
+    (void)state;
+    put_all_records("web");
+    commit();
+    put_all_records("api");
+    commit();
+    assert_int_equal(table.records.count, NEARLY_ALL);
+    assert_int_equal(list_length(&table.rows), NEARLY_ALL);
+    assert_true(own_table_is_published(&table));
+    assert_true(own_table_look_up(&table, "i0")->is_in_node);
+}
+
 #define TABLE_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void) {
@@ -223,6 +277,9 @@ int main(void) {
         TABLE_TEST(only_a_dormant_registration_keeps_its_drain_for_over_an_hour),
         TABLE_TEST(an_implied_strict_is_stored_outside_the_definition),
         TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit),
+        TABLE_TEST(a_refusal_names_the_row_among_many),
+        TABLE_TEST(one_change_cannot_add_both_forms_of_an_endpoint),
+        cmocka_unit_test_setup_teardown(thousands_of_records_can_change_their_service_at_once, start_with_room, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,234 @@
+#include "agent/instances/own_entries.h"
+
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
+#include "agent/instances/own_index.h"
+
+#include <string.h>
+
+/* ---- What member data should have ---- */
+
+bool own_entries_include(enum entry_scope scope, const struct own_instance *row) {
+    switch (scope) {
+    case ENTRY_OF_ALL:
+        return own_instance_is_offered(row);
+    case ENTRY_OF_CURRENT:
+        return own_instance_is_offered(row) && row->is_in_node;
+    case ENTRY_OF_NONE:
+        break;
+    }
+    return false;
+}
+
+static unsigned rank_in_entry(const struct own_instance *instance) {
+    static const unsigned ranks[] = {
+        [SELKIE_HEALTH_FAILING] = 0, [SELKIE_HEALTH_UNCHECKED] = 1, [SELKIE_HEALTH_PASSING] = 2};
+    return ranks[instance->health] + (instance->drain == NULL ? 3 : 0);
+}
+
+/* A shared entry has the tags of all its instances. Returns false if there is none. The entry points into `merged`. */
+static bool describe_instances(const struct own_instance *row, enum entry_scope scope, struct instance_spec *merged,
+                               struct selkie_node_instance *entry) {
+    struct error ignored; /* only instances with records share an entry, and the records have all tags */
+    *entry = (struct selkie_node_instance){
+        .struct_size = sizeof *entry, .address = own_id(row)->address, .tags = merged->tags};
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        const struct instance_spec *spec = &each->definition.spec;
+        if (!own_entries_include(scope, each)) {
+            continue;
+        }
+        if (entry->service == NULL) {
+            entry->service = spec->id.service;
+        }
+        if (each->has_record) {
+            entry->has_record = true;
+        }
+        if (spec->tags[0] != '\0') {
+            (void)instance_spec_set(merged, "tag", spec->tags, &ignored);
+        }
+    }
+    instance_spec_free(merged);
+    return entry->service != NULL;
+}
+
+/* An entry has the state and weight of its best instance. Readers show no record at an endpoint as better than a marked
+ * entry, so such an entry also stands for the instances whose tags do not fit into it. */
+static void describe_state(const struct own_instance *row, enum entry_scope scope, struct selkie_node_instance *entry) {
+    const struct own_instance *best = NULL;
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        const struct instance_spec *spec = &each->definition.spec;
+        const bool is_behind_mark = entry->has_record && each->has_record && own_instance_is_offered(each);
+        if (!is_behind_mark && !own_entries_include(scope, each)) {
+            continue;
+        }
+        if (spec->is_strict) {
+            entry->is_strict = true;
+        }
+        if (best == NULL || rank_in_entry(each) > rank_in_entry(best)) {
+            best = each;
+            entry->weight = spec->weight != 0 ? spec->weight : 1;
+            entry->health = each->health;
+            entry->is_draining = each->drain != NULL;
+        }
+    }
+}
+
+/* ---- The difference. These functions return an error of the node ---- */
+
+static int ignore_unknown(int failed) {
+    return failed == SELKIE_NODE_E_UNKNOWN_SERVICE ? 0 : failed;
+}
+
+/* An instance with checks must start again before its drain ends, so its entry needs a step of its own. */
+static bool follows_service(const struct own_instance *row, bool is_draining) {
+    if (!own_instance_is_offered(row) || !row->is_stale || row->is_new) {
+        return false;
+    }
+    if (is_draining) {
+        return row->drain != NULL;
+    }
+    return row->drain == NULL && row->check_count == 0;
+}
+
+static bool changes_whole_service(const struct own_instance *row, bool is_draining) {
+    size_t count = 0;
+    OWN_PEERS_EACH (each, row, OWN_BY_SERVICE) {
+        if (!each->is_in_node && !each->has_record) {
+            continue;
+        }
+        if (!follows_service(each, is_draining)) {
+            return false;
+        }
+        count++;
+    }
+    return count > 1;
+}
+
+/* Each change of member data takes time that grows with the cluster, so a whole service is drained in one. */
+static int drain_entry(const struct own_table *table, const struct own_instance *row, bool is_draining) {
+    const struct instance_id *id = own_id(row);
+    const struct selkie_inet *address = changes_whole_service(row, is_draining) ? NULL : &id->address;
+    return ignore_unknown(selkie_node_drain_instance(table->node, id->service, address, is_draining));
+}
+
+static bool is_same_entry(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
+    return strcmp(a->service, b->service) == 0 && strcmp(a->tags, b->tags) == 0 && a->weight == b->weight &&
+           a->is_strict == b->is_strict && a->health == b->health && a->has_record == b->has_record;
+}
+
+static int add_drained_entry(const struct own_table *table, const struct own_instance *row,
+                             const struct selkie_node_instance *wanted) {
+    /* The node gossips each step, so the instance must not pass before it is drained. */
+    struct selkie_node_instance starting = *wanted;
+    starting.health = SELKIE_HEALTH_UNCHECKED;
+    int failed = selkie_node_set_instance(table->node, &starting);
+    if (failed != 0) {
+        return failed;
+    }
+    failed = drain_entry(table, row, true);
+    if (failed != 0) {
+        return failed;
+    }
+    return selkie_node_set_instance(table->node, wanted);
+}
+
+static int add_entry(const struct own_table *table, const struct own_instance *row,
+                     const struct selkie_node_instance *wanted) {
+    if (wanted->is_draining) {
+        return add_drained_entry(table, row, wanted);
+    }
+    const int failed = selkie_node_set_instance(table->node, wanted);
+    if (failed != 0) {
+        return failed;
+    }
+
+    /* The node may have applied a drain of the previous run. It shows none for a tag that is not set yet. */
+    struct selkie_node_instance actual;
+    if (own_table_find_entry(table, own_id(row), &actual) && !actual.is_draining) {
+        return 0;
+    }
+    return drain_entry(table, row, false);
+}
+
+/* A drain begins first and ends last, so the instance does not pass in between. */
+static int change_entry(const struct own_table *table, const struct own_instance *row,
+                        const struct selkie_node_instance *actual, const struct selkie_node_instance *wanted) {
+    const bool is_current = is_same_entry(wanted, actual); /* the texts of `actual` do not outlast a change */
+    if (wanted->is_draining && !actual->is_draining) {
+        const int failed = drain_entry(table, row, true);
+        if (failed != 0) {
+            return failed;
+        }
+    }
+    if (!is_current) {
+        const int failed = selkie_node_set_instance(table->node, wanted);
+        if (failed != 0) {
+            return failed;
+        }
+    }
+    if (!wanted->is_draining && actual->is_draining) {
+        return drain_entry(table, row, false);
+    }
+    return 0;
+}
+
+/* The tags may show an entry that the table has not published. */
+static bool is_published(const struct own_instance *row) {
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        if (each->is_in_node) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int remove_entry(const struct own_table *table, const struct own_instance *row) {
+    if (!is_published(row)) {
+        return 0;
+    }
+    return ignore_unknown(selkie_node_remove_instance(table->node, own_id(row)->service, &own_id(row)->address));
+}
+
+static int apply_difference(const struct own_table *table, const struct own_instance *row, enum entry_scope scope) {
+    struct instance_spec merged = {.details = NULL};
+    struct selkie_node_instance wanted, actual;
+    if (!describe_instances(row, scope, &merged, &wanted)) {
+        return remove_entry(table, row);
+    }
+    describe_state(row, scope, &wanted);
+    if (is_published(row) && own_table_find_entry(table, own_id(row), &actual)) {
+        return change_entry(table, row, &actual, &wanted);
+    }
+    return add_entry(table, row, &wanted);
+}
+
+int own_entries_update(const struct own_table *table, const struct own_instance *row, enum entry_scope scope) {
+    const int failed = apply_difference(table, row, scope);
+    if (failed != 0) {
+        return failed;
+    }
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        each->is_in_node = own_entries_include(scope, each);
+    }
+    return 0;
+}
+
+void own_entries_explain(const struct own_table *table, const struct own_instance *row, int failed,
+                         struct error *error) {
+    const struct selkie_node_member self = own_member(table->node);
+    struct selkie_node_instance entry;
+    char id[INSTANCE_ID_SIZE];
+    unsigned count = 0;
+    instance_id_format(own_id(row), id);
+    if (failed != SELKIE_NODE_E_TOO_LARGE) {
+        error_set(error, "the service %s: %s", id, own_strerror(table->node, failed));
+        return;
+    }
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &entry);) {
+        count++;
+    }
+    error_set(error,
+              "the instance %s does not fit beside the %u instances of this member: the limit is 1,000 bytes for its "
+              "name, tags and instances",
+              id, count);
+}
