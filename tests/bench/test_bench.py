@@ -91,6 +91,18 @@ class Tables(unittest.TestCase):
         failed, limited = re.search(r"`partition` \| [\d.]+ / ([\d.]+) \| [\d.]+ / ([\d.]+) ", done.stdout).groups()
         self.assertGreater(float(limited), float(failed) + 2)
 
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    def test_no_operation_on_own_instances_grows_faster_than_their_number(self):
+        done = run(SOURCE / "bench/growth", "--own", "--check")
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        self.assertRegex(done.stdout, r"\| settings: 4096 \| reload with new ports \| other( \| [1-9][\d.]*){5} \|")
+
+    def test_every_part_of_the_growth_is_documented(self):
+        parts = re.search(r"by default all:(.*?)\n\n", run(SOURCE / "bench/growth", "--help").stdout, re.S)[1]
+        page = (SOURCE / "docs/dev/performance.md").read_text()
+        for part in re.sub(r"-\n +", "-", parts).split():
+            self.assertIn(f"`{part}`", page)
+
     def test_every_fault_is_documented(self):
         rows = re.search(r"by default all:(.*?)\n\n", run(SOURCE / "bench/faults", "--help").stdout, re.S)[1]
         page = (SOURCE / "docs/comparison.md").read_text()

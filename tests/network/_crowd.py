@@ -1,4 +1,4 @@
-"""One real agent among scripted members, for slow_crowd.py and bench/catalog. It needs a network namespace of its own.
+"""One real agent among scripted members, for slow_crowd.py and the benchmarks. It needs a network namespace of its own.
 
 The members speak the plaintext protocol from one socket. Each has node-exporter, and one of 50 other services. The
 first three also have the service `quiet`. They answer probes and refute suspicions, and ignore other requests."""
@@ -45,8 +45,17 @@ def name_of(member):
     return f"web-{member * 7919 % 99991:05}"  # not in the order of the addresses
 
 
+def describe_usual(member, version):
+    """Each version flips the health of one service."""
+    data = b"\1%s\0role=cache\0zone=eu-west-1a\0\0\x8b" % name_of(member).encode()
+    data += b"api-%d\0%c\x1f\x90node-exporter\0\0\x23\x8c" % (member % 50, 1 - version % 2)
+    return data + (b"quiet\0\0\0\x50\0" if member < 3 else b"\0")
+
+
 class Crowd:
-    def __init__(self):
+    def __init__(self, describe=describe_usual, members_per_packet=MEMBERS_PER_PACKET):
+        """`describe` returns a version of the data of a member."""
+        self.describe, self.members_per_packet = describe, members_per_packet
         self.prefix = cluster_prefix()
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind(("0.0.0.0", CROWD_PORT))
@@ -109,17 +118,14 @@ class Crowd:
         return struct.pack(">H", len(members)) + b"".join(updates)
 
     def next_data(self, member):
-        """Each version flips the health of one service."""
         self.versions[member] += 1
         version = self.versions[member]
-        data = b"\1%s\0role=cache\0zone=eu-west-1a\0\0\x8b" % name_of(member).encode()
-        data += b"api-%d\0%c\x1f\x90node-exporter\0\0\x23\x8c" % (member % 50, 1 - version % 2)
-        data += b"quiet\0\0\0\x50\0" if member < 3 else b"\0"
+        data = self.describe(member, version)
         return b"\0" + self.identity(member) + b"\0\0" + struct.pack("<IH", version, len(data)) + data
 
     def update(self, members):
         """Adds or changes the members."""
-        groups = split(members, MEMBERS_PER_PACKET)
+        groups = split(members, self.members_per_packet)
         packets = [self.updates(ALIVE, group) + b"\3" + b"".join(map(self.next_data, group)) for group in groups]
         self.send_all(MEMBER_DATA, packets)
 
