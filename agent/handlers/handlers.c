@@ -128,8 +128,7 @@ static bool waits_for_others(const struct handlers *handlers, const struct handl
         if (other->run != NULL && must_follow(handler, waiting, other->run->events)) {
             return true;
         }
-        for (const struct waiting *at = NULL;
-             (at = queue_next_of(&other->queue, &waiting->event.member, at)) != NULL;) {
+        for (const struct waiting *at = NULL; (at = queue_next_like(&other->queue, &waiting->event, at)) != NULL;) {
             if (must_follow(handler, waiting, at)) {
                 return true;
             }

@@ -3,6 +3,7 @@
 #include "base/fnv.h"
 #include "cli/memory.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,7 +21,7 @@ bool waiting_is_about_election(const struct waiting *waiting, const char *electi
     return waiting->event.is_about_leader && strcmp(waiting->event.election, election) == 0;
 }
 
-/* ---- Index by name ---- */
+/* ---- Index by member and instance ---- */
 
 /* After a join, thousands of members can lack a name. */
 static uint64_t hash_member(const struct selkie_node_member *member) {
@@ -28,13 +29,40 @@ static uint64_t hash_member(const struct selkie_node_member *member) {
                                    : fnv64_add(FNV64_INIT, &member->address, SELKIE_INET_ADDR_SIZE);
 }
 
-struct waiting *queue_next_of(const struct queue *queue, const struct selkie_node_member *member,
-                              const struct waiting *last) {
+/* `text` may be NULL. */
+static uint64_t add_lower_case(uint64_t hash, const char *text) {
+    for (; text != NULL && *text != '\0'; text++) {
+        const char lower = (char)tolower((unsigned char)*text);
+        hash = fnv64_add(hash, &lower, 1);
+    }
+    return hash;
+}
+
+/* A member can have thousands of instances. Those that event_instance_compare finds equal have the same hash. */
+static uint64_t hash_subject(const struct agent_event *event) {
+    const struct event_instance *instance = &event->instance;
+    uint64_t hash = hash_member(&event->member);
+    if (!agent_event_is_about_service(event)) {
+        return hash;
+    }
+    const uint16_t port = selkie_inet_port(&instance->data.address);
+    hash = fnv64_add(hash, &port, sizeof port);
+    if (instance->data.has_own_address) {
+        hash = fnv64_add(hash, instance->data.address.ip, sizeof instance->data.address.ip);
+    }
+    hash = add_lower_case(hash, instance->data.service);
+    hash = add_lower_case(hash, instance->host);
+    return add_lower_case(hash, instance->id);
+}
+
+struct waiting *queue_next_like(const struct queue *queue, const struct agent_event *event,
+                                const struct waiting *last) {
     struct hash_link *link =
-        last != NULL ? hash_table_find_next(&last->name_link) : hash_table_find(&queue->by_name, hash_member(member));
+        last != NULL ? hash_table_find_next(&last->name_link) : hash_table_find(&queue->by_name, hash_subject(event));
     for (; link != NULL; link = hash_table_find_next(link)) {
         struct waiting *waiting = CONTAINER_OF(link, struct waiting, name_link);
-        if (strcmp(waiting->event.member.name, member->name) == 0) {
+        if (strcmp(waiting->event.member.name, event->member.name) == 0 &&
+            agent_event_same_service(&waiting->event, event)) {
             return waiting;
         }
     }
@@ -56,8 +84,8 @@ struct waiting *queue_remove(struct queue *queue, struct waiting *waiting) {
 /* Finds the entry of the same type for the member with this name and address, or for the same service of that member.
  * Another name at that address is another member, whose departure must still be delivered. */
 static struct waiting *find_same(const struct queue *queue, const struct agent_event *event) {
-    for (struct waiting *old = NULL; (old = queue_next_of(queue, &event->member, old)) != NULL;) {
-        if (strcmp(old->event.kind, event->kind) == 0 && agent_event_same_service(&old->event, event) &&
+    for (struct waiting *old = NULL; (old = queue_next_like(queue, event, old)) != NULL;) {
+        if (strcmp(old->event.kind, event->kind) == 0 &&
             selkie_inet_same_address(&old->event.member.address, &event->member.address)) {
             return old;
         }
@@ -94,7 +122,7 @@ struct waiting *queue_add(struct queue *queue, const struct agent_event *event, 
     struct waiting *waiting = copy(event, number);
     if (event->name == NULL) {
         replace(queue, event);
-        hash_table_add(&queue->by_name, &waiting->name_link, hash_member(&event->member), NULL);
+        hash_table_add(&queue->by_name, &waiting->name_link, hash_subject(event), NULL);
     } else if (queue->event_bytes + waiting->size > QUEUE_MAX) {
         free(waiting);
         return NULL;

@@ -23,7 +23,7 @@ bool waiting_is_about_election(const struct waiting *waiting, const char *electi
 
 struct queue {
     struct list events;
-    struct hash_table by_name; /* member events, by the name of the member */
+    struct hash_table by_name; /* member events, by the name of the member and the instance */
     size_t event_bytes;
 };
 
@@ -39,9 +39,8 @@ struct waiting *queue_add(struct queue *queue, const struct agent_event *event, 
 struct waiting *queue_remove(struct queue *queue, struct waiting *waiting);
 struct waiting *queue_take(struct queue *queue);
 
-/* Iterates over the entries for members with this member's name, in any order. Without a name, it may skip those at
- * other addresses. Pass NULL as `last` to start. */
-struct waiting *queue_next_of(const struct queue *queue, const struct selkie_node_member *member,
-                              const struct waiting *last);
+/* Iterates over the entries with the member's name and the instance of this event, in any order. Without a name, it may
+ * skip those at other addresses. Pass NULL as `last` to start. */
+struct waiting *queue_next_like(const struct queue *queue, const struct agent_event *event, const struct waiting *last);
 
 #endif

@@ -362,8 +362,8 @@ static void the_event_of_a_nameless_member_is_found_without_a_search(void **stat
         struct selkie_node_member member = member_at(i % 100, "", "", i + 1);
         assert_true(agent_event_from_change(&event, SELKIE_NODE_JOINED, &member));
         const struct waiting *added = queue_add(&queue, &event, i);
-        assert_ptr_equal(queue_next_of(&queue, &member, NULL), added);
-        assert_null(queue_next_of(&queue, &member, added));
+        assert_ptr_equal(queue_next_like(&queue, &event, NULL), added);
+        assert_null(queue_next_like(&queue, &event, added));
     }
     while (queue_first(&queue) != NULL) {
         free(queue_take(&queue));
