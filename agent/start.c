@@ -149,9 +149,17 @@ static void on_published(void *agent) {
     notify_own_data(agent);
 }
 
-/* Each lost instance is an entry of the store, which a client must not be able to fill. */
-static void announce_loss(void *context, const struct own_instance *instance, const char *cause) {
-    struct agent *agent = context;
+/* An instance that is out of rotation is not lost, and neither is an endpoint that other instances share. */
+static bool can_be_lost(const struct agent *agent, const struct own_instance *instance) {
+    OWN_INSTANCES_LIKE (each, &agent->services.table, OWN_BY_ENDPOINT, own_id(instance)) {
+        if (each != instance) {
+            return false;
+        }
+    }
+    return instance->drain == NULL && !maintenance_is_on(agent);
+}
+
+static json_int_t count_losses(const struct agent *agent) {
     json_t *counts = lost_count(&agent->lost), *count;
     const char *service;
     json_int_t total = 0;
@@ -159,7 +167,16 @@ static void announce_loss(void *context, const struct own_instance *instance, co
         total += json_integer_value(count);
     }
     json_decref(counts);
-    if (instance->origin != ORIGIN_CLIENT || total < CLIENT_LOSSES_MAX) {
+    return total;
+}
+
+/* Each lost instance is an entry of the store, which a client must not be able to fill. */
+static void announce_loss(void *context, const struct own_instance *instance, const char *cause) {
+    struct agent *agent = context;
+    if (instance->origin == ORIGIN_CLIENT && count_losses(agent) >= CLIENT_LOSSES_MAX) {
+        return;
+    }
+    if (can_be_lost(agent, instance)) {
         lost_announce(&agent->lost, own_id(instance), cause);
     }
 }

@@ -11,6 +11,7 @@
 
 #define KEY_PREFIX "selkie/lost/"
 #define KEPT_US SELKIE_S(UINT64_C(86400))
+#define PRUNE_EVERY_US SELKIE_S(60)
 
 enum {
     KEY_SIZE = SELKIE_KV_KEY_MAX + 1, /* a long host name is cut off */
@@ -186,13 +187,43 @@ static bool has_member_left(const selkie_node *node, const char *key) {
            member.status == SELKIE_MEMBER_LEFT;
 }
 
+/* Drops the records in memory that have ended, and the services that have none left. */
+static void prune_records(const struct lost_instances *lost) {
+    const char *service, *key;
+    json_t *records, *record;
+    void *next_service, *next_record;
+    json_object_foreach_safe(lost->records, next_service, service, records) {
+        json_object_foreach_safe(records, next_record, key, record) {
+            if (age_of(lost, record) >= KEPT_US || has_member_left(lost->node, key)) {
+                (void)json_object_del(records, key);
+            }
+        }
+        if (json_object_size(records) == 0) {
+            (void)json_object_del(lost->records, service);
+        }
+    }
+}
+
+/* Memory must return also if nobody reads the records. A JSON object never gives back its table. */
+static void prune_if_due(struct lost_instances *lost) {
+    if (now_us(lost) < lost->prune_due_us) {
+        return;
+    }
+    lost->prune_due_us = now_us(lost) + PRUNE_EVERY_US;
+    prune_records(lost);
+    if (json_object_size(lost->records) == 0) {
+        json_decref(lost->records);
+        lost->records = NULL;
+    }
+}
+
 typedef void record_visitor(void *context, const char *service, const char *text);
 
-/* Also drops the records in memory that have ended. */
 static void visit_records(const struct lost_instances *lost, record_visitor *visit, void *context) {
     const selkie_node *node = lost->node;
     char service[SERVICE_NAME_SIZE];
     struct selkie_kv_entry entry;
+    prune_records(lost);
     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, KEY_PREFIX, at, &entry); at = &entry) {
         const char *rest = parse_key(entry.key, service);
         if (rest != NULL && *rest == '/' &&
@@ -203,13 +234,8 @@ static void visit_records(const struct lost_instances *lost, record_visitor *vis
     const char *name, *key;
     json_t *records, *record;
     json_object_foreach(lost->records, name, records) {
-        void *next;
-        json_object_foreach_safe(records, next, key, record) {
-            if (age_of(lost, record) >= KEPT_US || has_member_left(node, key)) {
-                (void)json_object_del(records, key);
-            } else {
-                visit(context, name, text_of(record));
-            }
+        json_object_foreach(records, key, record) {
+            visit(context, name, text_of(record));
         }
     }
 }
@@ -277,25 +303,18 @@ static struct instance_id identity_of(const struct catalog_instance *instance) {
     return instance->has_record ? id : instance_id_endpoint(&id);
 }
 
-/* Counts the instances of a member at an endpoint, and returns the last of them in *found. */
-static size_t count_at_endpoint(const struct catalog_member *member, const struct instance_id *id,
-                                const struct catalog_instance **found) {
-    size_t count = 0;
+static bool has_endpoint(const struct catalog_member *member, const struct instance_id *id) {
     for (size_t i = 0; i < member->instances.count; i++) {
-        const struct instance_id other = identity_of(member->instances.items[i]);
+        const struct catalog_instance *instance = member->instances.items[i];
+        if (!selkie_inet_same_address(&instance->endpoint, &id->address)) { /* identity_of is too slow for thousands */
+            continue;
+        }
+        const struct instance_id other = identity_of(instance);
         if (instance_id_same_endpoint(&other, id)) {
-            *found = member->instances.items[i];
-            count++;
+            return true;
         }
     }
-    return count;
-}
-
-/* An endpoint that other instances share is not lost. */
-static bool can_be_lost(const struct lost_instances *lost, const struct instance_id *id) {
-    const struct catalog_instance *found = NULL;
-    return count_at_endpoint(catalog_update(lost->catalog)->self, id, &found) == 1 &&
-           found->health != INSTANCE_DRAINING;
+    return false;
 }
 
 void lost_announce(struct lost_instances *lost, const struct instance_id *id, const char *cause) {
@@ -303,7 +322,7 @@ void lost_announce(struct lost_instances *lost, const struct instance_id *id, co
     char key[KEY_SIZE];
     const bool is_client = is_of_client(lost, id);
     format_key(key, &self.address, id);
-    if (!can_be_lost(lost, id) || is_key_protected(lost, key, is_client)) {
+    if (is_key_protected(lost, key, is_client)) {
         return;
     }
     char *text = format_record(&self, id, cause, is_client);
@@ -317,10 +336,9 @@ void lost_announce(struct lost_instances *lost, const struct instance_id *id, co
 static bool has_moved(const struct lost_instances *lost, const struct selkie_node_member *failed,
                       const struct instance_id *id) {
     const struct catalog_members named = catalog_find_name(lost->catalog, failed->name);
-    const struct catalog_instance *found;
     for (size_t i = 0; i < named.count; i++) {
         if (!named.items[i]->is_failed) {
-            return count_at_endpoint(named.items[i], id, &found) > 0;
+            return has_endpoint(named.items[i], id);
         }
     }
     return false;
@@ -462,6 +480,7 @@ void lost_delete_obsolete(struct lost_instances *lost) {
         }
     }
     json_decref(obsolete);
+    prune_if_due(lost);
 }
 
 /* The entry may arrive late, after a partition, and must not erase what was lost since it was written. */

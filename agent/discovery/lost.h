@@ -27,12 +27,13 @@ struct lost_instances {
     json_t *records; /* those in memory */
     json_t
         *obsolete; /* the services and keys whose entries are to be deleted, each with whether a client caused that */
-    size_t record_losses; /* of the member whose failure is being delivered */
+    uint64_t prune_due_us; /* when to drop the records in memory that have ended */
+    size_t record_losses;  /* of the member whose failure is being delivered */
 };
 
 /* ---- Changes ---- */
 
-/* Announces the loss of an instance of this member, unless it is draining. Call it before the instance is removed. */
+/* Announces the loss of an instance of this member. Call it before the instance is removed. */
 void lost_announce(struct lost_instances *lost, const struct instance_id *id, const char *cause);
 
 /* Forgets one lost instance of this member, or without a port all those of the service in the cluster. Returns how many
@@ -48,7 +49,8 @@ void lost_follow_event(struct lost_instances *lost, const struct agent_event *ev
 void lost_follow_entry(struct lost_instances *lost, const struct selkie_kv_entry *entry);
 void lost_notify_synced(struct lost_instances *lost);
 
-/* Completes lost_follow_event for this member: an observer of the catalog must not change the node. */
+/* Completes lost_follow_event for this member: an observer of the catalog must not change the node. Also frees
+ * the records that have ended. */
 void lost_delete_obsolete(struct lost_instances *lost);
 
 void lost_free(struct lost_instances *lost);

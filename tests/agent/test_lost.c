@@ -1,0 +1,56 @@
+/* The memory of lost instances. */
+#define _POSIX_C_SOURCE 200809L
+#include "agent/discovery/lost.h"
+#include "served.h"
+
+#include <stdio.h>
+
+#include "common/test.h"
+
+enum { MEMBERS = 100 };
+
+static struct served served;
+
+static void crash_member(struct lost_instances *lost, unsigned number) {
+    char name[20];
+    snprintf(name, sizeof name, "job-%u", number);
+    struct selkie_node_member member = {
+        .struct_size = sizeof member, .name = name, .tags = "", .status = SELKIE_MEMBER_FAILED};
+    struct event_instance instance = {.data = {.service = name, .tags = ""}};
+    member.address.ip[15] = (uint8_t)(number + 2);
+    selkie_inet_set_port(&instance.data.address, 80);
+    const struct agent_event event = agent_event_from_service(&member, &instance, true);
+    lost_follow_event(lost, &event);
+}
+
+static void pass_hours(unsigned hours) {
+    served.now += hours * SELKIE_S(UINT64_C(3600));
+    selkie_node_wake(served.agent.member.node);
+}
+
+static void losses_take_no_memory_after_a_day_although_nobody_reads_them(void **state) {
+    struct lost_instances *lost = &served.agent.lost;
+    (void)state;
+    served_init(&served);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        crash_member(lost, i);
+    }
+    pass_hours(23);
+    crash_member(lost, MEMBERS);
+    lost_delete_obsolete(lost);
+    assert_int_equal(json_object_size(lost->records), MEMBERS + 1);
+    pass_hours(2);
+    lost_delete_obsolete(lost);
+    assert_int_equal(json_object_size(lost->records), 1);
+    pass_hours(23);
+    lost_delete_obsolete(lost);
+    assert_null(lost->records);
+    served_free(&served);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(losses_take_no_memory_after_a_day_although_nobody_reads_them),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
