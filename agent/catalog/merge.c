@@ -1,5 +1,5 @@
 /* The instances of one member, merged from its member data and its records. Each is one allocation, which ends with
- * whatever its record does not supply. */
+ * whatever its record does not supply. Only member data and the records that have changed are merged again. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 
@@ -195,54 +195,14 @@ static int order_in_member(const void *a, const void *b) {
     return order != 0 ? order : one->has_record - other->has_record;
 }
 
-static void add_records(struct sorted *list, const struct catalog *catalog, const struct selkie_inet *address) {
-    const struct member_records *records = records_find(catalog, address);
-    struct selkie_credential_info credential;
-    const bool is_certified = records != NULL &&
-                              selkie_node_find_credential(catalog->options.node, address, &credential) &&
-                              credential.name[0] != '\0';
-    for (size_t i = 0; records != NULL && i < records->by_id.count; i++) {
-        struct known_record *known = records->by_id.items[i];
-        if (!is_certified || records_is_allowed(known, &credential)) {
-            list->items = memory_for_one_more(list->items, list->count, &list->capacity, sizeof(void *));
-            list->items[list->count++] = from_record(known);
-        }
-    }
-}
-
-static bool has_same_endpoint(const struct catalog_instance *instance, const struct instance_id *id, uint16_t port) {
-    return instance->record.port == port && selkie_inet_same_address(&instance->endpoint, &id->address) &&
-           (instance->record.host[0] == '\0') == selkie_inet_is_unspecified(&id->address) &&
-           strcasecmp(instance->record.service, id->service) == 0;
-}
-
-/* A record can arrive before the mark. An endpoint that faulty member data repeats counts once. */
-static void add_listed(struct sorted *list, const struct selkie_node_instance *listed) {
-    const struct instance_id id = instance_id_of(listed);
-    const uint16_t port = selkie_inet_port(&id.address);
-    char text[INSTANCE_ID_SIZE];
-    const struct catalog_instance plain = {.record = {.service = listed->service, .id = instance_id_format(&id, text)}};
-    uint16_t matches[MEMBER_RECORDS_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct catalog_instance *instance = list->items[i];
-        if (has_same_endpoint(instance, &id, port) && instance->has_record &&
-            (listed->has_record || strcmp(instance->record.id, text) == 0)) {
-            SELKIE_ASSERT(count < MEMBER_RECORDS_MAX);
-            matches[count++] = (uint16_t)i;
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        list->items[matches[i]] = impose_health(list->items[matches[i]], listed, count > 1);
-    }
-    if (count == 0 && sorted_find(list, order_in_member, &plain) == NULL) {
-        sorted_insert(list, order_in_member, &plain, from_member_data(listed, text));
-    }
-}
-
 const struct catalog_instance *merge_take(struct catalog_instances *rest, const struct catalog_instance *like) {
-    for (int order; rest->count > 0 && (order = order_in_member(rest->items[0], like)) <= 0;) {
-        const struct catalog_instance *first = *rest->items++;
+    while (rest->count > 0) {
+        const struct catalog_instance *first = rest->items[0];
+        const int order = first == like ? 0 : order_in_member(first, like);
+        if (order > 0) {
+            return NULL;
+        }
+        rest->items++;
         rest->count--;
         if (order == 0) {
             return first;
@@ -251,39 +211,156 @@ const struct catalog_instance *merge_take(struct catalog_instances *rest, const 
     return NULL;
 }
 
+/* Like merge_take, for the instance that was made from this very record. */
+static const struct catalog_instance *take_of_record(struct catalog_instances *rest, const struct known_record *known) {
+    const struct catalog_instance *found = rest->count > 0 ? rest->items[0] : NULL;
+    if (found != NULL && found->source == known) {
+        return merge_take(rest, found);
+    }
+    found = merge_take(rest, &(struct catalog_instance){.record = *known->record, .has_record = true});
+    return found != NULL && found->source == known ? found : NULL;
+}
+
+/* One call of merge_instances. */
+struct merge {
+    const struct catalog *catalog;
+    const struct catalog_member *owner, *next;
+    bool withholds_all;
+    const struct member_records *records; /* may be NULL */
+    struct sorted list;                   /* instances of the owner that stay, and new ones, which have no member yet */
+};
+
+static bool is_new(const struct catalog_instance *instance) {
+    return instance->member == NULL;
+}
+
+/* Whether an instance that only a record describes stays as it is, if the record does. */
+static bool can_stay(const struct merge *merge, const struct catalog_instance *old) {
+    const struct catalog_member *owner = merge->owner, *next = merge->next;
+    return !old->is_in_member_data && old->is_withheld == merge->withholds_all && owner->ip == next->ip &&
+           (owner->maintenance == NULL) == (next->maintenance == NULL);
+}
+
+static bool is_allowed(struct known_record *known, const struct selkie_credential_info *credential) {
+    const bool was_checked = credential->serial != 0 && known->allowed_serial == credential->serial;
+    if (!was_checked && !records_is_allowed(known, credential)) {
+        return false;
+    }
+    known->allowed_serial = credential->serial;
+    return true;
+}
+
+static void add_records(struct merge *merge) {
+    const struct sorted *by_id = &merge->records->by_id;
+    struct catalog_instances previous = merge->owner->instances;
+    struct selkie_credential_info credential;
+    const bool is_certified =
+        selkie_node_find_credential(merge->catalog->options.node, &merge->next->address, &credential) &&
+        credential.name[0] != '\0';
+    sorted_reserve(&merge->list, by_id->count);
+    for (size_t i = 0; i < by_id->count; i++) {
+        struct known_record *known = by_id->items[i];
+        if (is_certified && !is_allowed(known, &credential)) {
+            continue;
+        }
+        const struct catalog_instance *old = take_of_record(&previous, known);
+        merge->list.items[merge->list.count++] = old != NULL && can_stay(merge, old) ? (void *)old : from_record(known);
+    }
+}
+
+/* Returns the place of the record's instance in the list. It is NULL if the member may not have that instance, or if
+ * this entry at the record's endpoint does not stand for it. */
+static void **find_listed(const struct merge *merge, const struct known_record *known,
+                          const struct selkie_node_instance *listed, const char *default_id) {
+    const struct sorted *list = &merge->list;
+    const bool has_host_name = known->record->host[0] != '\0' && selkie_inet_is_unspecified(&known->endpoint);
+    if (has_host_name || known->record->port != selkie_inet_port(&listed->address)) {
+        return NULL;
+    }
+    if (!listed->has_record && strcmp(known->record->id, default_id) != 0) { /* a record can arrive before the mark */
+        return NULL;
+    }
+    const struct catalog_instance like = {.record = *known->record, .has_record = true};
+    const size_t index = sorted_search(list->items, list->count, order_in_member, &like, SORTED_AT);
+    return index < list->count && order_in_member(list->items[index], &like) == 0 ? &list->items[index] : NULL;
+}
+
+/* Applies an entry to the instances of its records. Returns false if there are none. */
+static bool impose_on_records(const struct merge *merge, const struct selkie_node_instance *listed,
+                              const struct instance_id *id, const char *default_id) {
+    const struct sorted *all = &merge->records->by_endpoint;
+    const size_t first = sorted_search(all->items, all->count, records_order_by_endpoint, id, SORTED_AT);
+    size_t end = first, count = 0;
+    for (; end < all->count && records_order_by_endpoint(all->items[end], id) == 0; end++) {
+        if (find_listed(merge, all->items[end], listed, default_id) != NULL) {
+            count++;
+        }
+    }
+    for (size_t i = first; i < end; i++) {
+        void **place = find_listed(merge, all->items[i], listed, default_id);
+        if (place != NULL) {
+            *place = impose_health(is_new(*place) ? *place : from_record(all->items[i]), listed, count > 1);
+        }
+    }
+    return count > 0;
+}
+
+/* An endpoint that faulty member data repeats counts once. */
+static void add_listed(struct merge *merge, const struct selkie_node_instance *listed) {
+    const struct instance_id id = instance_id_of(listed);
+    char text[INSTANCE_ID_SIZE];
+    const struct catalog_instance plain = {.record = {.service = listed->service, .id = instance_id_format(&id, text)}};
+    if (merge->records != NULL && impose_on_records(merge, listed, &id, text)) {
+        return;
+    }
+    if (sorted_find(&merge->list, order_in_member, &plain) == NULL) {
+        sorted_insert(&merge->list, order_in_member, &plain, from_member_data(listed, text));
+    }
+}
+
+/* Completes a new instance. Returns it, or `old` if nothing differs. `old` has the same ID, and may be NULL. */
+static const struct catalog_instance *finish_instance(const struct merge *merge, struct catalog_instance *instance,
+                                                      const struct catalog_instance *old) {
+    /* An instance that gets its first record keeps its plain description until that record arrives. */
+    const bool was_shown = old != NULL && !old->is_withheld;
+    instance->is_withheld = merge->withholds_all || (instance->is_pending && merge->catalog->has_store && !was_shown);
+    instance->member = merge->owner;
+    derive_fields(instance, merge->next);
+    if (old != NULL && merge->owner->ip == merge->next->ip && is_unchanged(old, instance)) {
+        free_instance(instance);
+        return old;
+    }
+    return instance;
+}
+
 struct catalog_instances merge_instances(const struct catalog *catalog, const struct catalog_member *owner,
                                          const struct catalog_member *next, bool withholds_all) {
     const struct selkie_node_member data = catalog_describe_member(next);
+    struct merge merge = {.catalog = catalog, .owner = owner, .next = next, .withholds_all = withholds_all};
     struct selkie_node_instance listed;
-    struct sorted list = {0};
     struct catalog_instances previous = owner->instances;
     if (next->has_name || next->is_failed) {
-        add_records(&list, catalog, &next->address);
+        merge.records = records_find(catalog, &next->address);
+    }
+    if (merge.records != NULL) {
+        add_records(&merge);
     }
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&data, &cursor, &listed);) {
-        add_listed(&list, &listed);
+        add_listed(&merge, &listed);
     }
-    const struct catalog_instance **items = memory_resize(NULL, list.count + 1, sizeof(void *));
-    for (size_t i = 0; i < list.count; i++) {
-        struct catalog_instance *instance = list.items[i];
+    const struct catalog_instance **items = memory_resize(NULL, merge.list.count + 1, sizeof(void *));
+    for (size_t i = 0; i < merge.list.count; i++) {
+        struct catalog_instance *instance = merge.list.items[i];
+        const bool is_shared = previous.count > 0 && previous.items[0] == instance; /* saves reading the instance */
         const struct catalog_instance *old = merge_take(&previous, instance);
-
-        /* An instance that gets its first record keeps its plain description until that record arrives. */
-        const bool was_shown = old != NULL && !old->is_withheld;
-        instance->is_withheld = withholds_all || (instance->is_pending && catalog->has_store && !was_shown);
-        instance->member = owner;
-        derive_fields(instance, next);
-        items[i] = instance;
-        if (old != NULL && owner->ip == next->ip && is_unchanged(old, instance)) {
-            free_instance(instance);
-            items[i] = old;
-        }
+        items[i] = !is_shared && is_new(instance) ? finish_instance(&merge, instance, old) : instance;
     }
-    free(list.items);
-    return (struct catalog_instances){items, list.count};
+    free(merge.list.items);
+    return (struct catalog_instances){items, merge.list.count};
 }
 
-void merge_trim(struct catalog_instances *a, struct catalog_instances *b) {
+/* Drops what both lists have in common at their beginning and their end. That is most of a member with thousands. */
+static void merge_trim(struct catalog_instances *a, struct catalog_instances *b) {
     for (; a->count > 0 && b->count > 0; a->count--, b->count--) {
         if (a->items[0] == b->items[0]) {
             a->items++;
@@ -292,6 +369,18 @@ void merge_trim(struct catalog_instances *a, struct catalog_instances *b) {
             return;
         }
     }
+}
+
+struct catalog_instances catalog_instances_without(struct catalog_instances list, struct catalog_instances others) {
+    merge_trim(&list, &others);
+    const struct catalog_instance **items = memory_resize(NULL, list.count + 1, sizeof(void *));
+    size_t count = 0;
+    for (size_t i = 0; i < list.count; i++) {
+        if (merge_take(&others, list.items[i]) != list.items[i]) {
+            items[count++] = list.items[i];
+        }
+    }
+    return (struct catalog_instances){items, count};
 }
 
 void merge_free(struct catalog_instances list, struct catalog_instances rest) {

@@ -86,6 +86,22 @@ static int order_by_id(const void *known, const void *record) {
     return records_order(((const struct known_record *)known)->record, record);
 }
 
+static int compare_endpoint(const struct known_record *known, const char *service, const struct selkie_inet *address) {
+    const int order = order_by_address(&known->endpoint, address);
+    return order != 0 ? order : strcasecmp(known->record->service, service);
+}
+
+int records_order_by_endpoint(const void *known, const void *id) {
+    const struct instance_id *endpoint = id;
+    return compare_endpoint(known, endpoint->service, &endpoint->address);
+}
+
+static int order_by_endpoint_and_id(const void *a, const void *b) {
+    const struct known_record *one = a, *other = b;
+    const int order = compare_endpoint(one, other->record->service, &other->endpoint);
+    return order != 0 ? order : strcmp(one->record->id, other->record->id);
+}
+
 static void mark_vanished(struct member_records *records, struct known_record *known, uint64_t now_ms) {
     if (known->state == RECORD_STORED) {
         known->state = RECORD_VANISHED;
@@ -101,6 +117,7 @@ static void remove_record(struct member_records *records, struct known_record *k
     sorted_remove(&records->by_key, order_by_key, known->key, known);
     if (known->record != NULL) {
         sorted_remove(&records->by_id, order_by_id, known->record, known);
+        sorted_remove(&records->by_endpoint, order_by_endpoint_and_id, known, known);
     }
     records_release(known);
 }
@@ -139,6 +156,7 @@ static bool put_record(struct member_records *records, struct known_record *know
     sorted_insert(&records->by_key, order_by_key, known->key, known);
     if (known->record != NULL) {
         sorted_insert(&records->by_id, order_by_id, known->record, known);
+        sorted_insert(&records->by_endpoint, order_by_endpoint_and_id, known, known);
     }
     records->stored_count++;
     records->cost += known->cost;
@@ -236,6 +254,7 @@ static void free_owner(struct catalog *catalog, struct member_records *records) 
     }
     free(records->by_key.items);
     free(records->by_id.items);
+    free(records->by_endpoint.items);
     free(records);
 }
 

@@ -55,4 +55,56 @@ static inline void sorted_remove(struct sorted *array, sorted_order *order, cons
     memmove(array->items + index, array->items + index + 1, (--array->count - index) * sizeof item);
 }
 
+static inline void sorted_reserve(struct sorted *array, size_t count) {
+    while (array->capacity < count) {
+        array->items = memory_for_one_more(array->items, array->capacity, &array->capacity, sizeof(void *));
+    }
+}
+
+/* Replaces all items that have the key. `items` is an array of pointers to items with that key. */
+static inline void sorted_replace(struct sorted *array, sorted_order *order, const void *key, const void *items,
+                                  size_t count) {
+    const size_t first = sorted_search(array->items, array->count, order, key, SORTED_AT);
+    const size_t end = sorted_search(array->items, array->count, order, key, SORTED_AFTER);
+    const size_t later_count = array->count - end;
+    sorted_reserve(array, first + count + later_count);
+    if (later_count > 0 && first + count != end) {
+        memmove(array->items + first + count, array->items + end, later_count * sizeof(void *));
+    }
+    if (count > 0) {
+        memcpy(array->items + first, items, count * sizeof(void *));
+    }
+    array->count = first + count + later_count;
+}
+
+/* These move each item of the array at most once. `items` is sorted, and each item is its own key. */
+static inline void sorted_insert_all(struct sorted *array, sorted_order *order, void *const *items, size_t count) {
+    size_t end = array->count; /* of the items that have not moved */
+    sorted_reserve(array, array->count + count);
+    array->count += count;
+    for (size_t left = count; left > 0; left--) {
+        const size_t index = sorted_search(array->items, end, order, items[left - 1], SORTED_AFTER);
+        memmove(array->items + index + left, array->items + index, (end - index) * sizeof(void *));
+        array->items[index + left - 1] = items[left - 1];
+        end = index;
+    }
+}
+
+/* No two items may be equal in the order. */
+static inline void sorted_remove_all(struct sorted *array, sorted_order *order, void *const *items, size_t count) {
+    size_t first = 0; /* of the items that have not moved */
+    for (size_t done = 0; done <= count; done++) {
+        size_t end = array->count;
+        if (done < count) {
+            end = first + sorted_search(array->items + first, array->count - first, order, items[done], SORTED_AT);
+            SELKIE_ASSERT(end < array->count && array->items[end] == items[done]);
+        }
+        if (done > 0) {
+            memmove(array->items + first - done, array->items + first, (end - first) * sizeof(void *));
+        }
+        first = end + 1;
+    }
+    array->count -= count;
+}
+
 #endif

@@ -45,28 +45,74 @@ static void drop_selections(struct directory_entry *entry) {
     entry->selections = NULL;
 }
 
+static int order_pointers(const void *a, const void *b) {
+    return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
+}
+
+/* Instances at one address and port have the same rank. */
 static int order_by_rank(const void *a, const void *b) {
     const struct listing *one = a, *other = b;
-    return (one->rank > other->rank) - (one->rank < other->rank);
+    if (one->rank != other->rank) {
+        return one->rank > other->rank ? 1 : -1;
+    }
+    return order_pointers(one, other);
 }
 
-static void link_listing(struct listing *listing) {
-    struct directory_entry *entry = listing->entry;
-    drop_selections(entry);
-    sorted_insert(&entry->listings, order_by_rank, listing, listing);
-    entry->live_count += !listing->names->member->is_failed;
+static int compare_by_entry_and_rank(const void *a, const void *b) {
+    const struct listing *one = *(struct listing *const *)a, *other = *(struct listing *const *)b;
+    return one->entry != other->entry ? order_pointers(one->entry, other->entry) : order_by_rank(one, other);
 }
 
-static void unlink_listing(struct directory *directory, struct listing *listing, bool was_live) {
-    struct directory_entry *entry = listing->entry;
-    drop_selections(entry);
-    sorted_remove(&entry->listings, order_by_rank, listing, listing);
-    entry->live_count -= was_live;
-    SELKIE_ASSERT(entry->live_count <= entry->listings.count);
-    if (entry->listings.count == 0) {
-        hash_table_remove(&directory->entries, &entry->link, NULL);
-        free(entry->listings.items);
-        free(entry);
+/* A service can have 100,000 listings, so the listings of one change are collected in a batch. Each entry then takes or
+ * loses its part in one step. A batch is in no order until batch_sort. */
+static void batch_add(struct sorted *batch, struct listing *listing) {
+    batch->items = memory_for_one_more(batch->items, batch->count, &batch->capacity, sizeof(void *));
+    batch->items[batch->count++] = listing;
+}
+
+static void batch_sort(const struct sorted *batch, int (*compare)(const void *, const void *)) {
+    if (batch->count > 1) {
+        qsort(batch->items, batch->count, sizeof(void *), compare);
+    }
+}
+
+static struct directory_entry *entry_at(const struct sorted *batch, size_t index) {
+    return ((const struct listing *)batch->items[index])->entry;
+}
+
+static size_t count_with_same_entry(const struct sorted *batch, size_t first) {
+    size_t end = first + 1;
+    while (end < batch->count && entry_at(batch, end) == entry_at(batch, first)) {
+        end++;
+    }
+    return end - first;
+}
+
+static void link_listings(const struct sorted *batch, bool is_live) {
+    batch_sort(batch, compare_by_entry_and_rank);
+    for (size_t first = 0, count; first < batch->count; first += count) {
+        struct directory_entry *entry = entry_at(batch, first);
+        count = count_with_same_entry(batch, first);
+        drop_selections(entry);
+        sorted_insert_all(&entry->listings, order_by_rank, batch->items + first, count);
+        entry->live_count += is_live ? count : 0;
+    }
+}
+
+static void unlink_listings(struct directory *directory, const struct sorted *batch, bool was_live) {
+    batch_sort(batch, compare_by_entry_and_rank);
+    for (size_t first = 0, count; first < batch->count; first += count) {
+        struct directory_entry *entry = entry_at(batch, first);
+        count = count_with_same_entry(batch, first);
+        drop_selections(entry);
+        sorted_remove_all(&entry->listings, order_by_rank, batch->items + first, count);
+        entry->live_count -= was_live ? count : 0;
+        SELKIE_ASSERT(entry->live_count <= entry->listings.count);
+        if (entry->listings.count == 0) {
+            hash_table_remove(&directory->entries, &entry->link, NULL);
+            free(entry->listings.items);
+            free(entry);
+        }
     }
 }
 
@@ -82,32 +128,45 @@ static uint32_t rank_of(const struct directory *directory, const struct listing 
     return (uint32_t)((hash ^ hash >> 29) * UINT64_C(0xbf58476d1ce4e5b9) >> 32);
 }
 
-/* The listing is not linked into its entry yet, because the member's array may still move. */
-static struct listing *add_listing(struct directory *directory, const char *key, const struct listing *like) {
-    struct member_names *names = like->names;
-    names->listings = memory_for_one_more(names->listings, names->count, &names->capacity, sizeof *like);
-    struct listing *listing = &names->listings[names->count++];
-    *listing = *like;
+/* The batch links the listing into its entry. */
+static void assign_key(struct directory *directory, struct listing *listing, const char *key, struct sorted *added) {
     listing->entry = find_or_add_entry(directory, key);
     listing->rank = rank_of(directory, listing);
-    return listing;
+    batch_add(added, listing);
 }
 
-static void list_names(struct directory *directory, struct member_names *names) {
+static struct directory_entry *list_name(struct directory *directory, struct member_names *names, const char *key,
+                                         struct sorted *added) {
+    struct listing *listing = &names->listings[names->count++];
+    *listing = (struct listing){.names = names, .address = names->member->address};
+    selkie_inet_set_port(&listing->address, 0);
+    assign_key(directory, listing, key, added);
+    return listing->entry;
+}
+
+/* The caller has taken over the previous listings, if the member had any. */
+static void list_names(struct directory *directory, struct member_names *names, struct sorted *added) {
     char key[DNS_NAME_SIZE], below[DNS_NAME_SIZE];
     const char *name = names->member->name;
-    struct listing like = {.names = names, .address = names->member->address};
-    selkie_inet_set_port(&like.address, 0);
-    names_by_address(&like.address, key);
-    (void)add_listing(directory, key, &like);
+    struct selkie_inet address = names->member->address;
+    size_t capacity = 2;
+    for (const char *dot = name; (dot = strchr(dot, '.')) != NULL; dot++) {
+        capacity++;
+    }
+    names->listings = memory_resize(NULL, capacity, sizeof *names->listings);
+    names->count = 0;
+    names->host = NULL;
+    selkie_inet_set_port(&address, 0);
+    names_by_address(&address, key);
+    (void)list_name(directory, names, key, added);
     if (!names->member->has_name || !names_by_name(name, key)) {
         return;
     }
-    struct directory_entry *entry = add_listing(directory, key, &like)->entry;
+    struct directory_entry *entry = list_name(directory, names, key, added);
     names->host = address_text_is_host_name(name) ? entry : NULL;
     for (const char *dot = name; (dot = strchr(dot, '.')) != NULL;) {
         names_below(key + (++dot - name), below);
-        (void)add_listing(directory, below, &like);
+        (void)list_name(directory, names, below, added);
     }
 }
 
@@ -125,102 +184,190 @@ bool directory_describe_instance(const struct catalog_instance *instance, struct
     return !listing->has_host_name || dns_write_name(encoded, instance->address) > 0;
 }
 
-/* The name of an instance's own address resolves in every state, because a client may hold an older SRV record. */
-static void list_instance(struct directory *directory, const struct catalog_instance *instance) {
-    char key[DNS_NAME_SIZE];
-    struct listing like;
-    if (!directory_describe_instance(instance, &like)) {
-        return;
-    }
-    if (like.has_own_address && !like.has_host_name) {
-        names_by_address(&like.address, key);
-        add_listing(directory, key, &like)->instance = NULL;
-    }
-    names_by_service(instance->record.service, key);
-    (void)add_listing(directory, key, &like);
+/* ---- The listings of instances ---- */
+
+/* The name of an instance's own address resolves in every state, because a client may hold an older SRV record. Its
+ * listing follows that of the instance, in the same allocation. */
+static bool has_address_listing(const struct listing *listing) {
+    return listing->has_own_address && !listing->has_host_name;
 }
 
 /* Of the instances at one address and port, the healthiest comes first. */
-static int compare_by_address(const void *a, const void *b) {
-    const struct listing *one = *(struct listing *const *)a, *other = *(struct listing *const *)b;
-    int order = strcmp(one->entry->key, other->entry->key);
-    order = order != 0 ? order : memcmp(&one->address, &other->address, SELKIE_INET_ADDR_SIZE);
-    order = order != 0 ? order : (int)one->instance->health - (int)other->instance->health;
-    return order != 0 ? order : other->weight - one->weight;
+static int order_by_address(const void *a, const void *b) {
+    const struct listing *one = a, *other = b;
+    if (one->entry != other->entry) {
+        return order_pointers(one->entry, other->entry);
+    }
+    const int order = memcmp(&one->address, &other->address, SELKIE_INET_ADDR_SIZE);
+    if (order != 0) {
+        return order;
+    }
+    if (one->instance->health != other->instance->health) {
+        return (int)one->instance->health - (int)other->instance->health;
+    }
+    if (one->instance->record.weight != other->instance->record.weight) {
+        return other->instance->record.weight - one->instance->record.weight;
+    }
+    return order_pointers(one->instance, other->instance);
 }
 
-static void mark_shared_addresses(struct member_names *names) {
-    struct listing **sorted = memory_resize(NULL, names->count, sizeof(struct listing *));
-    size_t count = 0;
-    for (size_t i = 0; i < names->count; i++) {
-        struct listing *listing = &names->listings[i];
-        if (listing->instance != NULL && !listing->has_host_name && listing->instance->record.port != 0) {
-            sorted[count++] = listing;
+static int compare_by_address(const void *a, const void *b) {
+    return order_by_address(*(void *const *)a, *(void *const *)b);
+}
+
+static int order_by_ip(const void *a, const void *b) {
+    const struct listing *one = a, *other = b;
+    if (one->entry != other->entry) {
+        return order_pointers(one->entry, other->entry);
+    }
+    return memcmp(one->address.ip, other->address.ip, sizeof one->address.ip);
+}
+
+/* Updates the neighbours of the listings that have come or gone, which are sorted by address. */
+static void mark_shared_addresses(const struct member_names *names, const struct sorted *changed) {
+    const struct sorted *all = &names->of_instances;
+    const struct listing *lower = NULL;
+    if (changed->count == 0) {
+        return;
+    }
+    const size_t first = sorted_search(all->items, all->count, order_by_ip, changed->items[0], SORTED_AT);
+    const size_t end =
+        sorted_search(all->items, all->count, order_by_ip, changed->items[changed->count - 1], SORTED_AFTER);
+    for (size_t i = first; i < end; i++) {
+        struct listing *listing = all->items[i];
+        const uint16_t port = listing->instance->record.port;
+        if (listing->has_host_name || port == 0) {
+            continue;
+        }
+        const bool has_same_ip = lower != NULL && order_by_ip(lower, listing) == 0;
+        if (has_same_ip && lower->instance->record.port == port) {
+            listing->shares_address = lower->shares_address;
+            listing->weight = lower->weight;
+        } else {
+            listing->shares_address = has_same_ip;
+            listing->weight = listing->instance->record.weight;
+        }
+        lower = listing;
+    }
+}
+
+static void list_instances(struct directory *directory, struct member_names *names, struct catalog_instances instances,
+                           struct sorted *added) {
+    struct sorted of_services = {0};
+    struct listing like;
+    char key[DNS_NAME_SIZE];
+    for (size_t i = 0; i < instances.count; i++) {
+        if (!directory_describe_instance(instances.items[i], &like)) {
+            continue;
+        }
+        struct listing *listings = memory_resize(NULL, has_address_listing(&like) ? 2 : 1, sizeof like);
+        listings[0] = like;
+        names_by_service(like.instance->record.service, key);
+        assign_key(directory, &listings[0], key, added);
+        batch_add(&of_services, &listings[0]);
+        if (has_address_listing(&like)) {
+            listings[1] = like;
+            listings[1].instance = NULL;
+            names_by_address(&like.address, key);
+            assign_key(directory, &listings[1], key, added);
         }
     }
-    qsort(sorted, count, sizeof(struct listing *), compare_by_address);
-    for (size_t i = 1; i < count; i++) {
-        const struct listing *lower = sorted[i - 1];
-        struct listing *listing = sorted[i];
-        if (lower->entry == listing->entry &&
-            memcmp(lower->address.ip, listing->address.ip, sizeof lower->address.ip) == 0) {
-            const bool has_same_port = lower->instance->record.port == listing->instance->record.port;
-            listing->shares_address = !has_same_port || lower->shares_address;
-            listing->weight = has_same_port ? lower->weight : listing->weight;
+    batch_sort(&of_services, compare_by_address);
+    sorted_insert_all(&names->of_instances, order_by_address, of_services.items, of_services.count);
+    mark_shared_addresses(names, &of_services);
+    free(of_services.items);
+}
+
+/* Takes the listings of these instances away from their member, and returns them. */
+static struct sorted take_listings(const struct directory *directory, struct member_names *names,
+                                   struct catalog_instances instances) {
+    struct sorted taken = {0};
+    struct listing like;
+    char key[DNS_NAME_SIZE];
+    for (size_t i = 0; i < instances.count; i++) {
+        if (directory_describe_instance(instances.items[i], &like)) {
+            names_by_service(like.instance->record.service, key);
+            like.entry = directory_find(directory, key);
+            batch_add(&taken, sorted_find(&names->of_instances, order_by_address, &like));
         }
     }
-    free(sorted);
+    batch_sort(&taken, compare_by_address);
+    sorted_remove_all(&names->of_instances, order_by_address, taken.items, taken.count);
+    mark_shared_addresses(names, &taken);
+    return taken;
 }
 
 /* ---- Members ---- */
 
-/* The caller has taken over the previous listings, if the member had any. */
-static void list_member(struct directory *directory, const struct catalog_member *member) {
+/* Gives the member listings for its names, and for those of its instances that have none. */
+static void list_member(struct directory *directory, const struct catalog_member *member,
+                        struct catalog_instances unlisted) {
     struct member_names *names = member->names != NULL ? member->names : memory_zeroed(1, sizeof *names);
+    struct sorted added = {0};
     ((struct catalog_member *)member)->names = names;
     names->member = member;
-    names->listings = NULL;
-    names->count = names->capacity = 0;
-    names->host = NULL;
-    list_names(directory, names);
-    for (size_t i = 0; i < member->instances.count; i++) {
-        list_instance(directory, member->instances.items[i]);
-    }
-    mark_shared_addresses(names);
-    /* A copy, because shrinking would leave a gap in the heap for each member. */
-    struct listing *grown = names->listings;
-    names->listings = memcpy(memory_resize(NULL, names->count, sizeof *grown), grown, names->count * sizeof *grown);
-    names->capacity = names->count;
-    free(grown);
-    for (size_t i = 0; i < names->count; i++) {
-        link_listing(&names->listings[i]);
-    }
+    list_names(directory, names, &added);
+    list_instances(directory, names, unlisted, &added);
+    link_listings(&added, !member->is_failed);
+    free(added.items);
     directory->routable_count += !selkie_inet_is_loopback(&member->address);
 }
 
-/* `member` is as it was when it was listed. */
+/* Frees the listings in `names`. `member` is as it was when they were listed. */
 static void unlist_member(struct directory *directory, const struct catalog_member *member,
                           const struct member_names *names) {
+    struct sorted removed = {0};
     for (size_t i = 0; i < names->count; i++) {
-        unlink_listing(directory, &names->listings[i], !member->is_failed);
+        batch_add(&removed, &names->listings[i]);
     }
+    for (size_t i = 0; i < names->of_instances.count; i++) {
+        struct listing *listing = names->of_instances.items[i];
+        batch_add(&removed, listing);
+        if (has_address_listing(listing)) {
+            batch_add(&removed, listing + 1);
+        }
+    }
+    unlink_listings(directory, &removed, !member->is_failed);
+    free(removed.items);
+    for (size_t i = 0; i < names->of_instances.count; i++) {
+        free(names->of_instances.items[i]);
+    }
+    free(names->of_instances.items);
     free(names->listings);
     directory->routable_count -= !selkie_inet_is_loopback(&member->address);
 }
 
 /* The old listings are removed last, so that an entry that is still needed stays the same. */
+static void relist_member(struct directory *directory, const struct catalog_member *before,
+                          const struct catalog_member *after) {
+    struct member_names *names = before->names;
+    struct member_names old = *names;
+    const bool changes_all =
+        before->is_failed != after->is_failed || !selkie_inet_same_address(&before->address, &after->address);
+    if (changes_all) {
+        names->of_instances = (struct sorted){0};
+        list_member(directory, after, after->instances);
+    } else {
+        const struct catalog_instances removed = catalog_instances_without(before->instances, after->instances);
+        const struct catalog_instances added = catalog_instances_without(after->instances, before->instances);
+        old.of_instances = take_listings(directory, names, removed);
+        list_member(directory, after, added);
+        free((void *)removed.items);
+        free((void *)added.items);
+    }
+    unlist_member(directory, before, &old);
+}
+
 static void on_catalog_changed(void *directory, const struct catalog_change *change) {
     if (change->before == NULL) {
         if (change->after != NULL) {
-            list_member(directory, change->after);
+            list_member(directory, change->after, change->after->instances);
         }
     } else if (change->after == NULL) {
         unlist_member(directory, change->before, change->before->names);
         free(change->before->names);
     } else if (change->after->version != change->before->version) {
-        const struct member_names old = *(const struct member_names *)change->before->names;
-        list_member(directory, change->after);
-        unlist_member(directory, change->before, &old);
+        relist_member(directory, change->before, change->after);
     }
 }
 
@@ -229,7 +376,7 @@ void directory_init(struct directory *directory, struct catalog *catalog, uint64
     *directory = (struct directory){
         .catalog = catalog, .observer = {.changed = on_catalog_changed, .context = directory}, .seed = seed};
     for (size_t i = 0; i < members.count; i++) {
-        list_member(directory, members.items[i]);
+        list_member(directory, members.items[i], members.items[i]->instances);
     }
     catalog_observe(catalog, &directory->observer);
 }
@@ -256,13 +403,15 @@ const struct listing *directory_find_leader(const struct directory *directory, c
     }
     const struct member_names *names = member->names;
     const struct listing *found = service[0] == '\0' ? &names->listings[0] : NULL;
-    for (size_t i = 0; i < names->count; i++) {
-        const struct catalog_instance *instance = names->listings[i].instance;
-        if (instance != NULL && instance->is_in_member_data && strcasecmp(instance->record.service, service) == 0) {
-            if (found != NULL && !selkie_inet_same_address(&found->address, &names->listings[i].address)) {
-                return NULL;
-            }
-            found = &names->listings[i];
+    for (size_t i = 0; i < names->of_instances.count; i++) {
+        const struct listing *listing = names->of_instances.items[i];
+        if (!listing->instance->is_in_member_data || strcasecmp(listing->instance->record.service, service) != 0) {
+            continue;
+        }
+        if (found == NULL) {
+            found = listing;
+        } else if (!selkie_inet_same_address(&found->address, &listing->address)) {
+            return NULL;
         }
     }
     return found;

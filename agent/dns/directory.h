@@ -32,9 +32,10 @@ struct listing {
 struct member_names {
     const struct catalog_member *member;
     struct directory_entry *host; /* the entry of its own name; NULL: that is not a valid host name */
-    struct listing *listings;     /* the first is that of the member under the key of its address */
-    size_t count, capacity;
-    uint8_t distance; /* for hosts.c, like the following fields */
+    struct listing *listings;     /* of the member itself. The first has the key of its address */
+    size_t count;
+    struct sorted of_instances; /* the listings under their services, by entry and address */
+    uint8_t distance;           /* for hosts.c, like the following fields */
     bool is_measured;
     uint64_t distance_expires_ms; /* when to recompute the distance */
 };

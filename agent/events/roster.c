@@ -1,6 +1,7 @@
 #include "agent/events/roster.h"
 
 #include "agent/base/text_list.h"
+#include "agent/catalog/sorted.h"
 #include "agent/events/describe.h"
 #include "base/panic.h"
 #include "cli/memory.h"
@@ -66,30 +67,40 @@ static void merge_endpoints(struct endpoints *list) {
     list->count = kept;
 }
 
-static bool shares_name_and_port(const struct catalog_instance *one, const struct catalog_instance *other) {
-    return one->record.port == other->record.port && strcasecmp(one->record.service, other->record.service) == 0;
+/* Tells most endpoints apart, at less cost than compare_endpoints. */
+static int order_by_endpoint(const void *a, const void *b) {
+    const struct catalog_instance *one = a, *other = b;
+    const int order = memcmp(&one->endpoint, &other->endpoint, SELKIE_INET_ADDR_SIZE);
+    return order != 0 ? order : strcasecmp(one->record.service, other->record.service);
 }
 
-/* A member can have thousands of instances, and most changes add, replace or remove one. Returns that one, or NULL. */
-static const struct catalog_instance *find_only_change(struct catalog_instances old, struct catalog_instances now) {
-    size_t first = 0;
-    while (first < old.count && first < now.count && old.items[first] == now.items[first]) {
-        first++;
-    }
-    while (first < old.count && first < now.count && old.items[old.count - 1] == now.items[now.count - 1]) {
-        old.count--;
-        now.count--;
-    }
-    const size_t removed = old.count - first, added = now.count - first;
-    if (removed + added == 1 ||
-        (removed == 1 && added == 1 && shares_name_and_port(old.items[first], now.items[first]))) {
-        return added == 1 ? now.items[first] : old.items[first];
-    }
-    return NULL;
+static int compare_by_endpoint(const void *a, const void *b) {
+    return order_by_endpoint(*(void *const *)a, *(void *const *)b);
 }
 
-/* `member` may be NULL. With `only`, leaves out the records that cannot share its endpoint. Free the items. */
-static struct endpoints list_endpoints(const struct catalog_member *member, const struct catalog_instance *only) {
+static void add_missing(struct sorted *changed, struct catalog_instances list, struct catalog_instances others) {
+    const struct catalog_instances missing = catalog_instances_without(list, others);
+    sorted_reserve(changed, changed->count + missing.count + 1);
+    memcpy(changed->items + changed->count, missing.items, missing.count * sizeof(void *));
+    changed->count += missing.count;
+    free((void *)missing.items);
+}
+
+/* A member can have thousands of instances, and most changes add, replace or remove a few. Returns those, by endpoint.
+ * `before` and `after` may be NULL. Free the items. */
+static struct sorted list_changed(const struct catalog_member *before, const struct catalog_member *after) {
+    const struct catalog_instances none = {0};
+    const struct catalog_instances old = before != NULL ? before->instances : none;
+    const struct catalog_instances now = after != NULL ? after->instances : none;
+    struct sorted changed = {0};
+    add_missing(&changed, old, now);
+    add_missing(&changed, now, old);
+    qsort(changed.items, changed.count, sizeof(void *), compare_by_endpoint);
+    return changed;
+}
+
+/* `member` may be NULL. Leaves out the records that share no endpoint with a changed instance. Free the items. */
+static struct endpoints list_endpoints(const struct catalog_member *member, const struct sorted *changed) {
     struct endpoints list = {0};
     if (member == NULL) {
         return list;
@@ -101,7 +112,7 @@ static struct endpoints list_endpoints(const struct catalog_member *member, cons
     }
     for (size_t i = 0; i < member->instances.count; i++) {
         const struct catalog_instance *instance = member->instances.items[i];
-        if (instance->is_in_member_data || only == NULL || shares_name_and_port(instance, only)) {
+        if (instance->is_in_member_data || sorted_find(changed, order_by_endpoint, instance) != NULL) {
             add_source(&list, instance);
         }
     }
@@ -163,9 +174,9 @@ static void deliver_endpoint(const struct roster *roster, const struct selkie_no
  * changes, a consumer that keys by the name of the service must end up with the new instance. */
 static void deliver_instances(const struct roster *roster, const struct selkie_node_member *member,
                               const struct catalog_member *before, const struct catalog_member *after) {
-    const struct catalog_instance *only =
-        before != NULL && after != NULL ? find_only_change(before->instances, after->instances) : NULL;
-    const struct endpoints old = list_endpoints(before, only), now = list_endpoints(after, only);
+    const struct sorted changed = list_changed(before, after);
+    const struct endpoints old = list_endpoints(before, &changed), now = list_endpoints(after, &changed);
+    free(changed.items);
     SELKIE_ASSERT((old.items != NULL || old.count == 0) && (now.items != NULL || now.count == 0));
     for (size_t i = 0, at = 0; i < old.count; i++) {
         if (seek_endpoint(&now, &at, &old.items[i]) == NULL) {

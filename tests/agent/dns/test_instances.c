@@ -216,6 +216,22 @@ static void instances_at_one_endpoint_share_a_stable_record(void **state) {
     }
 }
 
+/* Only the instance that changes is listed again. */
+static void the_other_instances_of_a_member_follow_a_change_of_their_neighbour(void **state) {
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
+    (void)state;
+    offer_record(one, RECORD("a", "web", .port = 81));
+    offer_record(one, RECORD("b", "web", .port = 81, .weight = 7));
+    offer_record(one, RECORD("c", "web", .port = 80));
+    assert_non_null(strstr(ask("web.service.selkie", SRV), " SRV 1 7 81 81."));
+    assert_int_equal(count(" SRV 1 1 80 one.node.selkie\n"), 1);
+    offer_record(one, RECORD("b", "web", .port = 82, .weight = 7));
+    assert_non_null(strstr(ask("web.service.selkie", SRV), " SRV 1 1 81 81."));
+    offer_record(one, RECORD("c", "web", .port = 83));
+    assert_non_null(strstr(ask("web.service.selkie", SRV), " SRV 1 1 81 one.node.selkie\n"));
+    assert_int_equal(count(" SRV "), 3);
+}
+
 /* ---- Large services, whose selections are cached ---- */
 
 enum { MANY = 40 };
@@ -346,6 +362,7 @@ int main(void) {
         TEST(host_names_give_one_cname_unless_an_instance_has_an_ip_address),
         TEST(useless_host_names_are_in_no_answer),
         TEST(instances_at_one_endpoint_share_a_stable_record),
+        TEST(the_other_instances_of_a_member_follow_a_change_of_their_neighbour),
         TEST(repeated_queries_of_different_kinds_get_their_own_answers),
         TEST(a_change_shows_in_the_next_answer_of_a_large_service),
         TEST(each_instance_of_a_truncated_answer_comes_first_equally_often),
