@@ -125,19 +125,47 @@ bool instance_id_suits_node(const struct instance_id *id) {
     return service_name_is_valid(id->service) && id->host[0] == '\0' && !id->has_no_port;
 }
 
-const char *instance_id_format_endpoint(const struct instance_id *id, char text[INSTANCE_ID_SIZE]) {
-    char ip[SELKIE_INET_TEXT_SIZE], port[sizeof "65535"] = NO_PORT;
-    if (!id->has_no_port) {
-        snprintf(port, sizeof port, "%u", selkie_inet_port(&id->address));
+/* Each operation formats an ID several times. With printf, that took a quarter of its time. These functions return the
+ * end of the text. */
+static char *put_number(char *end, unsigned number) {
+    char digits[sizeof "65535"] = "", *first = digits + sizeof digits - 1;
+    do {
+        *--first = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    return stpcpy(end, first);
+}
+
+static char *put_ipv4(char *end, const struct selkie_inet *address) {
+    end = put_number(end, address->ip[12]);
+    for (size_t i = 13; i < sizeof address->ip; i++) {
+        end = put_number(stpcpy(end, "."), address->ip[i]);
     }
-    if (strcmp(port, "0") == 0) {
-        snprintf(text, INSTANCE_ID_SIZE, "%s", id->service);
-    } else if (selkie_inet_is_unspecified(&id->address)) {
-        snprintf(text, INSTANCE_ID_SIZE, "%s:%s%s%s", id->service, id->host, id->host[0] != '\0' ? ":" : "", port);
-    } else if (strchr(address_text_format_ip(&id->address, ip), ':') != NULL) {
-        snprintf(text, INSTANCE_ID_SIZE, "%s:[%s]:%s", id->service, ip, port);
-    } else {
-        snprintf(text, INSTANCE_ID_SIZE, "%s:%s:%s", id->service, ip, port);
+    return end;
+}
+
+/* With the colon before it, if there is one. */
+static char *put_host(char *end, const struct instance_id *id) {
+    char ip[SELKIE_INET_TEXT_SIZE];
+    if (selkie_inet_is_unspecified(&id->address)) {
+        return id->host[0] != '\0' ? stpcpy(stpcpy(end, ":"), id->host) : end;
+    }
+    if (selkie_inet_is_v4(&id->address)) {
+        return put_ipv4(stpcpy(end, ":"), &id->address);
+    }
+    end = stpcpy(end, ":[");
+    end = stpcpy(end, address_text_format_ip(&id->address, ip));
+    return stpcpy(end, "]");
+}
+
+const char *instance_id_format_endpoint(const struct instance_id *id, char text[INSTANCE_ID_SIZE]) {
+    const uint16_t port = selkie_inet_port(&id->address);
+    char *end = stpcpy(text, id->service);
+    if (id->has_no_port) {
+        (void)stpcpy(put_host(end, id), ":" NO_PORT);
+    } else if (port != 0) {
+        end = stpcpy(put_host(end, id), ":");
+        (void)put_number(end, port);
     }
     return text;
 }
@@ -151,7 +179,14 @@ const char *instance_id_format(const struct instance_id *id, char text[INSTANCE_
 }
 
 const char *instance_id_format_host(const struct instance_id *id, char text[SELKIE_INET_TEXT_SIZE]) {
-    return selkie_inet_is_unspecified(&id->address) ? id->host : address_text_format_ip(&id->address, text);
+    if (selkie_inet_is_unspecified(&id->address)) {
+        return id->host;
+    }
+    if (selkie_inet_is_v4(&id->address)) {
+        (void)put_ipv4(text, &id->address);
+        return text;
+    }
+    return address_text_format_ip(&id->address, text);
 }
 
 bool instance_id_same_endpoint(const struct instance_id *a, const struct instance_id *b) {

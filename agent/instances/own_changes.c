@@ -236,7 +236,7 @@ static void end_change(struct own_table *table) {
         if (row->fate == OWN_KEPT) {
             row->is_stale = false;
             list_remove(&table->changed, &row->changed_link);
-        } else if (row->is_in_node || own_records_have(&table->records, row)) {
+        } else if (row->is_in_node || row->written != NULL) {
             own_index_set_fate(table, row, OWN_GONE);
         } else {
             free_row(table, row);
@@ -248,13 +248,14 @@ static void end_change(struct own_table *table) {
     }
 }
 
-void own_table_abort(struct own_table *table) {
+static void drop_changes(struct own_table *table, bool were_published) {
     struct error ignored; /* the rows are then pending */
     OWN_CHANGED_EACH (row, table) {
         if (row->is_new) {
             own_index_set_fate(table, row, OWN_REMOVED);
         } else if (row->fate != OWN_KEPT && row->fate != OWN_GONE) {
             own_index_set_fate(table, row, OWN_KEPT);
+            row->is_stale = were_published;
         }
     }
     OWN_CHANGED_EACH (row, table) {
@@ -264,6 +265,14 @@ void own_table_abort(struct own_table *table) {
     }
     (void)own_table_publish(table, &ignored);
     end_change(table);
+}
+
+void own_table_abort(struct own_table *table) {
+    drop_changes(table, true);
+}
+
+void own_table_end_dry_run(struct own_table *table) {
+    drop_changes(table, false);
 }
 
 static enum service_result commit_rows(struct own_table *table, struct error *error) {

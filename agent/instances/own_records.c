@@ -95,7 +95,7 @@ bool instance_spec_fits_record(const struct instance_spec *spec) {
 struct own_record {
     const char *key; /* follows the struct */
     size_t cost;
-    const struct own_instance *writer;
+    struct own_instance *writer;
 };
 
 static int compare_record_keys(const void *a, const void *b) {
@@ -105,20 +105,6 @@ static int compare_record_keys(const void *a, const void *b) {
 static struct own_record *find_own_record(const struct own_records *own, const char *key) {
     void *const *node = tfind(&(struct own_record){.key = key}, &own->by_key, compare_record_keys);
     return node != NULL ? *node : NULL;
-}
-
-static struct own_record *find_written(const struct own_records *own, const struct own_instance *instance) {
-    char key[RECORD_KEY_SIZE], id[INSTANCE_ID_SIZE];
-    if (!instance->has_record) {
-        return NULL;
-    }
-    struct own_record *found =
-        find_own_record(own, record_key(own_id(instance)->service, instance_id_format(own_id(instance), id), key));
-    return found != NULL && found->writer == instance ? found : NULL;
-}
-
-bool own_records_have(const struct own_records *own, const struct own_instance *instance) {
-    return find_written(own, instance) != NULL;
 }
 
 static struct own_record *add_own_record(struct own_records *own, const char *key) {
@@ -134,6 +120,7 @@ static struct own_record *add_own_record(struct own_records *own, const char *ke
 
 static void remove_own_record(struct own_records *own, struct own_record *removed) {
     (void)tdelete(removed, &own->by_key, compare_record_keys);
+    removed->writer->written = NULL;
     own->count--;
     own->cost -= removed->cost;
     own->digest -= record_key_digest(removed->key);
@@ -212,7 +199,7 @@ static int write_entry(const struct own_table *table, const struct encoded_recor
     return failed;
 }
 
-static int write_record(struct own_table *table, const struct own_instance *instance, const char *drain_reason,
+static int write_record(struct own_table *table, struct own_instance *instance, const char *drain_reason,
                         struct error *error) {
     struct own_records *own = &table->records;
     struct encoded_record encoded;
@@ -221,7 +208,7 @@ static int write_record(struct own_table *table, const struct own_instance *inst
                                            .drain_reason = drain_reason,
                                            .checks = instance->checks,
                                            .check_count = (uint16_t)instance->check_count});
-    struct own_record *record = find_own_record(own, encoded.key);
+    struct own_record *record = instance->written != NULL ? instance->written : find_own_record(own, encoded.key);
     int failed = validate_record(own, &encoded, record, error);
     if (failed != 0) {
         return failed;
@@ -232,17 +219,20 @@ static int write_record(struct own_table *table, const struct own_instance *inst
     }
     if (record == NULL) {
         record = add_own_record(own, encoded.key);
+    } else {
+        record->writer->written = NULL;
     }
     own->cost += encoded.cost - record->cost;
     record->cost = encoded.cost;
     record->writer = instance;
+    instance->written = record;
     if (own->count == 1) {
         (void)own_records_announce(table); /* before an entry takes the room. The publisher tries again */
     }
     return 0;
 }
 
-int own_records_write(struct own_table *table, const struct own_instance *instance, struct error *error) {
+int own_records_write(struct own_table *table, struct own_instance *instance, struct error *error) {
     char lower[SERVICE_NAME_SIZE];
     if (!own_rights_require(table->node, "service:", service_name_lower(own_id(instance)->service, lower), error) ||
         !own_rights_require(table->node, "store-read", "", error)) {
@@ -258,7 +248,7 @@ int own_records_write(struct own_table *table, const struct own_instance *instan
 
 /* After any other error, the member is leaving or has lost the right, and the others drop the entry themselves. */
 void own_records_withdraw(struct own_table *table, const struct own_instance *instance) {
-    struct own_record *record = find_written(&table->records, instance);
+    struct own_record *record = instance->written;
     if (record != NULL && selkie_node_kv_delete_reserved(table->node, record->key, true) != SELKIE_NODE_E_NO_MEMORY) {
         remove_own_record(&table->records, record);
     }

@@ -9,12 +9,9 @@
  *
  * Returns 0, or changes nothing and describes one of these errors of the node: INVALID, KV_TOO_LARGE, KV_FULL (also at
  * the limits of one member), NO_KV, NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */
-int own_records_write(struct own_table *table, const struct own_instance *instance, struct error *error);
+int own_records_write(struct own_table *table, struct own_instance *instance, struct error *error);
 
-/* Returns true if this row has written a record that no other row has replaced. */
-bool own_records_have(const struct own_records *own, const struct own_instance *instance);
-
-/* Withdraws such a record, unless the node is out of memory. */
+/* Withdraws the record that this row has written, if any, unless the node is out of memory. */
 void own_records_withdraw(struct own_table *table, const struct own_instance *instance);
 
 /* Puts the digest into member data. Only the first digest needs room. Returns an error of the node. */

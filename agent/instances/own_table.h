@@ -71,6 +71,7 @@ struct own_instance {
     bool has_saved_checks; /* its TTL checks began with their status of the previous run */
     char *state_text;      /* its fields of the object in own_states.h */
 
+    struct own_record *written; /* the record that it has written, unless another row has replaced that; or NULL */
     bool is_in_node, has_record;
     bool is_stale;   /* it has changed since it was published */
     bool is_pending; /* the node has not taken its latest change */
@@ -235,6 +236,9 @@ enum service_result own_table_commit(struct own_table *table, struct error *erro
 
 /* Drops the tentative changes. */
 void own_table_abort(struct own_table *table);
+
+/* The same at less cost, if nothing but own_table_put and own_table_remove has followed the last commit. */
+void own_table_end_dry_run(struct own_table *table);
 
 /* Publishes the table, but leaves its changes tentative: a reload has further steps that can fail. */
 enum service_result own_table_publish(struct own_table *table, struct error *error);

@@ -201,14 +201,6 @@ static unsigned report_to(struct own_instance *instance, const struct check_repo
     return count;
 }
 
-/* The client may read the new status as soon as it has the response. */
-static void commit_reports(struct services *services) {
-    struct error ignored; /* it is logged and retried */
-    if (uv_is_active((uv_handle_t *)&services->results)) {
-        (void)services_commit(services, &ignored);
-    }
-}
-
 enum service_result services_report(struct services *services, const struct instance_id *selector,
                                     const struct check_report *report, bool *has_changed, struct error *error) {
     const struct selection selection = select_instances(services, selector);
@@ -222,7 +214,7 @@ enum service_result services_report(struct services *services, const struct inst
             count += report_to(each, report, has_changed);
         }
     }
-    commit_reports(services);
+    services_commit_results(services); /* the client may read the new status at once */
     if (count == 0) {
         error_set(error, "%s has no TTL check%s%s", instance_id_format(selector, text),
                   report->check_id != NULL ? " with the ID " : "", report->check_id != NULL ? report->check_id : "");
@@ -243,7 +235,7 @@ enum service_result services_report_check(struct services *services, const struc
     if (!check_report(check, report->state, report->output, error)) {
         return SERVICE_INVALID;
     }
-    commit_reports(services);
+    services_commit_results(services); /* the client may read the new status at once */
     return SERVICE_OK;
 }
 

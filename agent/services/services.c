@@ -97,6 +97,13 @@ void services_commit_soon(struct services *services) {
     }
 }
 
+void services_commit_results(struct services *services) {
+    struct error ignored; /* it is logged and retried */
+    if (uv_is_active((uv_handle_t *)&services->results)) {
+        (void)services_commit(services, &ignored);
+    }
+}
+
 /* ---- The settings ---- */
 
 static void remove_old_settings(struct services *services, const struct agent_options *options) {
@@ -139,10 +146,12 @@ static bool publish_settings(struct services *services, struct error *error) {
 }
 
 bool services_check_change(struct services *services, const struct agent_options *options, struct error *error) {
+    services_commit_results(services);
     services->options = options;
     remove_old_settings(services, options);
     const bool good = put_settings(services, options, error);
-    services_abort_change(services);
+    services->options = services->context->options;
+    own_table_end_dry_run(&services->table);
     return good;
 }
 
@@ -220,6 +229,7 @@ enum service_result services_register(struct services *services, const struct de
     if (!admit_checks(services, definition, error)) {
         return SERVICE_INVALID;
     }
+    services_commit_results(services); /* their errors must not refuse the registration */
     enum service_result result = own_checks_put_instance(services, definition, false, error);
     if (result != SERVICE_OK) {
         own_table_abort(table);

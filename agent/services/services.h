@@ -37,6 +37,9 @@ enum service_result services_commit(struct services *services, struct error *err
 /* Commits from a timer, so that the results of many checks share one commit. */
 void services_commit_soon(struct services *services);
 
+/* Makes that commit now, if it is due. */
+void services_commit_results(struct services *services);
+
 /* ---- The settings. They evict conflicting instances of client sockets, and leave other registrations alone ---- */
 
 /* Makes the node offer the instances of these settings, tentatively. Set the tags afterwards. */
