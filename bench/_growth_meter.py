@@ -44,8 +44,8 @@ class Member:
         self.config.touch(0o600)
         self.config.write_text("".join(f"{line}\n" for line in ["# for bench/growth", *lines]))
 
-    def store_registrations(self, definitions: list[dict[str, Any]], **fields: object) -> None:
-        entries = [{"definition": json.dumps(definition), **fields} for definition in definitions]
+    def store_registrations(self, definitions: list[dict[str, Any]], **fields: Any) -> None:
+        entries = [{**fields, "definition": json.dumps(definition)} for definition in definitions]
         contents = {"version": 1, "registrations": [], "definitions": entries, "owns_drains": True}
         pathlib.Path(f"{self.snapshot}.registrations").write_text(json.dumps(contents))
 
