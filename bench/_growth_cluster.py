@@ -38,7 +38,7 @@ def members(run: Run, count: int) -> None:
         others.update(range(count - 1))
     with run.measure("a third fail", acting):
         others.crash(third)
-        agents.until(lambda: json.loads(acting.get("agent"))["members"]["failed"] == len(third), acting.agent)
+        agents.until(lambda: json.loads(acting.get("agent"))["members"]["failed"] >= len(third), acting.agent)
     with run.measure("they restart", acting):
         others.restart(third)
     acting.stop()
