@@ -37,7 +37,7 @@ static void use_target(const char *text, const struct instance_spec *spec) {
     check_options_inherit(&target.options, &spec->check_options);
     FUZZ_MUST(!check_options_accept(&target.options, 199));
     (void)check_options_accept(&target.options, 200);
-    if (target_mistake(&target) == NULL && target.kind != TARGET_PROGRAM && target.kind != TARGET_TTL) {
+    if (target_mistake(&target) == NULL && target.kind != CHECK_PROGRAM && target.kind != CHECK_TTL) {
         target_resolve(&target, &instance);
         FUZZ_MUST(target.host[0] != '\0' && strpbrk(target.host, " \r\n") == NULL);
         FUZZ_MUST(strcspn(target.path, " \r\n") >= target.path_length && strpbrk(target.options.host, " \r\n") == NULL);
@@ -58,7 +58,7 @@ static void try_named_checks(const char *line) {
     struct error error;
     bool is_valid = named_checks_validate(list, &error);
     for (size_t i = 0; is_valid && i < json_array_size(list); i++) {
-        FUZZ_MUST(named_check_read(&target, json_array_get(list, i), &error) && target.kind != TARGET_PROGRAM);
+        FUZZ_MUST(named_check_read(&target, json_array_get(list, i), &error) && target.kind != CHECK_PROGRAM);
         FUZZ_MUST(target.host[0] == '\0' || named_checks_name_host(list));
         FUZZ_MUST(!target.uses_tls || named_checks_count_https(list) > 0);
         FUZZ_MUST(strcspn(target.path, " \r\n") >= target.path_length && check_status_name(target.initial_state));

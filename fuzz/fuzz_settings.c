@@ -81,7 +81,7 @@ static void use_check(const char *text) {
     struct target target;
     struct error error;
     FUZZ_MUST(target_read(&target, check_target(text), &error));
-    if (target.kind == TARGET_PROGRAM) {
+    if (target.kind == CHECK_PROGRAM) {
         use_command(target.program, false);
     }
 }

@@ -50,6 +50,10 @@ struct check {
     char *reason;            /* of the last failure or warning, or NULL */
 };
 
+static bool is_reported(const struct check *check) {
+    return check_kind_is_reported(check->target.kind);
+}
+
 /* ---- Results ---- */
 
 static bool has_check_in(const struct checks *checks, enum health_state state) {
@@ -192,7 +196,7 @@ static uint64_t timeout_ms(const struct check *check) {
 /* Named checks keep their interval after a failure: there may be a thousand of them, each starting curl. */
 static uint64_t pause_ms(const struct check *check) {
     uint64_t every_ms = check->target.options.every_ms;
-    if (check->target.kind == TARGET_TTL) {
+    if (is_reported(check)) {
         return check->target.ttl_ms;
     }
     return check->object != NULL ? max_u64(every_ms, NAMED_EVERY_MIN_MS) : health_pause_ms(&check->health, every_ms);
@@ -235,31 +239,39 @@ static void on_run_ended(void *context, enum health_result result, const char *f
     schedule_next_run(check);
 }
 
+/* Returns why the check cannot connect, or NULL. */
+static const char *resolve_target(struct check *check) {
+    const struct target_instance instance = check->checks->host->locate(check->checks->context);
+    target_resolve(check->resolved, &instance);
+    check->resolved->options.timeout_ms = timeout_ms(check);
+    /* A registration of version 0.3 may check its own IP address, even a link-local one. */
+    check->resolved->is_restricted =
+        check->object != NULL || (check->target.hides_body && instance.host != NULL && instance.host[0] != '\0');
+    return check->resolved->port == 0 ? "the service has no port: add the tag `port`" : NULL;
+}
+
 static void start_run(struct check *check) {
     const struct checks *checks = check->checks;
     const struct check_host *host = checks->host;
-    const char *mistake = target_mistake(&check->target);
+    const bool is_program = check->target.program != NULL;
     check->began_ms = uv_now(host->loop);
     check->resolved = memory_resize(check->resolved, 1, sizeof *check->resolved);
     *check->resolved = check->target;
-    if (check->target.kind != TARGET_PROGRAM) {
-        const struct target_instance instance = host->locate(checks->context);
-        target_resolve(check->resolved, &instance);
-        check->resolved->options.timeout_ms = timeout_ms(check);
-        /* A registration of version 0.3 may check its own IP address, even a link-local one. */
-        check->resolved->is_restricted =
-            check->object != NULL || (check->target.hides_body && instance.host != NULL && instance.host[0] != '\0');
-        mistake = check->resolved->port == 0 ? "the service has no port: add the tag `port`" : mistake;
+    const char *mistake = is_program ? NULL : resolve_target(check);
+    if (mistake == NULL) {
+        mistake = target_mistake(&check->target);
     }
     if (mistake != NULL) {
         record_result(check, RESULT_FAILED, mistake);
         schedule_next_run(check);
         return;
     }
-    check->attempt =
-        check->target.kind == TARGET_PROGRAM
-            ? attempt_run(host->loop, check->target.program, host->environment(checks->context), on_run_ended, check)
-            : attempt_connect(host->loop, check->resolved, on_run_ended, check);
+    if (is_program) {
+        check->attempt =
+            attempt_run(host->loop, check->target.program, host->environment(checks->context), on_run_ended, check);
+    } else {
+        check->attempt = attempt_connect(host->loop, check->resolved, on_run_ended, check);
+    }
     enter_phase(check, CHECK_RUNNING, timeout_ms(check));
 }
 
@@ -311,7 +323,11 @@ static void on_timer(uv_timer_t *timer) {
     switch (check->phase) {
     case CHECK_NEW:
     case CHECK_WAITING:
-        (check->target.kind == TARGET_TTL ? expire_ttl : start_run)(check);
+        if (is_reported(check)) {
+            expire_ttl(check);
+        } else {
+            start_run(check);
+        }
         break;
     case CHECK_RUNNING:
         if (!attempt_conclude(check->attempt)) {
@@ -334,7 +350,7 @@ static void abort_run(const struct check *check) {
 
 void checks_restart(struct checks *checks, uint64_t delay_ms) {
     LIST_EACH (check, &checks->list, struct check, link) {
-        if (check->target.kind == TARGET_TTL) {
+        if (is_reported(check)) {
             continue;
         }
         checks->version++;
@@ -399,13 +415,18 @@ static void start_check(struct check *check, struct check *old, uint64_t delay_m
     }
     (void)uv_timer_init(check->checks->host->loop, &check->timer);
     check->timer.data = check;
-    if (check->target.kind == TARGET_TTL) {
+    switch (check->target.kind) {
+    case CHECK_TTL:
         schedule_next_run(check);
-    } else {
-        enter_phase(check, CHECK_NEW, delay_ms);
-    }
-    if (check->target.kind == TARGET_PROGRAM) {
+        break;
+    case CHECK_PROGRAM:
         warn_of_program(check);
+        enter_phase(check, CHECK_NEW, delay_ms);
+        break;
+    case CHECK_TCP:
+    case CHECK_HTTP:
+        enter_phase(check, CHECK_NEW, delay_ms);
+        break;
     }
 }
 
@@ -585,14 +606,12 @@ struct check *checks_find(const struct checks *checks, const char *id) {
 }
 
 struct check_view check_describe(const struct check *check) {
-    static const char *const types[] = {
-        [TARGET_PROGRAM] = "script", [TARGET_TCP] = "tcp", [TARGET_HTTP] = "http", [TARGET_TTL] = "ttl"};
     const char *name = json_text_of(check->object, "name");
     const char *reason = check->health.state != HEALTH_PASSING && check->reason != NULL ? check->reason : "";
     return (struct check_view){.id = check->id,
                                .name = name[0] != '\0' ? name : check->id,
                                .notes = json_text_of(check->object, "notes"),
-                               .type = types[check->target.kind],
+                               .type = check_kind_name(check->target.kind),
                                .output = check->report != NULL ? check->report : reason,
                                .state = check->health.state};
 }
@@ -600,7 +619,7 @@ struct check_view check_describe(const struct check *check) {
 /* The output stays out of the reason, which the log and other members see. */
 bool check_report(struct check *check, enum health_state state, const char *output, struct error *error) {
     struct checks *checks = check->checks;
-    if (check->target.kind != TARGET_TTL) {
+    if (!is_reported(check)) {
         return error_set(error, "\"%s\" is not a TTL check: the agent runs it itself", check->id);
     }
     output = output != NULL ? output : "";
@@ -619,7 +638,7 @@ void checks_restore(struct checks *checks, const json_t *saved) {
     enum health_state state;
     struct error ignored;
     LIST_EACH (check, &checks->list, struct check, link) {
-        if (check->target.kind == TARGET_TTL && check_status_read(&state, json_text_of(saved, check->id), &ignored)) {
+        if (is_reported(check) && check_status_read(&state, json_text_of(saved, check->id), &ignored)) {
             start_ttl(check, state, "no report since the agent started", NULL);
         }
     }

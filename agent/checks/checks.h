@@ -71,7 +71,7 @@ struct check;
 /* Its texts are valid until the event loop continues or the checks change. None is NULL. */
 struct check_view {
     const char *id, *name, *notes;
-    const char *type; /* "tcp", "http" (also for HTTPS), "ttl" or "script" */
+    const char *type; /* see check_kind_name */
     const char *output;
     enum health_state state;
 };

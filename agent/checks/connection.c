@@ -272,7 +272,7 @@ static void on_connected(uv_connect_t *connect, int status) {
     }
     if (status != 0) {
         fail_with_error(connection, status);
-    } else if (connection->target.kind == TARGET_HTTP) {
+    } else if (check_kind_sends_request(connection->target.kind)) {
         send_request(connection);
     } else {
         connection->result = RESULT_PASSED;
@@ -286,7 +286,7 @@ static void try_next(struct connection *connection) {
     connection->tcp.data = connection->connect.data = connection;
     if (connection->target.is_restricted && target_refuses_address(address)) {
         fail(connection, TARGET_REFUSAL);
-    } else if (connection->target.uses_tls) {
+    } else if (target_uses_curl(&connection->target)) {
         start_curl(connection, address);
     } else {
         failed = uv_tcp_connect(&connection->connect, &connection->tcp, (const struct sockaddr *)address, on_connected);

@@ -118,7 +118,7 @@ static bool read_http_field(struct target *target, const struct field *field, js
 
 static bool read_ttl_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
     (void)field;
-    target->kind = TARGET_TTL;
+    target->kind = CHECK_TTL;
     return read_ms(value, TARGET_TTL_MIN_MS, &target->ttl_ms, error);
 }
 
@@ -261,7 +261,8 @@ bool named_check_read(struct target *target, json_t *object, struct error *error
             return false;
         }
     }
-    if (target->kind != TARGET_HTTP && (target->headers != NULL || check_options_need_http(&target->options))) {
+    const bool has_stray_headers = target->headers != NULL && !check_kind_judges_status(target->kind);
+    if (has_stray_headers || !check_options_suit(&target->options, target->kind)) {
         return error_set(error, "a method, headers, statuses and \"verify_tls\" only apply to HTTP checks");
     }
     target->follows_redirects = strcmp(target->options.statuses, CHECK_FOLLOWING_STATUS) == 0 &&

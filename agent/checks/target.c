@@ -124,7 +124,7 @@ static bool read_last_options(struct check_options *options, const char *text, s
 
 static bool read_tcp(struct target *target, const char *authority, struct error *error) {
     size_t length;
-    target->kind = TARGET_TCP;
+    target->kind = CHECK_TCP;
     if (!read_last_options(&target->options, authority, &length, error)) {
         return false;
     }
@@ -143,7 +143,7 @@ static bool read_tcp(struct target *target, const char *authority, struct error 
 
 static bool read_http(struct target *target, const char *authority, struct error *error) {
     size_t url_length;
-    target->kind = TARGET_HTTP;
+    target->kind = CHECK_HTTP;
     if (!read_last_options(&target->options, authority, &url_length, error)) {
         return false;
     }
@@ -170,14 +170,14 @@ static bool read_http(struct target *target, const char *authority, struct error
 
 static bool read_ttl(struct target *target, const char *text, struct error *error) {
     uint64_t us = 0;
-    target->kind = TARGET_TTL;
+    target->kind = CHECK_TTL;
     bool good = parse_duration(text, &us, error);
     target->ttl_ms = us / 1000;
     return good && (target->ttl_ms >= TARGET_TTL_MIN_MS || error_set(error, "a TTL of at least 1s is expected"));
 }
 
 static bool read_program(struct target *target, const char *text, struct error *error) {
-    target->kind = TARGET_PROGRAM;
+    target->kind = CHECK_PROGRAM;
     target->program = text;
     if (is_text(text, DIGITS)) {
         return error_set(error, "\"%s\" is not a program: did you mean tcp:%s?", text, text);
@@ -230,7 +230,7 @@ bool target_read(struct target *target, const char *text, struct error *error) {
         }
     }
     return read_kind(target, text, error) &&
-           (target->kind == TARGET_HTTP || !check_options_need_http(&target->options) ||
+           (check_options_suit(&target->options, target->kind) ||
             error_set(error,
                       "the options host, status, warning-status, method and verify-tls only apply to HTTP checks"));
 }
@@ -309,24 +309,34 @@ size_t target_query_offset(const struct target *target) {
     return query != NULL ? (size_t)(query - target->path) : target->path_length;
 }
 
-char *target_public_name(const struct target *target) {
-    if (target->kind == TARGET_PROGRAM) {
-        struct invocation invocation = invocation_make(target->program, false);
-        char *name = memory_copy(invocation.name);
-        invocation_free(&invocation);
-        return name;
-    }
-    if (target->kind == TARGET_TTL) {
-        return memory_copy("TTL check");
-    }
-    char authority[TARGET_AUTHORITY_SIZE];
-    const char *scheme = target->uses_tls ? "https://" : "http://";
-    size_t length = target_query_offset(target);
-    size_t size = sizeof "https://" + sizeof authority + length;
-    char *name = memory_resize(NULL, size, 1);
-    snprintf(name, size, "%s%s%.*s", target->kind == TARGET_TCP ? "tcp:" : scheme, target_authority(target, authority),
-             (int)length, target->path);
+static char *name_program(const struct target *target) {
+    struct invocation invocation = invocation_make(target->program, false);
+    char *name = memory_copy(invocation.name);
+    invocation_free(&invocation);
     return name;
+}
+
+static char *name_server(const struct target *target, const char *scheme) {
+    char authority[TARGET_AUTHORITY_SIZE];
+    size_t length = target_query_offset(target);
+    size_t size = strlen(scheme) + sizeof authority + length;
+    char *name = memory_resize(NULL, size, 1);
+    snprintf(name, size, "%s%s%.*s", scheme, target_authority(target, authority), (int)length, target->path);
+    return name;
+}
+
+char *target_public_name(const struct target *target) {
+    switch (target->kind) {
+    case CHECK_PROGRAM:
+        return name_program(target);
+    case CHECK_TCP:
+        return name_server(target, "tcp:");
+    case CHECK_HTTP:
+        return name_server(target, target->uses_tls ? "https://" : "http://");
+    case CHECK_TTL:
+        break;
+    }
+    return memory_copy("TTL check");
 }
 
 /* Returns true for `localhost:8080` and `10.0.0.5:8080/health`. */
@@ -338,10 +348,7 @@ static bool looks_like_address(const char *word) {
     return does;
 }
 
-const char *target_mistake(const struct target *target) {
-    if (target->kind != TARGET_PROGRAM) {
-        return target->uses_tls ? curl_check() : NULL;
-    }
+static const char *find_program_mistake(const struct target *target) {
     struct invocation invocation = invocation_make(target->program, false);
     const char *mistake = NULL;
     if (invocation.has_shell_syntax) {
@@ -351,4 +358,23 @@ const char *target_mistake(const struct target *target) {
     }
     invocation_free(&invocation);
     return mistake;
+}
+
+bool target_uses_curl(const struct target *target) {
+    switch (target->kind) {
+    case CHECK_HTTP:
+        return target->uses_tls;
+    case CHECK_PROGRAM:
+    case CHECK_TCP:
+    case CHECK_TTL:
+        break;
+    }
+    return false;
+}
+
+const char *target_mistake(const struct target *target) {
+    if (target->program != NULL) {
+        return find_program_mistake(target);
+    }
+    return target_uses_curl(target) ? curl_check() : NULL;
 }

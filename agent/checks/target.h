@@ -12,15 +12,13 @@
 
 #define TARGET_REFUSAL "a registered check may not connect to a link-local or multicast address"
 
-enum target_kind { TARGET_PROGRAM, TARGET_TCP, TARGET_HTTP, TARGET_TTL };
-
 enum { TARGET_TTL_MIN_MS = 1000 };
 
 enum { TARGET_HOST_SIZE = 254, TARGET_AUTHORITY_SIZE = TARGET_HOST_SIZE + sizeof "[]:65535" };
 
 struct target {
-    enum target_kind kind;
-    const char *program; /* with its arguments */
+    enum check_kind kind;
+    const char *program; /* with its arguments; NULL for other kinds */
     uint64_t ttl_ms;     /* how long a report lasts */
     enum health_state initial_state;
     /* For TCP and HTTP: */
@@ -72,6 +70,8 @@ size_t target_query_offset(const struct target *target);
 /* Returns a resolved target as others may see it: without the arguments of a program or the query of a URL. The caller
  * frees the text. */
 char *target_public_name(const struct target *target);
+
+bool target_uses_curl(const struct target *target);
 
 /* Returns why a program or an HTTPS check cannot pass, as a static string, or NULL. Such a check must not run. */
 const char *target_mistake(const struct target *target);

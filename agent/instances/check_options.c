@@ -191,7 +191,9 @@ void check_options_inherit(struct check_options *options, const struct check_opt
     inherit_text(options->verify_tls, defaults->verify_tls);
 }
 
-bool check_options_need_http(const struct check_options *options) {
-    return options->host[0] != '\0' || options->statuses[0] != '\0' || options->warning_statuses[0] != '\0' ||
-           options->method[0] != '\0' || options->verify_tls[0] != '\0';
+bool check_options_suit(const struct check_options *options, enum check_kind kind) {
+    const bool needs_request = options->host[0] != '\0' || options->verify_tls[0] != '\0';
+    const bool needs_status =
+        options->statuses[0] != '\0' || options->warning_statuses[0] != '\0' || options->method[0] != '\0';
+    return (!needs_request || check_kind_sends_request(kind)) && (!needs_status || check_kind_judges_status(kind));
 }

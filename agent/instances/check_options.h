@@ -2,6 +2,7 @@
 #ifndef SELKIE_AGENT_INSTANCES_CHECK_OPTIONS_H
 #define SELKIE_AGENT_INSTANCES_CHECK_OPTIONS_H
 
+#include "agent/instances/check_kind.h"
 #include "cli/error.h"
 
 #include <stdint.h>
@@ -32,8 +33,8 @@ bool check_options_set(struct check_options *options, const char *name, const ch
 /* Takes the options that were not given from `defaults`. */
 void check_options_inherit(struct check_options *options, const struct check_options *defaults);
 
-/* Returns true if options are given that only an HTTP check can use. */
-bool check_options_need_http(const struct check_options *options);
+/* Returns false if options are given that a check of this kind cannot use. */
+bool check_options_suit(const struct check_options *options, enum check_kind kind);
 
 /* Returns true if an HTTP response with this status passes. */
 bool check_options_accept(const struct check_options *options, unsigned status);

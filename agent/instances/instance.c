@@ -137,11 +137,21 @@ static bool set_weight(struct instance_spec *spec, const char *value, struct err
     return true;
 }
 
+static bool set_own_check(struct instance_spec *spec, enum check_kind kind, struct error *error) {
+    if (spec->has_own_check && spec->own_check != kind) {
+        return error_set(error, "check=tcp and check-path cannot be used together");
+    }
+    spec->has_own_check = true;
+    spec->own_check = kind;
+    return true;
+}
+
 /* The value is not quoted in the error: it may be a program with its secrets. */
 static bool set_check(struct instance_spec *spec, const char *value, struct error *error) {
-    spec->has_tcp_check = true;
-    return strcasecmp(value, "tcp") == 0 ||
-           error_set(error, "check=tcp is expected, or check-path=/PATH for HTTP. Only the agent's setting `check` can "
+    if (strcasecmp(value, "tcp") == 0) {
+        return set_own_check(spec, CHECK_TCP, error);
+    }
+    return error_set(error, "check=tcp is expected, or check-path=/PATH for HTTP. Only the agent's setting `check` can "
                             "run a program");
 }
 
@@ -163,7 +173,7 @@ static bool set_check_path(struct instance_spec *spec, const char *value, struct
         return error_set(error, "at most %zu characters are expected", sizeof spec->check_path - 1);
     }
     memcpy(spec->check_path, value, length + 1);
-    return true;
+    return set_own_check(spec, CHECK_HTTP, error);
 }
 
 static bool set_duration(uint64_t *ms, const char *value, struct error *error) {
@@ -278,12 +288,13 @@ void instance_spec_free(struct instance_spec *spec) {
     spec->details = NULL;
 }
 
-static bool has_own_check(const struct instance_spec *spec) {
-    return spec->has_tcp_check || spec->check_path[0] != '\0';
+const char *instance_spec_check_word(const struct instance_spec *spec) {
+    const bool has_path = spec->check_path[0] != '\0';
+    return spec->has_own_check && !has_path ? check_kind_name(spec->own_check) : "";
 }
 
 bool instance_spec_has_check(const struct instance_spec *spec) {
-    return has_own_check(spec) || spec->check_ttl_ms != 0 || json_object_get(spec->details, "checks") != NULL;
+    return spec->has_own_check || spec->check_ttl_ms != 0 || json_object_get(spec->details, "checks") != NULL;
 }
 
 /* Member data has no state "warning". */
@@ -298,26 +309,31 @@ bool instance_spec_is_basic(const struct instance_spec *spec) {
            options->successes == 0 && options->remove_after_ms == 0;
 }
 
-bool instance_spec_validate_with(const struct instance_spec *spec, bool has_check, bool has_http_check,
-                                 struct error *error) {
+static bool validate_request_options(const struct instance_spec *spec, struct further_checks further,
+                                     struct error *error) {
     const struct check_options *options = &spec->check_options;
-    bool has_path = spec->check_path[0] != '\0';
-    bool has_timing = options->every_ms != 0 || options->timeout_ms != 0 || options->failures != 0 ||
-                      options->grace_ms != 0 || options->successes != 0;
-    if (has_path && spec->has_tcp_check) {
-        return error_set(error, "check=tcp and check-path cannot be used together");
-    }
-    if (check_options_need_http(options) && !has_path && !has_http_check) {
+    const bool sends_request = spec->has_own_check && check_kind_sends_request(spec->own_check);
+    if (!check_options_suit(options, sends_request ? spec->own_check : CHECK_TCP) && !further.take_options) {
         return error_set(error, "check-host and check-status need an HTTP check: add check-path=/PATH");
     }
-    if (spec->uses_https ? !has_path : options->verify_tls[0] != '\0' && !has_http_check) {
+    if (spec->uses_https ? !sends_request : options->verify_tls[0] != '\0' && !further.has_request) {
         return error_set(error, "an HTTPS check needs both check-https and check-path=/PATH");
     }
-    if (has_own_check(spec) && spec->id.has_no_port && spec->check_port == 0) {
+    return true;
+}
+
+bool instance_spec_validate_with(const struct instance_spec *spec, struct further_checks further, struct error *error) {
+    const struct check_options *options = &spec->check_options;
+    bool has_timing = options->every_ms != 0 || options->timeout_ms != 0 || options->failures != 0 ||
+                      options->grace_ms != 0 || options->successes != 0;
+    if (!validate_request_options(spec, further, error)) {
+        return false;
+    }
+    if (spec->has_own_check && spec->id.has_no_port && spec->check_port == 0) {
         return error_set(error, "the instance has no port to check: add check-port=PORT");
     }
-    has_check = has_check || json_object_get(spec->details, "checks") != NULL;
-    if ((!has_own_check(spec) && (spec->check_port != 0 || (has_timing && !has_check))) ||
+    const bool has_check = further.has_any || json_object_get(spec->details, "checks") != NULL;
+    if ((!spec->has_own_check && (spec->check_port != 0 || (has_timing && !has_check))) ||
         (options->remove_after_ms != 0 && !has_check && !instance_spec_has_check(spec))) {
         return error_set(error, "there are options for a check, but no check: add check=tcp or check-path=/PATH");
     }
@@ -325,5 +341,5 @@ bool instance_spec_validate_with(const struct instance_spec *spec, bool has_chec
 }
 
 bool instance_spec_validate(const struct instance_spec *spec, struct error *error) {
-    return instance_spec_validate_with(spec, false, false, error);
+    return instance_spec_validate_with(spec, (struct further_checks){.has_any = false}, error);
 }

@@ -85,7 +85,8 @@ struct instance_spec {
     bool is_strict;
     bool is_strict_implied; /* only by Consul's format, so readers may keep the instance during a gossip cut */
     /* The instance's own check, which is never a program: */
-    bool has_tcp_check;
+    bool has_own_check;
+    enum check_kind own_check;
     char check_path[CHECK_PATH_SIZE];   /* of an HTTP check; "": there is none */
     uint16_t check_port;                /* 0: the instance's port */
     struct check_options check_options; /* also the defaults for `check` lines of the settings */
@@ -121,6 +122,9 @@ json_t *instance_spec_tags(const struct instance_spec *spec);
 
 bool instance_spec_has_check(const struct instance_spec *spec);
 
+/* Returns the value of the option `check`, or "". */
+const char *instance_spec_check_word(const struct instance_spec *spec);
+
 /* Returns true if member data cannot describe the instance alone. */
 bool instance_spec_needs_record(const struct instance_spec *spec);
 
@@ -133,9 +137,15 @@ bool instance_spec_is_basic(const struct instance_spec *spec);
 /* Refuses options that would have no effect. */
 bool instance_spec_validate(const struct instance_spec *spec, struct error *error);
 
-/* The same for an instance that has further checks: any at all, and HTTP checks among them. */
-bool instance_spec_validate_with(const struct instance_spec *spec, bool has_check, bool has_http_check,
-                                 struct error *error);
+/* What the `check` lines of an instance are like. */
+struct further_checks {
+    bool has_any;
+    bool has_request;  /* one of them sends a request */
+    bool take_options; /* the instance's options suit one of them */
+};
+
+/* The same for an instance that has further checks. */
+bool instance_spec_validate_with(const struct instance_spec *spec, struct further_checks further, struct error *error);
 
 /* Does to a line of the settings what plain_value does, but escapes the quoted values of id=, tag= and meta= for
  * instance_spec_read. The caller frees the result. */

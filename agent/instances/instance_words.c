@@ -83,8 +83,9 @@ static bool read_words(struct instance_spec *spec, char *text, struct error *err
 }
 
 bool instance_spec_read_setting(struct instance_spec *spec, const char *words, struct error *error) {
+    const struct further_checks any = {.has_any = true, .has_request = true, .take_options = true};
     char *text = memory_copy(words);
-    bool good = read_words(spec, text, error) && instance_spec_validate_with(spec, true, true, error);
+    bool good = read_words(spec, text, error) && instance_spec_validate_with(spec, any, error);
     free(text);
     if (!good) {
         instance_spec_free(spec);
@@ -152,7 +153,7 @@ char *instance_spec_format(const struct instance_spec *spec) {
     append_details(&words, spec);
     append_count(&words, "weight", spec->weight);
     append_text(&words, "strict", spec->is_strict ? "yes" : "");
-    append_text(&words, "check", spec->has_tcp_check ? "tcp" : "");
+    append_text(&words, "check", instance_spec_check_word(spec));
     append_text(&words, "check-path", spec->check_path);
     append_count(&words, "check-port", spec->check_port);
     append_text(&words, "check-host", options->host);

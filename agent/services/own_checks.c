@@ -5,6 +5,7 @@
 #include "agent/checks/target.h"
 #include "agent/instances/own_states.h"
 #include "base/minmax.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
 #include <inttypes.h>
@@ -25,19 +26,23 @@ struct runner {
 
 enum { OWN_TARGET_SIZE = sizeof "https://:65535" + CHECK_PATH_SIZE };
 
-/* Writes the instance's own check as a target (checks/target.h). Returns false if it has none. */
-static bool write_own_target(const struct instance_spec *spec, char target[OWN_TARGET_SIZE]) {
-    char port[sizeof "//:65535"] = "";
+/* Writes the instance's own check as a target (checks/target.h). */
+static void write_own_target(const struct instance_spec *spec, char target[OWN_TARGET_SIZE]) {
+    char port[sizeof ":65535"] = "";
     if (spec->check_port != 0) {
-        snprintf(port, sizeof port, "//:%u", spec->check_port);
+        snprintf(port, sizeof port, ":%u", spec->check_port);
     }
-    if (spec->has_tcp_check) {
-        snprintf(target, OWN_TARGET_SIZE, "tcp%s%s", spec->check_port != 0 ? ":" : "", port);
-    } else {
-        snprintf(target, OWN_TARGET_SIZE, "%s:%s%s", spec->uses_https ? "https" : "http",
-                 spec->check_port != 0 ? port : "//", spec->check_path);
+    switch (spec->own_check) {
+    case CHECK_TCP:
+        snprintf(target, OWN_TARGET_SIZE, "tcp%s%s", spec->check_port != 0 ? "://" : "", port);
+        break;
+    case CHECK_HTTP:
+        snprintf(target, OWN_TARGET_SIZE, "%s://%s%s", spec->uses_https ? "https" : "http", port, spec->check_path);
+        break;
+    case CHECK_PROGRAM:
+    case CHECK_TTL:
+        SELKIE_ASSERT(false);
     }
-    return spec->has_tcp_check || spec->check_path[0] != '\0';
 }
 
 struct check_plan {
@@ -56,7 +61,8 @@ static struct check_plan *plan_checks(const struct agent_options *options, const
     }
     struct check_plan *plan = memory_zeroed(1, sizeof *plan + (count + 3) * sizeof *plan->targets);
     const char **end = plan->targets;
-    if (write_own_target(spec, plan->own_target)) {
+    if (spec->has_own_check) {
+        write_own_target(spec, plan->own_target);
         *end++ = plan->own_target;
     }
     if (spec->check_ttl_ms != 0) {

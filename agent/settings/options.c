@@ -450,7 +450,7 @@ static void warn_of_late_options(const char *check, struct origins *origins) {
     static const char *const options[] = {"every=", "timeout=", "failures=", "successes=", "grace=", NULL};
     struct target target;
     struct error message;
-    if (!target_read(&target, check_target(check), &message) || target.kind != TARGET_PROGRAM) {
+    if (!target_read(&target, check_target(check), &message) || target.program == NULL) {
         return;
     }
     struct invocation invocation = invocation_make(target.program, false);

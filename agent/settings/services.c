@@ -249,7 +249,7 @@ bool service_settings_need_record(const struct agent_options *options, const str
     bool can_warn = false;
     for (const char *check = NULL; (check = check_list_next(&options->checks, &spec->id, check)) != NULL;) {
         (void)target_read(&target, check_target(check), &ignored);
-        can_warn = can_warn || target.kind == TARGET_TTL || target.options.warning_statuses[0] != '\0';
+        can_warn = can_warn || check_kind_is_reported(target.kind) || target.options.warning_statuses[0] != '\0';
     }
     return instance_spec_needs_record(spec) || (can_warn && !instance_id_is_name(&spec->id));
 }
@@ -261,15 +261,16 @@ static bool check_store(const struct agent_options *options, const struct instan
 
 static bool check_options_have_checks(const struct agent_options *options, const struct instance_spec *spec,
                                       struct error *error) {
-    bool has_check = false, has_http_check = false;
+    struct further_checks further = {.has_any = false};
     char id[INSTANCE_ID_SIZE];
     struct target target;
     for (const char *check = NULL; (check = check_list_next(&options->checks, &spec->id, check)) != NULL;) {
-        has_check = true;
-        has_http_check =
-            has_http_check || (target_read(&target, check_target(check), error) && target.kind == TARGET_HTTP);
+        (void)target_read(&target, check_target(check), error); /* the text was validated */
+        further.has_any = true;
+        further.has_request |= check_kind_sends_request(target.kind);
+        further.take_options |= check_options_suit(&spec->check_options, target.kind);
     }
-    if (!instance_spec_validate_with(spec, has_check, has_http_check, error) || !check_store(options, spec, error)) {
+    if (!instance_spec_validate_with(spec, further, error) || !check_store(options, spec, error)) {
         error_prefix(error, "--service %s: ", instance_id_format_endpoint(&spec->id, id));
         return false;
     }

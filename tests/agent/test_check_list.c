@@ -11,25 +11,25 @@
 static void hosts_and_ports_are_parsed(void **state) {
     static const struct {
         const char *text;
-        enum target_kind kind;
+        enum check_kind kind;
         const char *host;
         unsigned port;
         const char *path;
     } cases[] = {
-        {"tcp:8080", TARGET_TCP, "", 8080, ""},
-        {"tcp", TARGET_TCP, "", 0, ""},
-        {"tcp every=1s", TARGET_TCP, "", 0, ""},
-        {"every=1s tcp:80 timeout=1s", TARGET_TCP, "", 80, ""},
-        {"http:/health?a=b status=404", TARGET_HTTP, "", 0, "/health?a=b"},
-        {"http://:81 host=a", TARGET_HTTP, "", 81, ""},
-        {"tcp://db-1:5432", TARGET_TCP, "db-1", 5432, ""},
-        {"TCP:[::1]:80", TARGET_TCP, "::1", 80, ""},
-        {"tcp:[fe80::1%eth0]:80", TARGET_TCP, "fe80::1%eth0", 80, ""},
-        {"http://localhost:8080/health", TARGET_HTTP, "localhost", 8080, "/health"},
-        {"HTTP://10.0.0.5", TARGET_HTTP, "10.0.0.5", 80, ""},
-        {"http://a_b?x=/:1#top", TARGET_HTTP, "a_b", 80, "?x=/:1"},
-        {"http://[2001:db8::5]/", TARGET_HTTP, "2001:db8::5", 80, "/"},
-        {"http://[::1]:65535/a:b@c", TARGET_HTTP, "::1", 65535, "/a:b@c"},
+        {"tcp:8080", CHECK_TCP, "", 8080, ""},
+        {"tcp", CHECK_TCP, "", 0, ""},
+        {"tcp every=1s", CHECK_TCP, "", 0, ""},
+        {"every=1s tcp:80 timeout=1s", CHECK_TCP, "", 80, ""},
+        {"http:/health?a=b status=404", CHECK_HTTP, "", 0, "/health?a=b"},
+        {"http://:81 host=a", CHECK_HTTP, "", 81, ""},
+        {"tcp://db-1:5432", CHECK_TCP, "db-1", 5432, ""},
+        {"TCP:[::1]:80", CHECK_TCP, "::1", 80, ""},
+        {"tcp:[fe80::1%eth0]:80", CHECK_TCP, "fe80::1%eth0", 80, ""},
+        {"http://localhost:8080/health", CHECK_HTTP, "localhost", 8080, "/health"},
+        {"HTTP://10.0.0.5", CHECK_HTTP, "10.0.0.5", 80, ""},
+        {"http://a_b?x=/:1#top", CHECK_HTTP, "a_b", 80, "?x=/:1"},
+        {"http://[2001:db8::5]/", CHECK_HTTP, "2001:db8::5", 80, "/"},
+        {"http://[::1]:65535/a:b@c", CHECK_HTTP, "::1", 65535, "/a:b@c"},
     };
     struct target target;
     struct error error;
@@ -52,7 +52,7 @@ static void all_else_is_a_program(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_true(target_read(&target, cases[i], &error));
-        assert_int_equal(target.kind, TARGET_PROGRAM);
+        assert_int_equal(target.kind, CHECK_PROGRAM);
         assert_string_equal(target.program, cases[i]);
     }
 }

@@ -1,0 +1,51 @@
+#include "agent/instances/check_kind.h"
+
+const char *check_kind_name(enum check_kind kind) {
+    switch (kind) {
+    case CHECK_PROGRAM:
+        return "script";
+    case CHECK_TCP:
+        return "tcp";
+    case CHECK_HTTP:
+        return "http";
+    case CHECK_TTL:
+        return "ttl";
+    }
+    return "";
+}
+
+bool check_kind_is_reported(enum check_kind kind) {
+    switch (kind) {
+    case CHECK_TTL:
+        return true;
+    case CHECK_PROGRAM:
+    case CHECK_TCP:
+    case CHECK_HTTP:
+        break;
+    }
+    return false;
+}
+
+bool check_kind_sends_request(enum check_kind kind) {
+    switch (kind) {
+    case CHECK_HTTP:
+        return true;
+    case CHECK_PROGRAM:
+    case CHECK_TCP:
+    case CHECK_TTL:
+        break;
+    }
+    return false;
+}
+
+bool check_kind_judges_status(enum check_kind kind) {
+    switch (kind) {
+    case CHECK_HTTP:
+        return true;
+    case CHECK_PROGRAM:
+    case CHECK_TCP:
+    case CHECK_TTL:
+        break;
+    }
+    return false;
+}
