@@ -365,6 +365,9 @@ def http_check() -> Seeds:
     yield "too-large", b"HTTP/1.1 500 No\r\nContent-Length: 99999999\r\n\r\n"
     yield "not-http", b"SSH-2.0-OpenSSH_9.2\r\n"
     yield "truncated", b"HTTP/1.1 200"
+    yield "bare-line-feeds", b"\nHTTP/1.1 200 OK\n\nok"
+    yield "no-version", b"HTTP\r\n"
+    yield "no-status", b"HTTP/1.1 OK\r\n"
     for number, location in enumerate((b"e/../ \xff/.?f#g ", b"http://a:80", b"//b/", b"https://a/")):
         yield f"redirect-{number}", b"HTTP/1.1 302 Found\r\nLocation: %s\r\n\r\n" % location
 

@@ -4,7 +4,10 @@
 #include <string.h>
 #include <strings.h>
 
-enum { HEAD_SIZE_MAX = 65536 };
+#define DIGITS "0123456789"
+#define PROTOCOL "HTTP/"
+
+enum { HEAD_SIZE_MAX = 65536, STATUS_DIGITS = 3 };
 
 bool check_response_has_status(const struct check_response *response) {
     return response->message != NULL && http_message_status(response->message) >= 200;
@@ -25,7 +28,7 @@ static void note_header(struct check_response *response, const char *line) {
     } else if (encoding != NULL && strcasecmp(encoding, "chunked") == 0) {
         snprintf(response->framing, sizeof response->framing, "Transfer-Encoding: chunked\r\n");
     } else if (length != NULL && response->framing[0] == '\0') {
-        const size_t digits = strspn(length, "0123456789");
+        const size_t digits = strspn(length, DIGITS);
         if (digits > 0 && digits < 16) {
             snprintf(response->framing, sizeof response->framing, "Content-Length: %.*s\r\n", (int)digits, length);
         }
@@ -39,35 +42,62 @@ static enum http_progress end_head(struct check_response *response) {
     return http_message_read(response->message, end, strlen(end));
 }
 
+/* The parsers differ in the versions, line ends and reason phrases that they accept, and neither knows the "HTTP/2"
+ * that curl prints. So the parser gets a status line of ours. */
+static enum http_progress read_status_line(struct check_response *response, const char *line) {
+    char plain[sizeof "HTTP/1.1 200 X\r\n"];
+    if (strncmp(line, PROTOCOL, strlen(PROTOCOL)) != 0) {
+        return HTTP_REFUSED;
+    }
+    const char *version = line + strlen(PROTOCOL), *blanks = version + strspn(version, DIGITS ".");
+    const char *status = blanks + strspn(blanks, " ");
+    const bool has_status = strspn(status, DIGITS) == STATUS_DIGITS && status[0] != '0' &&
+                            (status[STATUS_DIGITS] == ' ' || status[STATUS_DIGITS] == '\0');
+    if (blanks == version || !has_status) {
+        return HTTP_REFUSED;
+    }
+    response->has_status_line = true;
+    response->location[0] = response->framing[0] = '\0';
+    snprintf(plain, sizeof plain, "HTTP/1.1 %.3s X\r\n", status);
+    return http_message_read(response->message, plain, strlen(plain));
+}
+
 static enum http_progress end_line(struct check_response *response) {
-    size_t length = response->line_length;
+    const bool is_complete = response->line_length < sizeof response->line;
+    size_t length = is_complete ? response->line_length : sizeof response->line - 1;
     response->line_length = 0;
+    if (length == 0) {
+        return response->has_status_line ? end_head(response) : HTTP_INCOMPLETE;
+    }
+    while (length > 0 && (response->line[length - 1] == ' ' || response->line[length - 1] == '\t')) {
+        length--;
+    }
+    response->line[length] = '\0';
     if (!response->has_status_line) {
-        response->has_status_line = length > 0;
-        response->location[0] = response->framing[0] = '\0';
-    } else if (length == 0) {
-        return end_head(response);
-    } else if (length < sizeof response->line) {
-        while (length > 0 && (response->line[length - 1] == ' ' || response->line[length - 1] == '\t')) {
-            length--;
-        }
-        response->line[length] = '\0';
+        return read_status_line(response, response->line);
+    }
+    if (is_complete) {
         note_header(response, response->line);
     }
     return HTTP_INCOMPLETE;
 }
 
 static enum http_progress read_head_byte(struct check_response *response, char byte) {
-    if (++response->head_size > HEAD_SIZE_MAX ||
-        (!response->has_status_line && http_message_read(response->message, &byte, 1) == HTTP_REFUSED)) {
+    if (++response->head_size > HEAD_SIZE_MAX) {
         return HTTP_REFUSED;
     }
     if (byte == '\n') {
         return end_line(response);
     }
-    if (byte != '\r' && response->line_length < sizeof response->line) {
-        response->line[response->line_length++] = byte;
+    if (byte == '\r' || response->line_length == sizeof response->line) {
+        return HTTP_INCOMPLETE;
     }
+    /* A server of another protocol may never end its line. */
+    const bool is_in_protocol = !response->has_status_line && response->line_length < strlen(PROTOCOL);
+    if (is_in_protocol && byte != PROTOCOL[response->line_length]) {
+        return HTTP_REFUSED;
+    }
+    response->line[response->line_length++] = byte;
     return HTTP_INCOMPLETE;
 }
 

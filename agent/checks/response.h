@@ -1,5 +1,6 @@
 /* Reads the response to an HTTP check. Only the status decides, so headers that a strict parser refuses, such as a
- * repeated Content-Length, must not fail the check. The parser gets only one header, which says where the body ends. */
+ * repeated Content-Length, must not fail the check. The parser gets only the status, and one header that says where
+ * the body ends. */
 #ifndef SELKIE_AGENT_CHECKS_RESPONSE_H
 #define SELKIE_AGENT_CHECKS_RESPONSE_H
 
