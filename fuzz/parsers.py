@@ -185,7 +185,7 @@ EXEMPT = {
     "src/uv/srv_posix.c:read_search_list": "the machine's /etc/resolv.conf",
     "src/uv/srv_posix.c:srv_look_up": "the search list of /etc/resolv.conf",
     "src/uv/lookup.c": "names that hosts.c has read",
-    "agent/checks/curl.c": "headers that named_check.c has accepted, and the status that curl prints",
+    "agent/checks/curl.c": "headers that named_check.c has accepted",
     "agent/checks/connection.c:look_up": "a host and port that target.c has accepted",
     "agent/registry/by_id.c:view_tags": "tags that instance.c has accepted",
     "agent/consul/registration.c:is_default_check_id": "IDs that named_check.c has accepted",

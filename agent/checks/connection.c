@@ -154,10 +154,16 @@ static void evaluate_status(struct connection *connection, unsigned status, cons
     finish(connection);
 }
 
+/* The connection must outlive curl, whose end leads here again. */
 static void evaluate_response(struct connection *connection) {
+    const struct check_response *response = &connection->response;
     size_t size;
-    evaluate_status(connection, http_message_status(connection->response.message), connection->response.location,
-                    http_message_body(connection->response.message, &size));
+    if (connection->curl != NULL) {
+        program_abort(connection->curl);
+        return;
+    }
+    const char *body = connection->target.uses_tls ? "" : http_message_body(response->message, &size);
+    evaluate_status(connection, http_message_status(response->message), response->location, body);
 }
 
 static void on_body_timeout(uv_timer_t *timer) {
@@ -166,6 +172,12 @@ static void on_body_timeout(uv_timer_t *timer) {
 
 /* The status decides. A short body is still read: it explains a failure, and some servers log errors about clients that
  * disconnect early. */
+static void limit_wait_for_body(struct connection *connection) {
+    if (check_response_has_status(&connection->response) && !uv_is_active((uv_handle_t *)&connection->body_timer)) {
+        (void)uv_timer_start(&connection->body_timer, on_body_timeout, BODY_WAIT_MS, 0);
+    }
+}
+
 static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer) {
     struct connection *connection = stream->data;
     enum http_progress progress = HTTP_INCOMPLETE;
@@ -173,9 +185,7 @@ static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
         progress = check_response_read(&connection->response, buffer->base, (size_t)size);
     }
     if (size >= 0 && progress == HTTP_INCOMPLETE) {
-        if (check_response_has_status(&connection->response) && !uv_is_active((uv_handle_t *)&connection->body_timer)) {
-            (void)uv_timer_start(&connection->body_timer, on_body_timeout, BODY_WAIT_MS, 0);
-        }
+        limit_wait_for_body(connection);
         return;
     }
     if (http_message_status(connection->response.message) != 0) {
@@ -228,16 +238,36 @@ static void send_request(struct connection *connection) {
 
 /* ---- HTTPS ---- */
 
+static void on_curl_output(void *context, const char *bytes, size_t size) {
+    struct connection *connection = context;
+    if (!check_response_has_status(&connection->response)) {
+        (void)check_response_read(&connection->response, bytes, size);
+        limit_wait_for_body(connection);
+    }
+}
+
+/* A malformed header does not fail an HTTP check either. But it may hide where a redirect leads. */
+static bool has_verdict(struct connection *connection, const struct curl_end *end) {
+    struct check_response *response = &connection->response;
+    if (!end->refused_header || check_response_has_status(response)) {
+        return check_response_has_status(response);
+    }
+    (void)check_response_read(response, "\n", 1);
+    const bool is_redirect = connection->target.follows_redirects && http_message_status(response->message) / 100 == 3;
+    return check_response_has_status(response) && (!is_redirect || response->location[0] != '\0');
+}
+
 static void on_curl_done(void *context, const struct curl_end *end) {
     struct connection *connection = context;
     connection->curl = NULL;
-    if (!end->is_unreachable) {
-        connection->found.count = connection->next;
+    if (end->is_unreachable) { /* without a response, on_closed tries the next address */
+        http_message_free(connection->response.message);
+        connection->response.message = NULL;
     }
     if (end->error != 0) {
         fail_with_error(connection, end->error);
-    } else if (end->status != 0) {
-        evaluate_status(connection, end->status, end->location, "");
+    } else if (has_verdict(connection, end)) {
+        evaluate_response(connection);
     } else {
         fail(connection, end->failure);
     }
@@ -249,7 +279,13 @@ static void start_curl(struct connection *connection, const struct sockaddr_stor
     char authority[TARGET_AUTHORITY_SIZE];
     bool uses_header = !connection->has_host_name && target->options.host[0] != '\0';
     const char *name = uses_header ? target->options.host : target_authority(target, authority);
-    connection->curl = curl_start(connection->tcp.loop, target, name, address, on_curl_done, connection);
+    const struct curl_observer observer = {on_curl_output, on_curl_done, connection};
+    connection->response.message = http_message_new(HTTP_IS_RESPONSE, BODY_MAX);
+    if (connection->response.message == NULL) {
+        fail_with_error(connection, UV_ENOMEM);
+        return;
+    }
+    connection->curl = curl_start(connection->tcp.loop, target, name, address, observer);
 }
 
 /* ---- Connecting ---- */
@@ -379,6 +415,9 @@ struct connection *connection_start(uv_loop_t *loop, const struct target *target
 }
 
 bool connection_conclude(struct connection *connection) {
+    if (connection->curl != NULL) { /* it has a shorter timeout of its own */
+        return false;
+    }
     if (check_response_has_status(&connection->response)) {
         evaluate_response(connection);
     }

@@ -1,6 +1,5 @@
 #include "agent/checks/curl.h"
 
-#include "agent/checks/response.h"
 #include "agent/programs/environment.h"
 #include "agent/supervisor/executable.h"
 #include "cli/memory.h"
@@ -9,17 +8,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EXIT_CANNOT_CONNECT = 7 };
+/* Exit statuses of curl. */
+enum { CURL_CANNOT_CONNECT = 7, CURL_MALFORMED_REPLY = 8, CURL_HTTP2_STREAM = 92 };
 
-/* The status decides, so curl gives up on a long body, and still prints the status. It follows no redirects unless
- * asked to. */
+/* The caller judges the head as it does for HTTP, so curl must not judge how the body is framed. The rate limits what an
+ * endless body costs until the caller gives up on it. curl follows no redirects unless asked to. */
 static const char fixed_options[] =
-    "silent\nshow-error\ngloboff\npath-as-is\nproto = \"=https\"\nnoproxy = \"*\"\n"
-    "output = /dev/null\nmax-filesize = 1048576\nwrite-out = \"%{http_code} %{redirect_url}\"";
+    "silent\nshow-error\ngloboff\npath-as-is\nproto = \"=https\"\nnoproxy = \"*\"\nraw\nignore-content-length\n"
+    "header = \"Connection: close\"\nlimit-rate = 4M\noutput = /dev/null\ndump-header = -";
 
 struct curl {
-    curl_ended *ended;
-    void *context;
+    struct curl_observer observer;
     char *options;
     struct environment environment;
 };
@@ -78,17 +77,19 @@ static char *make_options(const struct target *target, const char *name, const s
     return options;
 }
 
+static void on_curl_printed(void *context, const char *bytes, size_t size) {
+    const struct curl *curl = context;
+    curl->observer.printed(curl->observer.context, bytes, size);
+}
+
 static void on_curl_ended(void *context, const struct program_end *end) {
     struct curl *curl = context;
-    char *printed = memory_copy_part(end->output->first, end->output->first_size);
-    const char *space = strchr(printed, ' ');
-    struct curl_end result = {.status = (unsigned)strtoul(printed, NULL, 10),
-                              .location = space != NULL && end->output->size <= RESPONSE_LINE_SIZE ? space + 1 : "",
-                              .error = end->error,
-                              .is_unreachable = end->exit_code == EXIT_CANNOT_CONNECT,
-                              .failure = end->output->error[0] != '\0' ? end->output->error : "curl got no response"};
-    curl->ended(curl->context, &result);
-    free(printed);
+    const struct curl_end result = {
+        .error = end->error,
+        .is_unreachable = end->exit_code == CURL_CANNOT_CONNECT,
+        .refused_header = end->exit_code == CURL_MALFORMED_REPLY || end->exit_code == CURL_HTTP2_STREAM,
+        .failure = end->output->error[0] != '\0' ? end->output->error : "closed the connection without a response"};
+    curl->observer.ended(curl->observer.context, &result);
     environment_free(&curl->environment);
     free(curl->options);
     free(curl);
@@ -97,18 +98,18 @@ static void on_curl_ended(void *context, const struct program_end *end) {
 /* The options go to standard input, because every user can read a command line. -q must come first: it keeps curl from
  * reading ~/.curlrc. The environment may name certificate authorities, as in CURL_CA_BUNDLE. */
 struct program_run *curl_start(uv_loop_t *loop, const struct target *target, const char *name,
-                               const struct sockaddr_storage *address, curl_ended *ended, void *context) {
+                               const struct sockaddr_storage *address, struct curl_observer observer) {
     static char words[][sizeof "--config"] = {"curl", "-q", "--config", "-"};
     static char *arguments[] = {words[0], words[1], words[2], words[3], NULL};
     struct curl *curl = memory_zeroed(1, sizeof *curl);
-    *curl = (struct curl){.ended = ended, .context = context, .environment = environment_make("")};
+    *curl = (struct curl){.observer = observer, .environment = environment_make("")};
     environment_replace(&curl->environment, "LC_ALL", "C"); /* or curl may expect a decimal comma in max-time */
     curl->options = make_options(target, name, address);
     const struct program program = {.arguments = arguments,
                                     .environment = curl->environment.variables,
                                     .input = curl->options,
                                     .input_size = strlen(curl->options),
-                                    .answer_max = RESPONSE_LINE_SIZE,
+                                    .printed = on_curl_printed,
                                     .ends_children = true,
                                     .ended = on_curl_ended,
                                     .context = curl};

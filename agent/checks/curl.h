@@ -6,22 +6,24 @@
 #include "agent/programs/program.h"
 
 struct curl_end {
-    unsigned status;      /* of the response; 0: there is none */
-    const char *location; /* of a redirect, or "" */
-    int error;            /* the libuv error if curl did not start */
-    bool is_unreachable;  /* curl could not connect, so another address of the host is worth trying */
-    const char *failure;  /* why there is no response */
+    int error;           /* the libuv error if curl did not start */
+    bool is_unreachable; /* curl could not connect, so another address of the host is worth trying */
+    bool refused_header; /* curl has printed only the lines before a header that it finds malformed */
+    const char *failure; /* why there is no response */
 };
 
-typedef void curl_ended(void *context, const struct curl_end *end);
+struct curl_observer {
+    void (*printed)(void *context, const char *bytes, size_t size); /* the head of the response, as it arrives */
+    void (*ended)(void *context, const struct curl_end *end);       /* called once, later */
+    void *context;
+};
 
 /* Returns why HTTPS checks cannot run on this machine, as a static string, or NULL. */
 const char *curl_check(void);
 
 /* Requests a resolved target, which has a timeout, from `address`. curl resolves no name, so it connects only to an
- * address that the caller has approved. The certificate must be valid for `name`, which may have a port. `ended` is
- * called once, later. */
+ * address that the caller has approved. The certificate must be valid for `name`, which may have a port. */
 struct program_run *curl_start(uv_loop_t *loop, const struct target *target, const char *name,
-                               const struct sockaddr_storage *address, curl_ended *ended, void *context);
+                               const struct sockaddr_storage *address, struct curl_observer observer);
 
 #endif

@@ -38,6 +38,8 @@ struct program {
     /* Optional: returns more input once the program has read the previous part, or NULL at the end. The text must stay
      * valid until the next call, or until `ended`. */
     const char *(*more_input)(void *context);
+    /* Optional: gets standard output as it arrives. */
+    void (*printed)(void *context, const char *bytes, size_t size);
     uint64_t timeout_ms;      /* 0: no timeout */
     size_t answer_max;        /* how many bytes of the answer are kept; 0: OUTPUT_MAX */
     bool answers_with_errors; /* standard error is part of the answer */

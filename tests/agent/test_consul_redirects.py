@@ -1,5 +1,6 @@
 """HTTP checks of Consul's clients follow redirects within their server."""
 
+import contextlib
 import http.server
 import os
 import shutil
@@ -14,9 +15,18 @@ import _consul_api
 from _agents import until
 from _consul_api import ask
 
+UNCLEAN = {  # redirects, after their status line
+    "short": b"Location: %s\r\nContent-Length: 9\r\n\r\nab",
+    "chunked": b"Location: %s\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
+    "large": b"Content-Length: 99999999\r\nLocation: %s\r\n\r\n",
+    "no-length": b"Content-Length: -1\r\nLocation: %s\r\n\r\n",
+    "no-colon": b"Location: %s\r\nnonsense\r\n\r\n",
+    "silent": b"Location: %s\r\n\r\n",
+}
+
 
 class Page(http.server.BaseHTTPRequestHandler):
-    """/STATUS?LOCATION. /hops/N redirects N times."""
+    """/STATUS?LOCATION. /hops/N redirects N times, and /KIND?LOCATION as in UNCLEAN."""
 
     def do_GET(self):
         self.server.keys.append(self.headers["X-Key"])
@@ -24,6 +34,12 @@ class Page(http.server.BaseHTTPRequestHandler):
         if status.startswith("hops/"):
             left = int(status[5:])
             status, location = 307 if left else 200, str(left - 1)
+        if status in UNCLEAN:
+            self.wfile.write(b"HTTP/1.1 302 Found\r\n" + UNCLEAN[status] % location.encode())
+            if status == "silent":
+                with contextlib.suppress(OSError):
+                    self.rfile.read()  # until the client gives up
+            return
         self.send_response_only(int(status))
         self.send_header("Content-Length", "0")
         self.send_header("Content-Length", "0")
@@ -49,7 +65,8 @@ class Redirects(_consul_api.Case):
         checks += [{"HTTP": server.url + path, "Status": "passing", **fields} for path in failing]
         self.put(agent, "agent/service/register", {"Name": "web", "Checks": checks})
         expected = len(passing) * ["passing"] + len(failing) * ["critical"]
-        self.until(agent, "agent/checks", lambda got: [got[name]["Status"] for name in sorted(got)] == expected)
+        names = [f"service:web:{number + 1}" for number in range(len(checks))] if len(checks) > 1 else ["service:web"]
+        self.until(agent, "agent/checks", lambda got: [got[name]["Status"] for name in names] == expected)
 
     def check_redirects(self, context):
         agent, server, other = self.start("m0", *_consul_api.EVERYTHING), self.serve(context), self.serve(context)
@@ -60,6 +77,9 @@ class Redirects(_consul_api.Case):
         self.assertEqual((set(server.keys), other.keys), ({"hunter2"}, []))
         self.assertEqual(agent.text().count("passes, but it got a redirect"), 1)
         self.assertNotIn("hunter2", agent.text())
+        self.put(agent, "agent/service/deregister/web")
+        passing, failing = ([f"/{kind}?/{status}" for kind in UNCLEAN] for status in (200, 503))
+        self.expect(agent, server, passing, failing, Interval="1h", Timeout="1h")
 
     def test_the_page_behind_a_redirect_decides_unless_another_server_has_it(self):
         self.check_redirects(None)
