@@ -370,6 +370,13 @@ def http_check() -> Seeds:
     yield "no-status", b"HTTP/1.1 OK\r\n"
     for number, location in enumerate((b"e/../ \xff/.?f#g ", b"http://a:80", b"//b/", b"https://a/")):
         yield f"redirect-{number}", b"HTTP/1.1 302 Found\r\nLocation: %s\r\n\r\n" % location
+    head = b"HTTP/2 200 \r\ncontent-type: application/grpc\r\n\r\n"
+    unknown_fields = b"\x11" + 8 * b"a" + b"\x1a\1a\x25aaaa\x28\x80\1\x08\1"
+    for number, message in enumerate((unknown_fields, b"\x08\2", b"\x08\3", b"", b"\x80", b"\x0b", b"\x0a\5")):
+        yield f"grpc-message-{number}", head + b"\0\0\0\0%c%sgrpc-status: 0\r\n" % (len(message), message)
+    for status in (b"5", b"12", b"13", b"16", b"hunter2"):
+        yield f"grpc-status-{status.decode()}", head + b"grpc-status: %s\r\n" % status
+    yield "grpc-compressed", head + b"\1\0\0\0\0"
 
 
 # ---- program_output: what a check or handler prints ----

@@ -14,7 +14,7 @@ static void must_explain(const json_t *result, const struct error *error) {
 
 static void must_have_one_kind(const json_t *check) {
     const int kinds = json_is_string(json_object_get(check, "tcp")) + json_is_string(json_object_get(check, "http")) +
-                      json_is_number(json_object_get(check, "ttl_s"));
+                      json_is_string(json_object_get(check, "grpc")) + json_is_number(json_object_get(check, "ttl_s"));
     FUZZ_MUST(kinds == 1 && json_text_of(check, "id")[0] != '\0');
 }
 

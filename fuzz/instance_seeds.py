@@ -20,6 +20,9 @@ GOOD = (
     "a_b:db.example:none id='a b' tag=\"x=y, z\" tag=c meta=k='v' check-ttl=5s, c:[fd00::2]:none, c:10.0.0.2:none",
     "c:1 id=c check-path=/ check-https check-verify-tls=no check-successes=2 check-warning-status=429",
     "c:2 id=c",
+    "g:1 check=grpc/a.B check-https",
+    "g=grpcs://:2/a.B verify-tls=no",
+    "g=grpc://",
     "c:3 check=tcp remove-after=1m",
     "c:db:1=ttl:5s",
     "old:1",
@@ -34,6 +37,7 @@ WRONG_OPTIONS = (
     *("check=x", "check-path=a", "check-path=/#", "check-path=/ check-path=/", "check-path=/" + "a" * 512),
     *("check-path=/ check=tcp", "check-port=1", "check-port=1 check-port=1", "check-host=a", "check-host=/"),
     *("check-host=a check-host=a", "check-host=" + "a" * 262, "check-status=300-200", "check-every=1ms"),
+    *("check=grpc/:", "check=grpc check=grpc/a"),
     *("check-every=x", "check-every=1s check-every=1s", "check-failures=0", "check-failures=1 check-failures=1"),
 )
 WRONG_CHECKS = ("tcp x=1", "tcp every=1s x", "tcp host=a", "tcp:", "tcp:a b", "every=x tcp", "http://a@b", "ttl:1ms")
@@ -47,6 +51,7 @@ NAMED: tuple[object, ...] = (
     *({"ttl_s": 1, "initial_status": status} for status in ("passing", "warning", "critical", "x")),
     *({"tcp": target} for target in (":1", "1", 1, "224.0.0.1:1", "[::ffff:169.254.0.1]:1", "[fe80::1]:1")),
     *({"http": url} for url in ("a", 1, "http://a!", "http://a:x", "http://a/\u00e4")),
+    *({"grpc": url} for url in ("a", 1, "grpc://a", "grpc://a:1/b c", "grpc://a:1/:", "grpcs://a:1/b")),
     *({"ttl_s": 1, field: 0} for field in ("ttl_s", "x", "notes")),
     {"ttl_s": 1, "status": "200"},
     {"ttl_s": 1, "id": "a", "notes": "b", "remove_after_s": 1},

@@ -53,6 +53,7 @@ WHOLE_FILES = {
     "agent/api/api.c": "routes",
     "agent/http/respond.c": "JSON bodies",
     "agent/instances/check_options.c": "options of checks",
+    "agent/checks/grpc.c": "the response to a gRPC check",
     "agent/checks/redirect.c": "where a service redirects its check",
     "agent/checks/response.c": "the headers of a response to a check",
     "agent/http/access.c": "the headers that identify a client",

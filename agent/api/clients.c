@@ -14,7 +14,7 @@ enum {
     INSTANCE_BYTES = 10,         /* more than an instance takes in the member data besides its name and tags */
     SHARED_RECORD_BYTES = 65536, /* of definitions that need a record, in JSON, for all client sockets together */
     CHECKS_PER_INSTANCE = 4,
-    HTTPS_EVERY_MIN_MS = 1000, /* each run starts curl */
+    CURL_EVERY_MIN_MS = 1000, /* each run starts curl */
 
     /* Each change is gossiped to all members, runs their handlers, and adds a line to the log. */
     CHANGE_INTERVAL_MS = 100,
@@ -89,10 +89,11 @@ static bool check_details(const struct instance_spec *spec, struct error *error)
         return error_set(error, "an instance of a client socket has at most %d named checks", CHECKS_PER_INSTANCE);
     }
     const uint64_t every_ms = spec->check_options.every_ms;
-    if (named_checks_count_https(checks) + spec->uses_https > 1 ||
-        (spec->uses_https && every_ms != 0 && every_ms < HTTPS_EVERY_MIN_MS)) {
-        return error_set(error,
-                         "an instance of a client socket has at most one HTTPS check, with an interval of 1s or more");
+    if (named_checks_count_curl(checks) + instance_spec_uses_curl(spec) > 1 ||
+        (instance_spec_uses_curl(spec) && every_ms != 0 && every_ms < CURL_EVERY_MIN_MS)) {
+        return error_set(
+            error,
+            "an instance of a client socket has at most one HTTPS check or gRPC check, with an interval of 1s or more");
     }
     return (!named_checks_name_host(checks) && json_object_get(spec->details, "tagged_addresses") == NULL) ||
            error_set(error,

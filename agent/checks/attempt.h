@@ -7,7 +7,7 @@
 
 struct attempt;
 
-/* Starts a TCP or HTTP check. `ended` is called once, later; the target must stay valid until then. */
+/* Starts a TCP, HTTP or gRPC check. `ended` is called once, later; the target must stay valid until then. */
 struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 
 /* The same for a program. Takes ownership of the environment. */

@@ -425,6 +425,7 @@ static void start_check(struct check *check, struct check *old, uint64_t delay_m
         break;
     case CHECK_TCP:
     case CHECK_HTTP:
+    case CHECK_GRPC:
         enter_phase(check, CHECK_NEW, delay_ms);
         break;
     }
@@ -480,13 +481,13 @@ static char *make_id(struct replacement *replacement, const char *given) {
     return memory_copy(id);
 }
 
-static bool is_named_https(const struct check *check) {
-    return check->is_counted && check->target.uses_tls;
+static bool is_named_curl(const struct check *check) {
+    return check->is_counted && target_uses_curl(&check->target);
 }
 
 static void uncount_check(const struct check *check) {
     check->checks->host->named_count -= check->is_counted;
-    check->checks->host->named_https_count -= is_named_https(check);
+    check->checks->host->named_curl_count -= is_named_curl(check);
 }
 
 /* Adds the check with this target, or else with this object. */
@@ -511,7 +512,7 @@ static void add_check(struct replacement *replacement, const char *text, json_t 
     read_target(check, replacement->set);
     check->is_counted = text == NULL && !replacement->set->is_of_client;
     checks->host->named_count += check->is_counted;
-    checks->host->named_https_count += is_named_https(check);
+    checks->host->named_curl_count += is_named_curl(check);
     if (!is_kept) {
         start_check(check, old, replacement->delay_ms);
     } else if (check->phase == CHECK_WAITING) { /* the interval may have changed */
@@ -576,18 +577,18 @@ void checks_preview(const struct check_set *set, void (*visit)(void *context, st
 
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, bool is_of_client,
                   struct error *error) {
-    const size_t new_https_count = named_checks_count_https(named);
-    size_t count = host->named_count + json_array_size(named), https_count = host->named_https_count + new_https_count;
+    const size_t new_curl_count = named_checks_count_curl(named);
+    size_t count = host->named_count + json_array_size(named), curl_count = host->named_curl_count + new_curl_count;
     for (const struct check *check = NULL; checks != NULL && (check = checks_next(checks, check)) != NULL;) {
         count -= check->is_counted;
-        https_count -= is_named_https(check);
+        curl_count -= is_named_curl(check);
     }
-    if (!is_of_client && (count > NAMED_CHECKS_MAX || https_count > NAMED_HTTPS_MAX)) {
-        return error_set(error,
-                         "an agent runs at most %d named checks, %d of them over HTTPS: this would make %zu and %zu",
-                         NAMED_CHECKS_MAX, NAMED_HTTPS_MAX, count, https_count);
+    if (!is_of_client && (count > NAMED_CHECKS_MAX || curl_count > NAMED_CURL_MAX)) {
+        return error_set(
+            error, "an agent runs at most %d named checks, %d of them over HTTPS or gRPC: this would make %zu and %zu",
+            NAMED_CHECKS_MAX, NAMED_CURL_MAX, count, curl_count);
     }
-    const char *problem = new_https_count > 0 ? curl_check() : NULL;
+    const char *problem = new_curl_count > 0 ? curl_check() : NULL;
     return problem == NULL || error_set(error, "%s", problem);
 }
 

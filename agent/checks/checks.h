@@ -23,8 +23,8 @@ struct check_host {
     void (*label)(void *context, char label[INSTANCE_ID_SIZE]); /* names the instance in the log */
     /* A check has been failing for its remove_after_ms. Called from a timer, and may call checks_stop. */
     void (*failed_too_long)(void *context);
-    size_t named_count, named_https_count; /* of the operator's instances */
-    uint64_t failed_runs;                  /* for metrics */
+    size_t named_count, named_curl_count; /* of the operator's instances */
+    uint64_t failed_runs;                 /* for metrics */
 };
 
 struct checks {
@@ -48,7 +48,7 @@ struct check_set {
  * state. New checks first run after `delay_ms`. Calls no callback. */
 void checks_replace(struct checks *checks, const struct check_set *set, uint64_t delay_ms);
 
-/* Refuses named checks that this agent cannot run: too many in all, or HTTPS without curl. They
+/* Refuses named checks that this agent cannot run: too many in all, or HTTPS or gRPC without curl. They
  * would replace `checks`, which is NULL for a new instance. */
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, bool is_of_client,
                   struct error *error);

@@ -6,6 +6,7 @@
 #include "agent/checks/redirect.h"
 #include "agent/checks/response.h"
 #include "base/minmax.h"
+#include "base/panic.h"
 #include "cli/memory.h"
 
 #include <errno.h>
@@ -274,18 +275,48 @@ static void on_curl_done(void *context, const struct curl_end *end) {
 }
 
 /* Certificates rarely name an address, so the Host header stands in for one. */
-static void start_curl(struct connection *connection, const struct sockaddr_storage *address) {
+static const char *certified_name(const struct connection *connection, char authority[TARGET_AUTHORITY_SIZE]) {
     const struct target *target = &connection->target;
-    char authority[TARGET_AUTHORITY_SIZE];
     bool uses_header = !connection->has_host_name && target->options.host[0] != '\0';
-    const char *name = uses_header ? target->options.host : target_authority(target, authority);
+    return uses_header ? target->options.host : target_authority(target, authority);
+}
+
+static void start_https(struct connection *connection, const struct sockaddr_storage *address) {
     const struct curl_observer observer = {on_curl_output, on_curl_done, connection};
+    char authority[TARGET_AUTHORITY_SIZE];
     connection->response.message = http_message_new(HTTP_IS_RESPONSE, BODY_MAX);
     if (connection->response.message == NULL) {
         fail_with_error(connection, UV_ENOMEM);
         return;
     }
-    connection->curl = curl_start(connection->tcp.loop, target, name, address, observer);
+    connection->curl = curl_start_https(connection->tcp.loop, &connection->target,
+                                        certified_name(connection, authority), address, observer);
+}
+
+/* ---- gRPC ---- */
+
+static void on_grpc_done(void *context, const struct curl_end *end) {
+    struct connection *connection = context;
+    connection->curl = NULL;
+    if (!end->is_unreachable) { /* this address decides, and not an earlier one that was unreachable */
+        connection->found.count = connection->next;
+        connection->failure[0] = '\0';
+    }
+    if (end->error != 0) {
+        fail_with_error(connection, end->error);
+    } else if (end->failure != NULL) {
+        fail(connection, end->failure);
+    } else {
+        connection->result = RESULT_PASSED;
+        finish(connection);
+    }
+}
+
+static void start_grpc(struct connection *connection, const struct sockaddr_storage *address) {
+    const struct curl_observer observer = {.ended = on_grpc_done, .context = connection};
+    char authority[TARGET_AUTHORITY_SIZE];
+    connection->curl = curl_start_grpc(connection->tcp.loop, &connection->target, certified_name(connection, authority),
+                                       address, observer);
 }
 
 /* ---- Connecting ---- */
@@ -316,19 +347,38 @@ static void on_connected(uv_connect_t *connect, int status) {
     }
 }
 
+static void start_tcp(struct connection *connection, const struct sockaddr_storage *address) {
+    const int failed =
+        uv_tcp_connect(&connection->connect, &connection->tcp, (const struct sockaddr *)address, on_connected);
+    if (failed != 0) {
+        fail_with_error(connection, failed);
+    }
+}
+
 static void try_next(struct connection *connection) {
     const struct sockaddr_storage *address = &connection->found.addresses[connection->next++];
-    int failed = 0;
     connection->tcp.data = connection->connect.data = connection;
     if (connection->target.is_restricted && target_refuses_address(address)) {
         fail(connection, TARGET_REFUSAL);
-    } else if (target_uses_curl(&connection->target)) {
-        start_curl(connection, address);
-    } else {
-        failed = uv_tcp_connect(&connection->connect, &connection->tcp, (const struct sockaddr *)address, on_connected);
+        return;
     }
-    if (failed != 0) {
-        fail_with_error(connection, failed);
+    switch (connection->target.kind) {
+    case CHECK_TCP:
+        start_tcp(connection, address);
+        break;
+    case CHECK_HTTP:
+        if (connection->target.uses_tls) {
+            start_https(connection, address);
+        } else {
+            start_tcp(connection, address);
+        }
+        break;
+    case CHECK_GRPC:
+        start_grpc(connection, address);
+        break;
+    case CHECK_PROGRAM:
+    case CHECK_TTL:
+        SELKIE_ASSERT(false);
     }
 }
 

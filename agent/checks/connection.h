@@ -1,4 +1,4 @@
-/* TCP, HTTP and HTTPS health checks: connects to a service and, for HTTP, sends a request. */
+/* TCP, HTTP, HTTPS and gRPC health checks: connects to a service and, except for TCP, sends a request. */
 #ifndef SELKIE_AGENT_CHECKS_CONNECTION_H
 #define SELKIE_AGENT_CHECKS_CONNECTION_H
 

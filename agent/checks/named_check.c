@@ -116,6 +116,21 @@ static bool read_http_field(struct target *target, const struct field *field, js
     return target_read(target, url, error);
 }
 
+static bool read_grpc_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
+    (void)field;
+    if (!check_line(value, URL_MAX, error)) {
+        return false;
+    }
+    const char *url = json_string_value(value);
+    if (strncmp(url, "grpc://", strlen("grpc://")) != 0 && strncmp(url, "grpcs://", strlen("grpcs://")) != 0) {
+        return error_set(error, "grpc://HOST:PORT/SERVICE is expected, or grpcs:// for TLS");
+    }
+    if (strchr(url, ' ') != NULL) {
+        return error_set(error, "HOST:PORT/SERVICE without spaces is expected");
+    }
+    return target_read(target, url, error);
+}
+
 static bool read_ttl_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
     (void)field;
     target->kind = CHECK_TTL;
@@ -196,9 +211,10 @@ static bool read_headers(struct target *target, const struct field *field, json_
 }
 
 /* The kinds come first, because reading one resets the target. */
-enum { KIND_COUNT = 3 };
+enum { KIND_COUNT = 4 };
 static const struct field fields[] = {{"tcp", read_tcp_field, NULL},
                                       {"http", read_http_field, NULL},
+                                      {"grpc", read_grpc_field, NULL},
                                       {"ttl_s", read_ttl_field, NULL},
                                       {"id", read_check_id, NULL},
                                       {"name", read_label, NULL},
@@ -246,7 +262,8 @@ static bool check_shape(json_t *object, struct error *error) {
     for (size_t i = 0; i < KIND_COUNT; i++) {
         kinds += given_value(object, &fields[i]) != NULL;
     }
-    return kinds == 1 || error_set(error, "an object with one of \"tcp\", \"http\" and \"ttl_s\" is expected");
+    return kinds == 1 ||
+           error_set(error, "an object with one of \"tcp\", \"http\", \"grpc\" and \"ttl_s\" is expected");
 }
 
 bool named_check_read(struct target *target, json_t *object, struct error *error) {
@@ -263,7 +280,8 @@ bool named_check_read(struct target *target, json_t *object, struct error *error
     }
     const bool has_stray_headers = target->headers != NULL && !check_kind_judges_status(target->kind);
     if (has_stray_headers || !check_options_suit(&target->options, target->kind)) {
-        return error_set(error, "a method, headers, statuses and \"verify_tls\" only apply to HTTP checks");
+        return error_set(error, "a method, headers, statuses and \"verify_tls\" only apply to HTTP checks, and "
+                                "\"verify_tls\" also to gRPC checks");
     }
     target->follows_redirects = strcmp(target->options.statuses, CHECK_FOLLOWING_STATUS) == 0 &&
                                 strcmp(target->options.warning_statuses, CHECK_FOLLOWING_WARNING_STATUS) == 0;
@@ -308,14 +326,10 @@ static bool has_host(const struct target *target) {
     return target->host[0] != '\0';
 }
 
-static bool uses_tls(const struct target *target) {
-    return target->uses_tls;
-}
-
 bool named_checks_name_host(const json_t *list) {
     return count_targets(list, has_host) > 0;
 }
 
-size_t named_checks_count_https(const json_t *list) {
-    return count_targets(list, uses_tls);
+size_t named_checks_count_curl(const json_t *list) {
+    return count_targets(list, target_uses_curl);
 }

@@ -7,7 +7,7 @@
 #include "agent/checks/target.h"
 #include "cli/json.h"
 
-enum { NAMED_CHECKS_MAX = 1024, NAMED_HTTPS_MAX = 128 /* if their servers hang, each keeps a curl running */ };
+enum { NAMED_CHECKS_MAX = 1024, NAMED_CURL_MAX = 128 /* if their servers hang, each keeps a curl running */ };
 enum { CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
 
 /* A check with exactly these statuses follows redirects, as in Consul. A field of its own would make version 0.4 refuse
@@ -22,7 +22,8 @@ bool named_checks_validate(json_t *list, struct error *error);
  * connect to the instance. */
 bool named_checks_name_host(const json_t *list);
 
-size_t named_checks_count_https(const json_t *list);
+/* Counts the HTTPS and gRPC checks. */
+size_t named_checks_count_curl(const json_t *list);
 
 /* Reads one object. The target points into it. */
 bool named_check_read(struct target *target, json_t *object, struct error *error);

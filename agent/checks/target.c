@@ -168,6 +168,30 @@ static bool read_http(struct target *target, const char *authority, struct error
     return false;
 }
 
+/* The path is the name of the service, after a slash. gRPC has no default port. */
+static bool read_grpc(struct target *target, const char *authority, struct error *error) {
+    size_t url_length;
+    target->kind = CHECK_GRPC;
+    if (!read_last_options(&target->options, authority, &url_length, error)) {
+        return false;
+    }
+    const size_t length = min_size(strcspn(authority, "/"), url_length);
+    if (length + 1 < url_length) {
+        target->path = authority + length;
+        target->path_length = url_length - length;
+        if (!check_validate_grpc_service(target->path + 1, target->path_length - 1, error)) {
+            return false;
+        }
+    }
+    char *host = memory_copy_part(authority, length);
+    const bool is_complete = length == 0 || (address_text_port(host) != NULL && strchr(host, '@') == NULL);
+    free(host);
+    if (!is_complete) {
+        return error_set(error, "a gRPC check needs HOST:PORT, or HOST:PORT/SERVICE");
+    }
+    return read_host_port(target, authority, length, 0, error);
+}
+
 static bool read_ttl(struct target *target, const char *text, struct error *error) {
     uint64_t us = 0;
     target->kind = CHECK_TTL;
@@ -201,6 +225,13 @@ static bool read_kind(struct target *target, const char *text, struct error *err
     if ((rest = skip_prefix(text, "ttl:")) != NULL) {
         return read_ttl(target, rest, error);
     }
+    if ((rest = skip_prefix(text, "grpcs://")) != NULL) {
+        target->uses_tls = true;
+        return read_grpc(target, rest, error);
+    }
+    if ((rest = skip_prefix(text, "grpc://")) != NULL) {
+        return read_grpc(target, rest, error);
+    }
     if ((rest = skip_prefix(text, "https://")) != NULL) {
         target->uses_tls = true;
         return read_http(target, rest, error);
@@ -231,8 +262,8 @@ bool target_read(struct target *target, const char *text, struct error *error) {
     }
     return read_kind(target, text, error) &&
            (check_options_suit(&target->options, target->kind) ||
-            error_set(error,
-                      "the options host, status, warning-status, method and verify-tls only apply to HTTP checks"));
+            error_set(error, "the options host, status, warning-status, method and verify-tls only apply to HTTP "
+                             "checks, and host and verify-tls also to gRPC checks"));
 }
 
 /* ---- Using ---- */
@@ -333,6 +364,8 @@ char *target_public_name(const struct target *target) {
         return name_server(target, "tcp:");
     case CHECK_HTTP:
         return name_server(target, target->uses_tls ? "https://" : "http://");
+    case CHECK_GRPC:
+        return name_server(target, target->uses_tls ? "grpcs://" : "grpc://");
     case CHECK_TTL:
         break;
     }
@@ -361,15 +394,7 @@ static const char *find_program_mistake(const struct target *target) {
 }
 
 bool target_uses_curl(const struct target *target) {
-    switch (target->kind) {
-    case CHECK_HTTP:
-        return target->uses_tls;
-    case CHECK_PROGRAM:
-    case CHECK_TCP:
-    case CHECK_TTL:
-        break;
-    }
-    return false;
+    return check_kind_uses_curl(target->kind, target->uses_tls);
 }
 
 const char *target_mistake(const struct target *target) {

@@ -1,5 +1,5 @@
 /* The target of a health check with its options, as written after `web=`: a program, `tcp:8080`,
- * `http:/health every=2s`, `https://:8443/health` or `ttl:30s`. */
+ * `http:/health every=2s`, `https://:8443/health`, `grpc://:50051/shop.Orders` or `ttl:30s`. */
 #ifndef SELKIE_AGENT_CHECKS_TARGET_H
 #define SELKIE_AGENT_CHECKS_TARGET_H
 
@@ -21,7 +21,7 @@ struct target {
     const char *program; /* with its arguments; NULL for other kinds */
     uint64_t ttl_ms;     /* how long a report lasts */
     enum health_state initial_state;
-    /* For TCP and HTTP: */
+    /* For TCP, HTTP and gRPC: */
     char host[TARGET_HOST_SIZE]; /* a name, or an address without brackets; "": that of the instance */
     uint16_t port;               /* 0: that of the instance */
     bool is_port_only;           /* `tcp:PORT`, whose host depends on the instance; see target_resolve */
@@ -47,7 +47,7 @@ struct target_instance {
     bool is_behind_nat; /* the address belongs to a router, which may not forward connections from this side */
 };
 
-/* Fills in the host and port that a TCP or HTTP target takes from the instance. */
+/* Fills in the host and port that a target takes from the instance. */
 void target_resolve(struct target *target, const struct target_instance *instance);
 
 /* Writes HOST:PORT of a resolved target. Returns `text`. */
@@ -73,7 +73,7 @@ char *target_public_name(const struct target *target);
 
 bool target_uses_curl(const struct target *target);
 
-/* Returns why a program or an HTTPS check cannot pass, as a static string, or NULL. Such a check must not run. */
+/* Returns why a program, or a check that uses curl, cannot pass, as a static string, or NULL. Such a check must not run. */
 const char *target_mistake(const struct target *target);
 
 #endif

@@ -12,7 +12,6 @@
 #define NO_PROGRAMS                                                                                                    \
     "script and Docker checks cannot be registered: use an HTTP, TCP or TTL check, or a `check` line in the settings"
 #define NO_SUCH_CHECK "selkie has no alias, UDP, H2PING or OS service checks: use an HTTP, TCP or TTL check"
-#define NO_GRPC "selkie has no gRPC checks: use a TCP or TTL check"
 #define NO_NODE_CHECKS "selkie has no checks of a whole machine: give the check a \"service_id\""
 
 enum { CONSUL_TIMEOUT_S = 10, LIST_SIZE_MAX = 1024 };
@@ -48,6 +47,8 @@ static const struct consul_field check_fields[] = {
     {"status", CONSUL_TEXT, NULL},
     {"tcp", CONSUL_TEXT, NULL},
     {"http", CONSUL_TEXT, NULL},
+    {"grpc", CONSUL_TEXT, NULL},
+    {"grpc_use_tls", CONSUL_SWITCH, NULL},
     {"ttl", CONSUL_DURATION, NULL},
     {"interval", CONSUL_DURATION, NULL},
     {"timeout", CONSUL_DURATION, NULL},
@@ -65,7 +66,6 @@ static const struct consul_field check_fields[] = {
     {"output_max_size", CONSUL_IGNORED, NULL},
     {"token", CONSUL_IGNORED, NULL},
     {"shell", CONSUL_IGNORED, NULL},
-    {"grpc_use_tls", CONSUL_IGNORED, NULL},
     {"h2ping_use_tls", CONSUL_IGNORED, NULL},
     {"args", CONSUL_REFUSED, NO_PROGRAMS},
     {"script", CONSUL_REFUSED, NO_PROGRAMS},
@@ -76,7 +76,6 @@ static const struct consul_field check_fields[] = {
     {"udp", CONSUL_REFUSED, NO_SUCH_CHECK},
     {"h2ping", CONSUL_REFUSED, NO_SUCH_CHECK},
     {"os_service", CONSUL_REFUSED, NO_SUCH_CHECK},
-    {"grpc", CONSUL_REFUSED, NO_GRPC},
     {"tcp_use_tls", CONSUL_REFUSED, "selkie's TCP checks do not use TLS: use a plain TCP check, or HTTPS"},
     {"body", CONSUL_REFUSED, "selkie's checks send no body: use a GET request, or a TTL check"},
     {NULL, CONSUL_IGNORED, NULL}};
@@ -237,6 +236,16 @@ static void put_http_options(json_t *check, const json_t *fields) {
     }
 }
 
+static void put_grpc_options(json_t *check, const json_t *fields) {
+    const char *target = json_text_of(fields, "grpc");
+    const bool uses_tls = has_field(fields, "grpc_use_tls");
+    json_put(check, "grpc",
+             json_pack("s++", uses_tls ? "grpcs://" : "grpc://", target[0] == ':' ? "localhost" : "", target));
+    if (uses_tls && has_field(fields, "tls_skip_verify")) {
+        json_put(check, "verify_tls", json_false());
+    }
+}
+
 /* Consul, too, raises a shorter interval to a second. */
 static void put_probe_options(json_t *check, const json_t *fields) {
     const double every_s = seconds_or(fields, "interval", CONSUL_TIMEOUT_S);
@@ -250,8 +259,9 @@ static void put_probe_options(json_t *check, const json_t *fields) {
 static json_t *build_check(const json_t *fields, const char *default_id, const char *default_name,
                            struct error *error) {
     const char *tcp = json_text_of(fields, "tcp");
-    if (has_field(fields, "tcp") + has_field(fields, "http") + has_field(fields, "ttl") != 1) {
-        error_set(error, "a check needs exactly one of \"http\", \"tcp\" and \"ttl\"");
+    if (has_field(fields, "tcp") + has_field(fields, "http") + has_field(fields, "grpc") + has_field(fields, "ttl") !=
+        1) {
+        error_set(error, "a check needs exactly one of \"http\", \"tcp\", \"grpc\" and \"ttl\"");
         return NULL;
     }
     json_t *check = json_object();
@@ -266,6 +276,8 @@ static json_t *build_check(const json_t *fields, const char *default_id, const c
     }
     if (has_field(fields, "http")) {
         put_http_options(check, fields);
+    } else if (has_field(fields, "grpc")) {
+        put_grpc_options(check, fields);
     } else if (has_field(fields, "tcp")) {
         json_put(check, "tcp", json_pack("s+", tcp[0] == ':' ? "localhost" : "", tcp));
     }

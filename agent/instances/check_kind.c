@@ -8,6 +8,8 @@ const char *check_kind_name(enum check_kind kind) {
         return "tcp";
     case CHECK_HTTP:
         return "http";
+    case CHECK_GRPC:
+        return "grpc";
     case CHECK_TTL:
         return "ttl";
     }
@@ -21,6 +23,7 @@ bool check_kind_is_reported(enum check_kind kind) {
     case CHECK_PROGRAM:
     case CHECK_TCP:
     case CHECK_HTTP:
+    case CHECK_GRPC:
         break;
     }
     return false;
@@ -29,6 +32,7 @@ bool check_kind_is_reported(enum check_kind kind) {
 bool check_kind_sends_request(enum check_kind kind) {
     switch (kind) {
     case CHECK_HTTP:
+    case CHECK_GRPC:
         return true;
     case CHECK_PROGRAM:
     case CHECK_TCP:
@@ -41,6 +45,21 @@ bool check_kind_sends_request(enum check_kind kind) {
 bool check_kind_judges_status(enum check_kind kind) {
     switch (kind) {
     case CHECK_HTTP:
+        return true;
+    case CHECK_PROGRAM:
+    case CHECK_TCP:
+    case CHECK_GRPC:
+    case CHECK_TTL:
+        break;
+    }
+    return false;
+}
+
+bool check_kind_uses_curl(enum check_kind kind, bool uses_tls) {
+    switch (kind) {
+    case CHECK_HTTP:
+        return uses_tls;
+    case CHECK_GRPC:
         return true;
     case CHECK_PROGRAM:
     case CHECK_TCP:

@@ -1,11 +1,11 @@
-/* The kinds of health checks. Read a kind with a `switch` that has no `default`, or with one of these functions, so that
- * the compiler finds the places for a new kind. */
+/* The kinds of health checks. Read a kind with a `switch` that has no `default`, or with one of these functions, so
+ * that the compiler finds the places for a new kind. */
 #ifndef SELKIE_AGENT_INSTANCES_CHECK_KIND_H
 #define SELKIE_AGENT_INSTANCES_CHECK_KIND_H
 
 #include <stdbool.h>
 
-enum check_kind { CHECK_PROGRAM, CHECK_TCP, CHECK_HTTP, CHECK_TTL };
+enum check_kind { CHECK_PROGRAM, CHECK_TCP, CHECK_HTTP, CHECK_GRPC, CHECK_TTL };
 
 /* Returns the type as the APIs show it. */
 const char *check_kind_name(enum check_kind kind);
@@ -18,5 +18,8 @@ bool check_kind_sends_request(enum check_kind kind);
 
 /* Returns true if the HTTP status of the response decides. */
 bool check_kind_judges_status(enum check_kind kind);
+
+/* The agent has neither TLS nor HTTP/2. */
+bool check_kind_uses_curl(enum check_kind kind, bool uses_tls);
 
 #endif

@@ -169,6 +169,14 @@ bool check_options_set(struct check_options *options, const char *name, const ch
     return suggestion_refuse("option", name, check_option_names, error);
 }
 
+/* A client chooses the port to which the agent sends the name, so the name must not be a command of another
+ * protocol. */
+bool check_validate_grpc_service(const char *name, size_t length, struct error *error) {
+    return (length <= GRPC_SERVICE_MAX && strspn(name, DIGITS LETTERS "._-/") >= length) ||
+           error_set(error, "a gRPC service name of at most %d letters, digits and the characters ._-/ is expected",
+                     GRPC_SERVICE_MAX);
+}
+
 /* ---- Using ---- */
 
 static void inherit_text(char *text, const char *of_defaults) {

@@ -5,9 +5,10 @@
 #include "agent/instances/check_kind.h"
 #include "cli/error.h"
 
+#include <stddef.h>
 #include <stdint.h>
 
-enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64, CHECK_TIMEOUT_MIN_MS = 10 };
+enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64, CHECK_TIMEOUT_MIN_MS = 10, GRPC_SERVICE_MAX = 127 };
 
 /* 0 and "" mean that the option was not given. */
 struct check_options {
@@ -16,7 +17,7 @@ struct check_options {
     unsigned failures;        /* consecutive failed runs that make the check fail */
     unsigned successes;       /* consecutive successful runs that make the check pass */
     uint64_t remove_after_ms; /* see check_host.failed_too_long. No option sets it */
-    /* For HTTP: */
+    /* For HTTP. `host` and `verify_tls` are also for gRPC: */
     char host[CHECK_HOST_SIZE];                 /* the Host header */
     char statuses[CHECK_STATUSES_SIZE];         /* the accepted statuses: "200-299,404" */
     char warning_statuses[CHECK_STATUSES_SIZE]; /* the option warning-status */
@@ -29,6 +30,9 @@ extern const char *const check_option_names[];
 
 /* Validates and sets one option. An option can be set only once. */
 bool check_options_set(struct check_options *options, const char *name, const char *value, struct error *error);
+
+/* Validates the name of the service that a gRPC check asks for, which may be empty. */
+bool check_validate_grpc_service(const char *name, size_t length, struct error *error);
 
 /* Takes the options that were not given from `defaults`. */
 void check_options_inherit(struct check_options *options, const struct check_options *defaults);

@@ -139,20 +139,42 @@ static bool set_weight(struct instance_spec *spec, const char *value, struct err
 
 static bool set_own_check(struct instance_spec *spec, enum check_kind kind, struct error *error) {
     if (spec->has_own_check && spec->own_check != kind) {
-        return error_set(error, "check=tcp and check-path cannot be used together");
+        return error_set(error, "check=tcp, check=grpc and check-path cannot be used together");
     }
     spec->has_own_check = true;
     spec->own_check = kind;
     return true;
 }
 
+/* `service` is "", or the name of a gRPC service after a slash. */
+static bool set_check_word(struct instance_spec *spec, enum check_kind kind, const char *service, struct error *error) {
+    char word[sizeof spec->check_word];
+    snprintf(word, sizeof word, "%s%s", check_kind_name(kind), service);
+    if (!set_own_check(spec, kind, error)) {
+        return false;
+    }
+    if (spec->check_word[0] != '\0' && strcmp(spec->check_word, word) != 0) {
+        return refuse_repetition(error);
+    }
+    memcpy(spec->check_word, word, strlen(word) + 1);
+    return true;
+}
+
 /* The value is not quoted in the error: it may be a program with its secrets. */
 static bool set_check(struct instance_spec *spec, const char *value, struct error *error) {
     if (strcasecmp(value, "tcp") == 0) {
-        return set_own_check(spec, CHECK_TCP, error);
+        return set_check_word(spec, CHECK_TCP, "", error);
     }
-    return error_set(error, "check=tcp is expected, or check-path=/PATH for HTTP. Only the agent's setting `check` can "
-                            "run a program");
+    if (strcasecmp(value, "grpc") == 0) {
+        return set_check_word(spec, CHECK_GRPC, "", error);
+    }
+    if (strncasecmp(value, "grpc/", strlen("grpc/")) == 0) {
+        const char *name = value + strlen("grpc/");
+        return check_validate_grpc_service(name, strlen(name), error) &&
+               set_check_word(spec, CHECK_GRPC, value + strlen("grpc"), error);
+    }
+    return error_set(error, "check=tcp is expected, or check=grpc[/SERVICE], or check-path=/PATH for HTTP. Only the "
+                            "agent's setting `check` can run a program");
 }
 
 /* Nor is this value: its query may be a secret. */
@@ -288,9 +310,8 @@ void instance_spec_free(struct instance_spec *spec) {
     spec->details = NULL;
 }
 
-const char *instance_spec_check_word(const struct instance_spec *spec) {
-    const bool has_path = spec->check_path[0] != '\0';
-    return spec->has_own_check && !has_path ? check_kind_name(spec->own_check) : "";
+bool instance_spec_uses_curl(const struct instance_spec *spec) {
+    return spec->has_own_check && check_kind_uses_curl(spec->own_check, spec->uses_https);
 }
 
 bool instance_spec_has_check(const struct instance_spec *spec) {
@@ -317,7 +338,7 @@ static bool validate_request_options(const struct instance_spec *spec, struct fu
         return error_set(error, "check-host and check-status need an HTTP check: add check-path=/PATH");
     }
     if (spec->uses_https ? !sends_request : options->verify_tls[0] != '\0' && !further.has_request) {
-        return error_set(error, "an HTTPS check needs both check-https and check-path=/PATH");
+        return error_set(error, "an HTTPS check needs both check-https and check-path=/PATH, or check=grpc");
     }
     return true;
 }

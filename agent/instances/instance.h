@@ -87,9 +87,10 @@ struct instance_spec {
     /* The instance's own check, which is never a program: */
     bool has_own_check;
     enum check_kind own_check;
-    char check_path[CHECK_PATH_SIZE];   /* of an HTTP check; "": there is none */
-    uint16_t check_port;                /* 0: the instance's port */
-    struct check_options check_options; /* also the defaults for `check` lines of the settings */
+    char check_path[CHECK_PATH_SIZE];                   /* of an HTTP check; "": there is none */
+    char check_word[sizeof "grpc/" + GRPC_SERVICE_MAX]; /* the option `check`: "tcp", "grpc", "grpc/SERVICE" or "" */
+    uint16_t check_port;                                /* 0: the instance's port */
+    struct check_options check_options;                 /* also the defaults for `check` lines of the settings */
     bool uses_https;
     uint64_t check_ttl_ms; /* of a further check, whose status is reported; 0: there is none */
     /* Fields of the JSON definition that only a record can publish, or NULL: `tags` (all of them), `meta`, `checks`,
@@ -122,8 +123,8 @@ json_t *instance_spec_tags(const struct instance_spec *spec);
 
 bool instance_spec_has_check(const struct instance_spec *spec);
 
-/* Returns the value of the option `check`, or "". */
-const char *instance_spec_check_word(const struct instance_spec *spec);
+/* Returns true if its own check is an HTTPS or a gRPC check. */
+bool instance_spec_uses_curl(const struct instance_spec *spec);
 
 /* Returns true if member data cannot describe the instance alone. */
 bool instance_spec_needs_record(const struct instance_spec *spec);

@@ -153,7 +153,7 @@ char *instance_spec_format(const struct instance_spec *spec) {
     append_details(&words, spec);
     append_count(&words, "weight", spec->weight);
     append_text(&words, "strict", spec->is_strict ? "yes" : "");
-    append_text(&words, "check", instance_spec_check_word(spec));
+    append_text(&words, "check", spec->check_word);
     append_text(&words, "check-path", spec->check_path);
     append_count(&words, "check-port", spec->check_port);
     append_text(&words, "check-host", options->host);

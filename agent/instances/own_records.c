@@ -81,7 +81,8 @@ bool instance_spec_fits_record(const struct instance_spec *spec) {
     for (; record.check_count < json_array_size(named) && record.check_count <= RECORD_ITEMS_MAX;
          record.check_count++) {
         const json_t *check = json_array_get(named, record.check_count);
-        const char *type = json_object_get(check, "http") != NULL ? "http" : "tcp"; /* as long as "ttl" */
+        const bool is_request = json_object_get(check, "http") != NULL || json_object_get(check, "grpc") != NULL;
+        const char *type = is_request ? "http" : "tcp"; /* as long as "grpc" and "ttl" */
         checks[record.check_count] =
             (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"), type, RECORD_PASSING};
     }

@@ -28,7 +28,7 @@ enum record_status { RECORD_PASSING, RECORD_WARNING, RECORD_STARTING, RECORD_CRI
 
 struct record_check {
     const char *id, *name;
-    const char *type; /* "tcp", "http", "ttl" or "program"; "": not known */
+    const char *type; /* "tcp", "http", "grpc", "ttl" or "program"; "": not known */
     enum record_status status;
 };
 

@@ -270,7 +270,7 @@ json_t *definition_describe(const struct definition *definition) {
     json_put(object, "tags", instance_spec_tags(spec));
     put_count(object, "weight", spec->weight);
     json_put(object, "strict", spec->is_strict_implied ? json_text("implied") : json_boolean(spec->is_strict));
-    put_text(object, "check", instance_spec_check_word(spec));
+    put_text(object, "check", spec->check_word);
     put_text(object, "check_path", spec->check_path);
     put_count(object, "check_port", spec->check_port);
     put_text(object, "check_host", check->host);

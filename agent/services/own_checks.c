@@ -39,6 +39,10 @@ static void write_own_target(const struct instance_spec *spec, char target[OWN_T
     case CHECK_HTTP:
         snprintf(target, OWN_TARGET_SIZE, "%s://%s%s", spec->uses_https ? "https" : "http", port, spec->check_path);
         break;
+    case CHECK_GRPC:
+        snprintf(target, OWN_TARGET_SIZE, "%s://%s%s", spec->uses_https ? "grpcs" : "grpc", port,
+                 spec->check_word + strlen("grpc"));
+        break;
     case CHECK_PROGRAM:
     case CHECK_TTL:
         SELKIE_ASSERT(false);

@@ -213,7 +213,7 @@ void services_use_tags(struct services *services) {
 
 static bool admit_checks(const struct services *services, const struct definition *definition, struct error *error) {
     const struct own_instance *old = own_table_find(&services->table, &definition->spec.id);
-    const char *problem = definition->spec.uses_https ? curl_check() : NULL;
+    const char *problem = instance_spec_uses_curl(&definition->spec) ? curl_check() : NULL;
     if (problem != NULL) {
         return error_set(error, "%s", problem);
     }

@@ -335,14 +335,14 @@ static const struct setting member_settings[] = {
 static const struct setting service_settings[] = {
     {"service", "INSTANCE",
      "offer an instance of a service: NAME:[HOST:]PORT, such as web:8080, followed by options: id=ID, tag=TAG, "
-     "meta=KEY=VALUE, weight=N, strict, check=tcp or check-path=/PATH, check-https, check-port=PORT, check-ttl=TIME, "
-     "and those of --check with the prefix check-. Can be "
+     "meta=KEY=VALUE, weight=N, strict, check=tcp or check=grpc[/SERVICE] or check-path=/PATH, check-https, "
+     "check-port=PORT, check-ttl=TIME, and those of --check with the prefix check-. Can be "
      "repeated, or separated by commas; after the ? of a path, only a comma and a space separate",
      SETTING_READ(SETTING_WORDS_FUNCTION, read_services, ON_RELOAD)},
     {"check", "NAME=CHECK",
      "a further health check for the instances of a service: a program that exits with status 0 if the instance is "
-     "healthy, tcp:HOST:PORT or http://HOST:PORT/PATH. Options can precede it: every=TIME, timeout=TIME, "
-     "failures=N, grace=TIME, host=HOST and status=200-299,404. Can be repeated",
+     "healthy, tcp:HOST:PORT, http://HOST:PORT/PATH or grpc://HOST:PORT/SERVICE. Options can precede it: every=TIME, "
+     "timeout=TIME, failures=N, grace=TIME, host=HOST and status=200-299,404. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, ON_RELOAD)},
     {"check-every", "TIME", "the default interval between health checks (10s)",
      DURATION(check_every_us, SELKIE_MS(100), DURATION_MAX_US, ON_RELOAD)},

@@ -14,14 +14,14 @@ struct program_list {
     bool uses_shell;
 };
 
-/* An HTTPS check runs curl. */
+/* HTTPS and gRPC checks run curl. */
 static const char *program_of_check(const char *text) {
     struct target target;
     struct error ignored;
     if (!target_read(&target, check_target(text), &ignored)) {
         return NULL;
     }
-    return target.uses_tls ? check_target(text) : target.program;
+    return target_uses_curl(&target) ? check_target(text) : target.program;
 }
 
 static const char *program_of_seed(const char *text) {
@@ -42,10 +42,10 @@ static bool can_run(const struct program_list *list, const char *program, const 
     struct error ignored;
     bool is_check = list->program_of == program_of_check && target_read(&target, program, &ignored);
     const char *mistake = is_check ? target_mistake(&target) : NULL;
-    const char *problem = mistake != NULL || target.uses_tls ? mistake : invocation_check(&invocation);
+    const bool uses_curl = target_uses_curl(&target);
+    const char *problem = mistake != NULL || uses_curl ? mistake : invocation_check(&invocation);
     if (problem != NULL) {
-        error_set(error, "the %s %s cannot run: %s", list->noun, target.uses_tls ? "over HTTPS" : invocation.name,
-                  problem);
+        error_set(error, "the %s %s cannot run: %s", list->noun, uses_curl ? "with curl" : invocation.name, problem);
         origins_locate_value(origins, list->setting, program, error);
     }
     invocation_free(&invocation);
@@ -68,25 +68,28 @@ static bool check_list(const struct program_list *list, struct origins *origins,
     return true;
 }
 
-static bool has_https_service(const struct agent_options *options) {
+static bool has_curl_service(const struct agent_options *options) {
     struct instance_spec spec;
     bool has_one = false;
     for (size_t cursor = 0; !has_one && service_settings_next(options, &cursor, &spec);) {
-        has_one = spec.uses_https;
+        has_one = instance_spec_uses_curl(&spec);
     }
     return has_one;
 }
 
 static bool check_curl(const struct agent_options *options, const struct agent_options *running,
                        struct origins *origins, struct error *error) {
-    const char *mistake = has_https_service(options) ? curl_check() : NULL;
+    const char *mistake = has_curl_service(options) ? curl_check() : NULL;
     struct error problem;
     if (mistake == NULL) {
         return true;
     }
     error_set(&problem, "%s", mistake);
     origins_locate_value(origins, "service", "check-https", &problem);
-    if (running == NULL || !has_https_service(running)) {
+    if (strcmp(problem.text, mistake) == 0) {
+        origins_locate_value(origins, "service", "grpc", &problem);
+    }
+    if (running == NULL || !has_curl_service(running)) {
         *error = problem;
         return false;
     }

@@ -332,6 +332,7 @@ class Clients(Case):
             ({"checks": [{"ttl_s": 5}] * 5}, "at most 4"),
             ({"checks": [{"http": "https://:1/"}] * 2}, "one HTTPS check"),
             ({"check_https": True, "check_path": "/", "check_every_s": 0.5}, "one HTTPS check"),
+            ({"check": "grpc", "checks": [{"grpc": "grpc://"}]}, "or gRPC check"),
             ({"id": "db:5432"}, "colon"),
             ({"id": "theirs"}, "another owner"),
         ):

@@ -126,8 +126,8 @@ class Access(_consul_api.Case):
 
     def test_an_error_that_quotes_a_refusal_is_not_a_refusal(self):
         agent = self.start("m0", *_consul_api.EVERYTHING)
-        refusal = ask(agent, "agent/service/register", "PUT", {"Name": "a", "Check": {"GRPC": "x"}}).text.strip()
-        self.assertIn("no gRPC checks", refusal)
+        refusal = ask(agent, "agent/service/register", "PUT", {"Name": "a", "Check": {"UDP": "x"}}).text.strip()
+        self.assertIn("no alias, UDP", refusal)
         self.assertIn("unknown field", ask(agent, "agent/service/register", "PUT", {"Name": "a", refusal: 1}).text)
         self.assertEqual(metric(agent, "refused_total"), 1)
 

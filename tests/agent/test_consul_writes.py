@@ -108,7 +108,7 @@ class Registration(Case):
             ({"Check": {**TTL, "script": "true"}}, "`check` line"),
             ({"Checks": [TTL, {"DockerContainerID": "a"}]}, "Docker"),
             *(({"Check": {kind: "a"}}, "use an HTTP") for kind in ("AliasService", "UDP", "H2PING", "OSService")),
-            ({"Check": {"GRPC": "localhost:1"}}, "TCP or TTL"),
+            ({"Check": {"GRPC": "localhost"}}, "HOST:PORT"),
             ({"Check": {**probe, "Body": "{}"}}, "no body"),
             ({"Check": {**probe, "Method": "POST"}}, "GET"),
             ({"Check": {**probe, "Header": {"A": ["b\r\nC: d"]}}}, "Header"),

@@ -109,8 +109,8 @@ static void checks_without_a_host_stay_at_the_instance(void **state) {
     json_t *local = parse("[{'tcp': ':1'}, {'http': 'https://:1/a'}, {'http': 'http:///a'}, {'ttl_s': 1}]");
     json_t *remote = parse("[{'ttl_s': 1}, {'http': 'http://localhost/'}]");
     (void)state;
-    assert_true(!named_checks_name_host(local) && named_checks_count_https(local) == 1);
-    assert_true(named_checks_name_host(remote) && named_checks_count_https(remote) == 0);
+    assert_true(!named_checks_name_host(local) && named_checks_count_curl(local) == 1);
+    assert_true(named_checks_name_host(remote) && named_checks_count_curl(remote) == 0);
     json_decref(local);
     json_decref(remote);
 }
