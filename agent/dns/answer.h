@@ -19,6 +19,7 @@ struct dns_client {
 
 struct dns_responder {
     const struct dns_settings *settings;
+    const char *datacenter; /* names may have it before the domain, as in Consul; "": none */
     struct directory directory;
     const struct catalog_view *view;
     bool (*find_election)(const selkie_node *node, const char *name, struct selkie_node_election *election);

@@ -311,14 +311,17 @@ bool dns_open(struct dns *dns, const struct agent_options *options, struct error
     char text[ADDRESS_SIZE];
     struct selkie_inet wanted;
     bool good = true;
-    bool has_defaults = settings->ttl_s == 0 && strcmp(settings->domain, DNS_DEFAULT_DOMAIN) == 0;
+    bool has_defaults =
+        settings->ttl_s == 0 && settings->max_addresses == 0 && strcmp(settings->domain, DNS_DEFAULT_DOMAIN) == 0;
     if (addresses[0] == '\0' && !has_defaults) {
-        log_write(&options->log, SELKIE_LOG_WARNING, "--dns-domain and --dns-ttl have no effect without --dns");
+        log_write(&options->log, SELKIE_LOG_WARNING,
+                  "--dns-domain, --dns-ttl and --dns-max-addresses have no effect without --dns");
     }
     while (good && next_wanted(&addresses, text, &wanted)) {
         if (!dns->has_responder) {
             dns_responder_init(&dns->responder, dns->catalog, dns->context->member->node,
                                &dns->context->options->dns_settings, uv_hrtime());
+            dns->responder.datacenter = dns->context->options->consul.datacenter;
             dns->has_responder = true;
         }
         good = is_open(dns, &wanted) || open_one(dns, settings->domain, text, &wanted, error);

@@ -128,9 +128,13 @@ static enum name_kind read_address(struct name *name, const char *text) {
     return write_key(name->key, address, ".addr") ? NAME_MEMBER : NAME_MISSING;
 }
 
+static bool is_kind_label(const char *text) {
+    return strcmp(text, "node") == 0 || strcmp(text, "addr") == 0 || strcmp(text, "service") == 0 ||
+           strcmp(text, "leader") == 0;
+}
+
 static enum name_kind read_ours(struct name *name, char *text) {
-    if (strcmp(text, "node") == 0 || strcmp(text, "addr") == 0 || strcmp(text, "service") == 0 ||
-        strcmp(text, "leader") == 0) {
+    if (is_kind_label(text)) {
         return NAME_EMPTY_NONTERMINAL;
     }
     if (strip_suffix(text, ".node")) {
@@ -146,6 +150,21 @@ static enum name_kind read_ours(struct name *name, char *text) {
         return read_labels(name, text, NAME_SERVICE);
     }
     return strcmp(text, "ns") == 0 ? NAME_SERVER : NAME_MISSING;
+}
+
+/* A label that has a meaning of its own in that position keeps it, whatever the datacenter is called. */
+static enum name_kind read_with_datacenter(struct name *name, char *text, const char *datacenter) {
+    char *dot = strrchr(text, '.');
+    const char *last = dot != NULL ? dot + 1 : text;
+    const bool has_meaning = is_kind_label(last) || last[0] == '_' || strcmp(text, "ns") == 0;
+    if (has_meaning || strcmp(last, datacenter) != 0) {
+        return read_ours(name, text);
+    }
+    if (dot == NULL) {
+        return NAME_EMPTY_NONTERMINAL;
+    }
+    *dot = '\0';
+    return read_ours(name, text);
 }
 
 /* Reads leniently, and then accepts only the one spelling of the address. */
@@ -164,14 +183,14 @@ static enum name_kind read_reversed(struct name *name, const char *text) {
 }
 
 /* Our domain comes first, because it may be below `arpa`, as home.arpa is. */
-void names_read(struct name *name, const char *text, const char *domain) {
+void names_read(struct name *name, const char *text, const char *domain, const char *datacenter) {
     char rest[DNS_NAME_SIZE];
     snprintf(rest, sizeof rest, "%s", text);
     name->key[0] = name->tag[0] = '\0';
     if (strcmp(text, domain) == 0) {
         name->kind = NAME_DOMAIN;
     } else if (strip_suffix(rest, domain) && strip_suffix(rest, ".")) {
-        name->kind = read_ours(name, rest);
+        name->kind = read_with_datacenter(name, rest, datacenter);
     } else {
         snprintf(rest, sizeof rest, "%s", text);
         name->kind = strip_suffix(rest, ".arpa") ? read_reversed(name, text) : NAME_FOREIGN;

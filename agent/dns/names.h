@@ -7,6 +7,8 @@
  *     canary.web.service   the instances with a tag, which may contain dots; also _web._canary.service and _web._canary
  *     db.leader            the leader of an election; also _db._tcp.leader
  *
+ * As in Consul, the agent's own datacenter may stand before the domain: web.service.dc1.
+ *
  * A *key* is such a name in lower case and without the domain, in the form that the directory lists. */
 #ifndef SELKIE_AGENT_DNS_NAMES_H
 #define SELKIE_AGENT_DNS_NAMES_H
@@ -33,8 +35,8 @@ struct name {
     char tag[DNS_NAME_SIZE]; /* SERVICE: the tag that instances must have, or "" */
 };
 
-/* Classifies the name of a query. Both `text` and `domain` are in lower case, without a final dot. */
-void names_read(struct name *name, const char *text, const char *domain);
+/* Classifies the name of a query. All texts are in lower case, without a final dot. */
+void names_read(struct name *name, const char *text, const char *domain, const char *datacenter);
 
 /* Writes 0a000005.addr. */
 void names_by_address(const struct selkie_inet *address, char key[DNS_NAME_SIZE]);

@@ -1,4 +1,4 @@
-/* The settings `dns-domain`, `dns-ttl` and `dns-keep-failed`. */
+/* The settings `dns-domain`, `dns-ttl`, `dns-max-addresses` and `dns-keep-failed`. */
 #ifndef SELKIE_AGENT_SETTINGS_DNS_H
 #define SELKIE_AGENT_SETTINGS_DNS_H
 
@@ -14,11 +14,12 @@ struct setting;
 #define DNS_DEFAULT_KEEP_FAILED_US SELKIE_S(900)
 #define DNS_KEEP_FAILED_MAX_US SELKIE_S(86400) /* the node forgets a failed member after a day */
 
-enum { DNS_DOMAIN_MAX = 100, DNS_TTL_MAX_S = 86400 };
+enum { DNS_DOMAIN_MAX = 100, DNS_TTL_MAX_S = 86400, DNS_ADDRESSES_MAX = 1000 };
 
 struct dns_settings {
     char domain[DNS_DOMAIN_MAX + 1]; /* a valid host name in lower case, without a final dot */
     uint32_t ttl_s;
+    uint32_t max_addresses;  /* in an answer to an A or AAAA query; 0: no limit */
     uint64_t keep_failed_us; /* 0: off */
 };
 

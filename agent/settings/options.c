@@ -326,6 +326,9 @@ static const struct setting member_settings[] = {
      FIELD(dns_settings), NULL, dns_settings_read_domain, ON_RELOAD},
     {"dns-ttl", "TIME", "how long clients may cache DNS records, except those of leaders (0)", SETTING_FUNCTION, 0, 0,
      FIELD(dns_settings), NULL, dns_settings_read_ttl, ON_RELOAD},
+    {"dns-max-addresses", "N",
+     "answer A and AAAA queries with at most this many addresses, chosen at random among the nearest; 0 means all (0)",
+     NUMBER(dns_settings.max_addresses, SETTING_COUNT, 0, DNS_ADDRESSES_MAX, ON_RELOAD)},
     {"dns-keep-failed", "TIME",
      "how long DNS keeps the instances of failed members, if their service has no passing instance and several members "
      "are suspect or failed, as when only gossip is cut; 0 turns this off (15m)",
@@ -378,7 +381,7 @@ static const struct setting consul_api_settings[] = {
      "serve the Consul-compatible API on this address and port, such as 127.0.0.1:8500; can be repeated, or separated "
      "by commas (off)",
      SETTING_FUNCTION, 0, 0, FIELD(consul_api), NULL, read_http, ON_RESTART},
-    {"consul-datacenter", "NAME", "the name of the datacenter in that API (" CONSUL_DEFAULT_DATACENTER ")",
+    {"consul-datacenter", "NAME", "the name of the datacenter in that API, and in DNS (" CONSUL_DEFAULT_DATACENTER ")",
      SETTING_FUNCTION, 0, 0, FIELD(consul.datacenter), NULL, consul_read_datacenter, ON_RELOAD},
     {"consul-token", "FILE", "the token in this file grants everything in that API, including writes",
      SECRET_PATH(consul_token)},

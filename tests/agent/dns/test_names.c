@@ -43,6 +43,16 @@ static void each_name_has_its_meaning(void **state) {
         {"_a_b._tcp.service.selkie", NAME_SERVICE, "a_b.service"},
         {"v2.eu.web.service.selkie", NAME_SERVICE, "web.service v2.eu"},
         {"_web._v2\1eu.selkie", NAME_SERVICE, "web.service v2.eu"},
+        {"dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"service.dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"v2.web.service.dc1.selkie", NAME_SERVICE, "web.service v2"},
+        {"_web._tcp.service.dc1.selkie", NAME_SERVICE, "web.service"},
+        {"_web._v2.dc1.selkie", NAME_SERVICE, "web.service v2"},
+        {"dc1.node.dc1.selkie", NAME_MEMBER, "dc1.node"},
+        {"0a000005.addr.dc1.selkie", NAME_MEMBER, "0a000005.addr"},
+        {"db.leader.dc1.selkie", NAME_LEADER, "db"},
+        {"web.service.dc2.selkie", NAME_MISSING, NULL},
+        {"web.service.dc1.dc1.selkie", NAME_MISSING, NULL},
         {"web.selkie", NAME_MISSING, NULL},
         {"5.0.0.10.in-addr.arpa", NAME_ADDRESS, "0a000005.addr"},
         {"261.0.0.10.in-addr.arpa", NAME_FOREIGN, NULL},
@@ -57,7 +67,7 @@ static void each_name_has_its_meaning(void **state) {
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char meaning[2 * DNS_NAME_SIZE];
         struct name name;
-        names_read(&name, cases[i].name, "selkie");
+        names_read(&name, cases[i].name, "selkie", "dc1");
         snprintf(meaning, sizeof meaning, "%s%s%s", name.key, name.tag[0] != '\0' ? " " : "", name.tag);
         if (name.kind != cases[i].kind || (cases[i].meaning != NULL && strcmp(meaning, cases[i].meaning) != 0)) {
             fail_msg("%s: kind %d, %s", cases[i].name, name.kind, meaning);
@@ -81,7 +91,7 @@ static void addresses_have_two_names(void **state) {
         names_by_address(&address, key);
         assert_string_equal(key, cases[i].name);
         struct name name;
-        names_read(&name, cases[i].reversed, "selkie");
+        names_read(&name, cases[i].reversed, "selkie", "dc1");
         assert_int_equal(name.kind, NAME_ADDRESS);
         assert_string_equal(name.key, key);
     }
@@ -123,9 +133,21 @@ static void names_that_are_too_long_are_refused(void **state) {
     assert_false(names_by_name("", key));
 }
 
+static void a_datacenter_hides_no_name(void **state) {
+    struct name name;
+    (void)state;
+    names_read(&name, "web.service.selkie", "selkie", "service");
+    assert_int_equal(name.kind, NAME_SERVICE);
+    names_read(&name, "ns.selkie", "selkie", "ns");
+    assert_int_equal(name.kind, NAME_SERVER);
+    names_read(&name, "web.service.dc1.consul", "dc1.consul", "dc1");
+    assert_int_equal(name.kind, NAME_SERVICE);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_name_has_its_meaning),
+        cmocka_unit_test(a_datacenter_hides_no_name),
         cmocka_unit_test(addresses_have_two_names),
         cmocka_unit_test(hosts_have_letters_digits_and_hyphens),
         cmocka_unit_test(names_that_are_too_long_are_refused),
