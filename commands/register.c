@@ -1,7 +1,7 @@
 /* `selkie register` and `selkie deregister`: add and remove instances of this machine at run time. */
 #include "agent/base/log.h"
-#include "agent/consul/translate.h"
-#include "agent/registry/definition.h"
+#include "agent/definitions/definition.h"
+#include "agent/definitions/translate.h"
 #include "agent/supervisor/wrapper.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"

@@ -2,8 +2,8 @@
  * one line that says why. Each accepted check has one kind, and an ID of its own. */
 #include <string.h>
 
-#include "agent/consul/translate.h"
-#include "agent/registry/definition.h"
+#include "agent/definitions/definition.h"
+#include "agent/definitions/translate.h"
 #include "fuzz/input.h"
 
 static void must_explain(const json_t *result, const struct error *error) {

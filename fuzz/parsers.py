@@ -62,8 +62,8 @@ WHOLE_FILES = {
     "agent/instances/instance.c": "instances in settings and registrations",
     "agent/instances/instance_id.c": "their names, hosts and IDs",
     "agent/instances/instance_words.c": "their words and quotes",
-    "agent/consul/fields.c": "fields of Consul's definitions",
-    "agent/consul/translate.c": "Consul's definitions of services and checks",
+    "agent/definitions/fields.c": "fields of Consul's definitions",
+    "agent/definitions/translate.c": "Consul's definitions of services and checks",
     "agent/dns/answer.c": "DNS queries",
     "agent/dns/message.c": "DNS messages",
     "agent/dns/names.c": "names in DNS queries",
@@ -165,7 +165,7 @@ PARTLY = {
     "agent/handlers/run.c": "",
     "agent/http/server.c": "",
     "agent/http/target.c": "hexadecimal decode",
-    "agent/registry/definition.c": "read_seconds format_value read_value read_field check_name read_spec read_switch"
+    "agent/definitions/definition.c": "read_seconds format_value read_value read_field check_name read_spec read_switch"
     " is_u16 read_meta check_addresses read_details",
     "agent/settings/token.c": "is_key check",
     "agent/http/token.c": "http_token_equals",

@@ -3,7 +3,7 @@
 #define SELKIE_AGENT_API_CLIENTS_H
 
 #include "agent/api/audit.h"
-#include "agent/registry/definition.h"
+#include "agent/definitions/definition.h"
 
 /* The clients_admit functions admit all requests on the control socket. If one returns false, it has responded. */
 

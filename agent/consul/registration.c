@@ -1,6 +1,6 @@
 #include "agent/consul/registration.h"
 
-#include "agent/consul/translate.h"
+#include "agent/definitions/translate.h"
 #include "agent/registry/by_id.h"
 #include "agent/registry/registry.h"
 #include "agent/settings/options.h"

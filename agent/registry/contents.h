@@ -13,7 +13,7 @@
 #ifndef SELKIE_AGENT_REGISTRY_CONTENTS_H
 #define SELKIE_AGENT_REGISTRY_CONTENTS_H
 
-#include "agent/registry/definition.h"
+#include "agent/definitions/definition.h"
 
 enum { REGISTRY_VERSION = 1 };
 

@@ -3,8 +3,8 @@
 #ifndef SELKIE_AGENT_REGISTRY_REGISTRY_H
 #define SELKIE_AGENT_REGISTRY_REGISTRY_H
 
+#include "agent/definitions/definition.h"
 #include "agent/http/server.h"
-#include "agent/registry/definition.h"
 #include "agent/registry/file.h"
 #include "agent/services/services.h"
 

@@ -1,7 +1,7 @@
 /* Reads the fields of an object as Consul's users and clients write them: names in any case, with or without
  * underscores, and empty values for what is absent. */
-#ifndef SELKIE_AGENT_CONSUL_FIELDS_H
-#define SELKIE_AGENT_CONSUL_FIELDS_H
+#ifndef SELKIE_AGENT_DEFINITIONS_FIELDS_H
+#define SELKIE_AGENT_DEFINITIONS_FIELDS_H
 
 #include "cli/error.h"
 #include "cli/json.h"

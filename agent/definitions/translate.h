@@ -1,9 +1,9 @@
 /* Translates Consul's definitions of services and checks to the body of POST /v1/register. It needs no agent, and leaves
  * it to definition_read to validate the result. Each function returns a new value, or NULL after an error. */
-#ifndef SELKIE_AGENT_CONSUL_TRANSLATE_H
-#define SELKIE_AGENT_CONSUL_TRANSLATE_H
+#ifndef SELKIE_AGENT_DEFINITIONS_TRANSLATE_H
+#define SELKIE_AGENT_DEFINITIONS_TRANSLATE_H
 
-#include "agent/consul/fields.h"
+#include "agent/definitions/fields.h"
 
 /* Parses JSON. An error never quotes the text, which may hold a token. */
 json_t *consul_parse_json(const char *text, size_t size, struct error *error);

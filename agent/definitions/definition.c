@@ -1,4 +1,4 @@
-#include "agent/registry/definition.h"
+#include "agent/definitions/definition.h"
 
 #include "agent/checks/named_check.h"
 #include "cli/suggestion.h"

@@ -1,6 +1,6 @@
 /* What a client asks to register: the body of POST /v1/register (docs/api.md). */
-#ifndef SELKIE_AGENT_REGISTRY_DEFINITION_H
-#define SELKIE_AGENT_REGISTRY_DEFINITION_H
+#ifndef SELKIE_AGENT_DEFINITIONS_DEFINITION_H
+#define SELKIE_AGENT_DEFINITIONS_DEFINITION_H
 
 #include "agent/instances/own_table.h"
 

@@ -1,4 +1,4 @@
-#include "agent/consul/fields.h"
+#include "agent/definitions/fields.h"
 
 #include "cli/suggestion.h"
 #include "cli/value.h"

@@ -1,4 +1,4 @@
-#include "agent/consul/translate.h"
+#include "agent/definitions/translate.h"
 
 #include "agent/checks/named_check.h"
 #include "base/minmax.h"
