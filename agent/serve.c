@@ -8,6 +8,7 @@
 #include "agent/dns/dns.h"
 #include "agent/http/tcp_socket.h"
 #include "agent/runtime/maintenance.h"
+#include "agent/runtime/reload.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -165,6 +166,10 @@ static bool set_maintenance_for_consul(void *agent, const char *reason, struct e
     return maintenance_set(agent, reason, error);
 }
 
+static bool reload_for_consul(void *agent, struct error *error) {
+    return reload_consul_files(agent, error);
+}
+
 void serve_start_consul(struct agent *agent) {
     agent->consul = (struct consul){.context = &agent->context,
                                     .catalog = agent->catalog,
@@ -175,6 +180,7 @@ void serve_start_consul(struct agent *agent) {
                                     .listener_count = agent->consul_listener_count,
                                     .token = agent->http_tokens.consul,
                                     .set_maintenance = set_maintenance_for_consul,
+                                    .reload_files = reload_for_consul,
                                     .host = agent};
     consul_start(&agent->consul);
 }

@@ -331,33 +331,13 @@ static bool is_file(const char *word) {
     return strchr(word, ':') != NULL ? exists && strchr(word, '/') != NULL : exists || strpbrk(word, "./") != NULL;
 }
 
-enum { FILE_MAX_MIB = 8 }; /* a member's instances have at most 2 MiB */
-
-/* `owners` has the service ID for each check ID so far. */
-static bool claim_check_ids(json_t *owners, const json_t *definition, struct error *error) {
-    const json_t *checks = json_object_get(definition, "checks");
-    const char *service_id = json_text_of(definition, "id");
-    for (size_t i = 0; i < json_array_size(checks); i++) {
-        const char *id = json_text_of(json_array_get(checks, i), "id"), *owner = json_text_of(owners, id);
-        if (owner[0] != '\0' && strcmp(owner, service_id) != 0) {
-            return error_set(error, "%s and %s both have a check with the ID \"%s\"", owner, service_id, id);
-        }
-        json_put(owners, id, json_text(service_id));
-    }
-    return true;
-}
-
 static bool read_file(json_t *definitions, json_t *check_owners, const char *path, struct error *error) {
-    char *text = text_file_read_large(path, FILE_MAX_MIB, error);
+    char *text = text_file_read_large(path, DEFINITION_FILE_MAX_MIB, error);
     json_t *list = text != NULL ? consul_translate_file(text, error) : NULL;
     struct definition definition;
     bool good = list != NULL;
     for (size_t i = 0; good && i < json_array_size(list); i++) {
-        good = definition_read(&definition, json_array_get(list, i), error) &&
-               claim_check_ids(check_owners, json_array_get(list, i), error) &&
-               (instance_spec_fits_record(&definition.spec) ||
-                error_set(error, "%s is too large: an instance has at most 16 KiB, and 255 items in each list",
-                          definition.spec.id.given));
+        good = definition_read_from_file(&definition, json_array_get(list, i), TRUST_OF_CLIENTS, check_owners, error);
         instance_spec_free(&definition.spec);
     }
     if (!good && text != NULL) {

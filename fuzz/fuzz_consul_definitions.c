@@ -47,6 +47,9 @@ static void try_file(const char *text) {
     for (size_t i = 0; i < json_array_size(definitions); i++) {
         use_definition(json_array_get(definitions, i));
     }
+    json_t *sections = consul_translate_sections(text, TRUST_OF_SETTINGS, &error);
+    FUZZ_MUST(sections != NULL || (definitions == NULL && is_one_line(error.text)));
+    json_decref(sections);
     json_decref(definitions);
 }
 

@@ -56,7 +56,15 @@ static void try_named_checks(const char *line) {
     json_t *list = json_loads(line, JSON_ALLOW_NUL, NULL);
     struct target target;
     struct error error;
-    bool is_valid = named_checks_validate(list, &error);
+    bool is_valid = named_checks_validate(list, TRUST_OF_CLIENTS, &error);
+    const bool is_valid_setting = named_checks_validate(list, TRUST_OF_SETTINGS, &error);
+    FUZZ_MUST(is_valid_setting || !is_valid);
+    if (is_valid_setting && json_array_size(list) > 0) {
+        FUZZ_MUST(named_check_read(&target, json_array_get(list, 0), &error));
+        (void)target_problem(&target);
+        free(target_public_name(&target));
+    }
+    FUZZ_MUST(named_checks_are_within_limits(json_array_size(list), 0, &error) || !is_valid);
     for (size_t i = 0; is_valid && i < json_array_size(list); i++) {
         FUZZ_MUST(named_check_read(&target, json_array_get(list, i), &error) && target.kind != CHECK_PROGRAM);
         FUZZ_MUST(target.host[0] == '\0' || named_checks_name_host(list));

@@ -52,6 +52,7 @@ NAMED: tuple[object, ...] = (
     *({"tcp": target} for target in (":1", "1", 1, "224.0.0.1:1", "[::ffff:169.254.0.1]:1", "[fe80::1]:1")),
     *({"http": url} for url in ("a", 1, "http://a!", "http://a:x", "http://a/\u00e4")),
     *({"grpc": url} for url in ("a", 1, "grpc://a", "grpc://a:1/b c", "grpc://a:1/:", "grpcs://a:1/b")),
+    *({"args": words} for words in (["a", "b"], ["a", 1], [])),
     *({"ttl_s": 1, field: 0} for field in ("ttl_s", "x", "notes")),
     {"ttl_s": 1, "status": "200"},
     {"ttl_s": 1, "id": "a", "notes": "b", "remove_after_s": 1},

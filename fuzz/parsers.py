@@ -217,6 +217,7 @@ EXEMPT = {
     "agent/dns/dns.c": "a name that directory.c has built",
     "agent/handlers/input.c": "tags that src/node/members/tags.c has accepted",
     "commands/validate.c": "a constant address, and settings that were accepted",
+    "agent/settings/consul_files.c": "an error that the agent has written; translate.c parses the files",
     "agent/settings/origins.c:report_override": "settings that were accepted",
     "agent/runtime/reload.c:withdraw_removed": "tags that tag_list.c has accepted",
     "agent/runtime/revocations.c:revocations_apply_file": "the agent's own file, whose lines the library parses",

@@ -78,6 +78,7 @@ foreach(test agent/test_authority agent/test_credential_install agent/test_crede
         agent/test_client_sockets agent/test_credential_settings agent/test_kv_credentials agent/test_settings
         agent/test_commands agent/test_config agent/test_kv_prefix agent/test_owner agent/test_pages
         agent/test_processes agent/test_run agent/test_troubles agent/test_wait lab/test_scenarios
+        agent/test_consul_files agent/test_grpc_checks
         agent/test_consul_reads agent/test_consul_writes agent/test_kv_wait agent/test_records agent/test_balancer
         agent/test_handlers agent/test_instances agent/test_job_limits agent/test_keys agent/test_kv_faults
         agent/test_metrics agent/test_secrets agent/test_blocked_outputs)

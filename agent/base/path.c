@@ -4,6 +4,8 @@
 
 #include "cli/memory.h"
 
+#include <dirent.h>
+#include <errno.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -55,4 +57,35 @@ char *path_resolve(const char *path) {
     free(directory);
     free(target);
     return resolved;
+}
+
+bool path_has_suffix(const char *path, const char *suffix) {
+    const size_t length = strlen(path);
+    return length > strlen(suffix) && strcmp(path + length - strlen(suffix), suffix) == 0;
+}
+
+static int is_visible(const struct dirent *entry) {
+    return entry->d_name[0] != '.';
+}
+
+/* Not alphasort: the order must not depend on the locale. */
+static int compare_names(const struct dirent **a, const struct dirent **b) {
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+int path_list_directory(const char *directory, struct text_list *paths) {
+    struct dirent **entries;
+    const int count = scandir(directory, &entries, is_visible, compare_names);
+    if (count < 0) {
+        return errno;
+    }
+    for (int i = 0; i < count; i++) {
+        char *path = memory_copy(directory);
+        memory_append(&path, directory[strlen(directory) - 1] == '/' ? "" : "/", entries[i]->d_name);
+        text_list_add(paths, path);
+        free(path);
+        free(entries[i]);
+    }
+    free(entries);
+    return 0;
 }

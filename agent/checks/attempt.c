@@ -9,13 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FAILURE_SIZE = 300 };
+enum { FAILURE_SIZE = 300, EXIT_WARNING = 1 };
 
 struct attempt {
     check_ended *ended;
     void *context;
     struct connection *connection; /* NULL: it is a program */
     struct program_run *run;
+    bool can_warn; /* as in Consul, with EXIT_WARNING */
     struct invocation invocation;
     struct environment environment;
 };
@@ -51,12 +52,22 @@ static void explain(char failure[FAILURE_SIZE], const struct invocation *invocat
     free(printed);
 }
 
+static enum health_result judge_end(const struct attempt *attempt, const struct program_end *end) {
+    if (end->error != 0 || end->signal != 0) {
+        return result_of_error(end->error);
+    }
+    if (end->exit_code == 0) {
+        return RESULT_PASSED;
+    }
+    return attempt->can_warn && end->exit_code == EXIT_WARNING ? RESULT_WARNED : RESULT_FAILED;
+}
+
 static void on_program_ended(void *context, const struct program_end *end) {
     struct attempt *attempt = context;
     char failure[FAILURE_SIZE];
-    bool is_good = end->error == 0 && end->signal == 0 && end->exit_code == 0;
+    const enum health_result result = judge_end(attempt, end);
     explain(failure, &attempt->invocation, end);
-    attempt->ended(attempt->context, is_good ? RESULT_PASSED : result_of_error(end->error), is_good ? NULL : failure);
+    attempt->ended(attempt->context, result, result == RESULT_PASSED ? NULL : failure);
     invocation_free(&attempt->invocation);
     environment_free(&attempt->environment);
     free(attempt);
@@ -77,10 +88,11 @@ struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, ch
     return attempt;
 }
 
-struct attempt *attempt_run(uv_loop_t *loop, const char *program, struct environment environment, check_ended *ended,
-                            void *context) {
+struct attempt *attempt_run(uv_loop_t *loop, const struct target *target, struct environment environment,
+                            check_ended *ended, void *context) {
     struct attempt *attempt = new_attempt(ended, context);
-    attempt->invocation = invocation_make(program, false);
+    attempt->invocation = target_invocation(target);
+    attempt->can_warn = target->words != NULL;
     attempt->environment = environment;
     const struct program all = {.arguments = attempt->invocation.words,
                                 .environment = attempt->environment.variables,

@@ -11,8 +11,8 @@ struct attempt;
 struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 
 /* The same for a program. Takes ownership of the environment. */
-struct attempt *attempt_run(uv_loop_t *loop, const char *program, struct environment environment, check_ended *ended,
-                            void *context);
+struct attempt *attempt_run(uv_loop_t *loop, const struct target *target, struct environment environment,
+                            check_ended *ended, void *context);
 
 /* Ends an attempt whose result is already known, so that `ended` gets that result. Returns false if it is not. */
 bool attempt_conclude(struct attempt *attempt);

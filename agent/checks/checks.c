@@ -43,6 +43,7 @@ struct check {
     uint64_t began_ms;       /* when the last run, or the TTL, started */
     uint64_t starting_ms;    /* when the grace period started */
     uint64_t failing_ms;     /* when the check started to fail */
+    bool is_registered;      /* not from the settings */
     bool is_hindered;        /* the agent could not carry out the last run */
     bool has_warned;         /* of a run that passed and proved little */
     bool is_counted;         /* in the named_count of the host */
@@ -245,8 +246,8 @@ static const char *resolve_target(struct check *check) {
     target_resolve(check->resolved, &instance);
     check->resolved->options.timeout_ms = timeout_ms(check);
     /* A registration of version 0.3 may check its own IP address, even a link-local one. */
-    check->resolved->is_restricted =
-        check->object != NULL || (check->target.hides_body && instance.host != NULL && instance.host[0] != '\0');
+    const bool has_host_name = instance.host != NULL && instance.host[0] != '\0';
+    check->resolved->is_restricted = check->is_registered && (check->object != NULL || has_host_name);
     return check->resolved->port == 0 ? "the service has no port: add the tag `port`" : NULL;
 }
 
@@ -268,7 +269,7 @@ static void start_run(struct check *check) {
     }
     if (is_program) {
         check->attempt =
-            attempt_run(host->loop, check->target.program, host->environment(checks->context), on_run_ended, check);
+            attempt_run(host->loop, &check->target, host->environment(checks->context), on_run_ended, check);
     } else {
         check->attempt = attempt_connect(host->loop, check->resolved, on_run_ended, check);
     }
@@ -374,9 +375,8 @@ void checks_restart(struct checks *checks, uint64_t delay_ms) {
 
 static void warn_of_program(const struct check *check) {
     const struct checks *checks = check->checks;
-    struct invocation invocation = invocation_make(check->target.program, false);
-    const char *mistake = target_mistake(&check->target);
-    const char *failure = mistake != NULL ? mistake : invocation_check(&invocation);
+    struct invocation invocation = target_invocation(&check->target);
+    const char *failure = target_problem(&check->target);
     char label[INSTANCE_ID_SIZE];
     if (failure != NULL) {
         checks->host->label(checks->context, label);
@@ -391,7 +391,8 @@ static void read_target(struct check *check, const struct check_set *set) {
     (void)(check->text != NULL ? target_read(&check->target, check->text, &ignored)
                                : named_check_read(&check->target, check->object, &ignored));
     check_options_inherit(&check->target.options, &set->defaults);
-    check->target.hides_body = set->is_registered;
+    check->is_registered = set->is_registered;
+    check->target.hides_body = set->is_registered || check->target.headers != NULL; /* it may repeat a header */
 }
 
 /* A client that registers again may change a check, and expects its instance to stay in rotation. Nor must that extend
@@ -583,10 +584,8 @@ bool checks_admit(const struct check_host *host, const struct checks *checks, co
         count -= check->is_counted;
         curl_count -= is_named_curl(check);
     }
-    if (!is_of_client && (count > NAMED_CHECKS_MAX || curl_count > NAMED_CURL_MAX)) {
-        return error_set(
-            error, "an agent runs at most %d named checks, %d of them over HTTPS or gRPC: this would make %zu and %zu",
-            NAMED_CHECKS_MAX, NAMED_CURL_MAX, count, curl_count);
+    if (!is_of_client && !named_checks_are_within_limits(count, curl_count, error)) {
+        return false;
     }
     const char *problem = new_curl_count > 0 ? curl_check() : NULL;
     return problem == NULL || error_set(error, "%s", problem);

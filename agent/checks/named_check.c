@@ -131,6 +131,21 @@ static bool read_grpc_field(struct target *target, const struct field *field, js
     return target_read(target, url, error);
 }
 
+static bool read_program_field(struct target *target, const struct field *field, json_t *words, struct error *error) {
+    (void)field;
+    bool good = json_string_length(json_array_get(words, 0)) > 0 && json_array_size(words) <= ARGUMENTS_MAX + 1;
+    for (size_t i = 0; good && i < json_array_size(words); i++) {
+        good = json_is_string(json_array_get(words, i));
+    }
+    if (!good) {
+        return error_set(error, "a list of strings is expected: a program, and at most %d arguments", ARGUMENTS_MAX);
+    }
+    target->kind = CHECK_PROGRAM;
+    target->program = json_string_value(json_array_get(words, 0));
+    target->words = words;
+    return true;
+}
+
 static bool read_ttl_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
     (void)field;
     target->kind = CHECK_TTL;
@@ -211,11 +226,12 @@ static bool read_headers(struct target *target, const struct field *field, json_
 }
 
 /* The kinds come first, because reading one resets the target. */
-enum { KIND_COUNT = 4 };
+enum { KIND_COUNT = 5 };
 static const struct field fields[] = {{"tcp", read_tcp_field, NULL},
                                       {"http", read_http_field, NULL},
                                       {"grpc", read_grpc_field, NULL},
                                       {"ttl_s", read_ttl_field, NULL},
+                                      {"args", read_program_field, NULL},
                                       {"id", read_check_id, NULL},
                                       {"name", read_label, NULL},
                                       {"notes", read_notes, NULL},
@@ -285,7 +301,19 @@ bool named_check_read(struct target *target, json_t *object, struct error *error
     }
     target->follows_redirects = strcmp(target->options.statuses, CHECK_FOLLOWING_STATUS) == 0 &&
                                 strcmp(target->options.warning_statuses, CHECK_FOLLOWING_WARNING_STATUS) == 0;
-    return !target_has_refused_host(target) || error_set(error, "%s: " TARGET_REFUSAL, target->host);
+    return true;
+}
+
+static bool validate_check(json_t *object, enum check_trust trust, struct error *error) {
+    struct target target;
+    if (trust == TRUST_OF_SETTINGS) {
+        return named_check_read(&target, object, error);
+    }
+    if (json_object_get(object, "args") != NULL) {
+        return error_set(error, "\"args\": only the settings of the agent can run a program");
+    }
+    return named_check_read(&target, object, error) &&
+           (!target_has_refused_host(&target) || error_set(error, "%s: " TARGET_REFUSAL, target.host));
 }
 
 static bool check_id_is_new(const json_t *list, size_t index, struct error *error) {
@@ -298,18 +326,25 @@ static bool check_id_is_new(const json_t *list, size_t index, struct error *erro
     return true;
 }
 
-bool named_checks_validate(json_t *list, struct error *error) {
-    struct target target;
+bool named_checks_validate(json_t *list, enum check_trust trust, struct error *error) {
     if (list != NULL && !json_is_null(list) && (!json_is_array(list) || json_array_size(list) > NAMED_CHECKS_MAX)) {
         return error_set(error, "\"checks\": a list of at most %d objects is expected", NAMED_CHECKS_MAX);
     }
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (!named_check_read(&target, json_array_get(list, i), error) || !check_id_is_new(list, i, error)) {
+        if (!validate_check(json_array_get(list, i), trust, error) || !check_id_is_new(list, i, error)) {
             error_prefix(error, "check %zu: ", i + 1);
             return false;
         }
     }
     return true;
+}
+
+bool named_checks_are_within_limits(size_t count, size_t curl_count, struct error *error) {
+    return (count <= NAMED_CHECKS_MAX && curl_count <= NAMED_CURL_MAX) ||
+           error_set(
+               error,
+               "an agent runs at most %d named checks, %d of them over HTTPS or gRPC: this would make %zu and %zu",
+               NAMED_CHECKS_MAX, NAMED_CURL_MAX, count, curl_count);
 }
 
 static size_t count_targets(const json_t *list, bool (*matches)(const struct target *target)) {

@@ -15,8 +15,14 @@ enum { CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
 #define CHECK_FOLLOWING_STATUS "200-399"
 #define CHECK_FOLLOWING_WARNING_STATUS "429"
 
+/* Who has written a definition. Only the settings can run programs, and connect to link-local addresses. */
+enum check_trust { TRUST_OF_CLIENTS, TRUST_OF_SETTINGS };
+
 /* Validates a list, which may be NULL or null. The result does not depend on the machine; see checks_admit. */
-bool named_checks_validate(json_t *list, struct error *error);
+bool named_checks_validate(json_t *list, enum check_trust trust, struct error *error);
+
+/* For all named checks of an agent. */
+bool named_checks_are_within_limits(size_t count, size_t curl_count, struct error *error);
 
 /* Returns true if a check of a valid list names a host. Other checks, such as ":8080" and "http://:8080/health",
  * connect to the instance. */
@@ -25,7 +31,7 @@ bool named_checks_name_host(const json_t *list);
 /* Counts the HTTPS and gRPC checks. */
 size_t named_checks_count_curl(const json_t *list);
 
-/* Reads one object. The target points into it. */
+/* Reads one object, with the trust of the settings. The target points into it. */
 bool named_check_read(struct target *target, json_t *object, struct error *error);
 
 /* Parses "passing", "warning" or "critical", for which "failing" is another name. */

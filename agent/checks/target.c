@@ -3,7 +3,6 @@
 #include "agent/base/address_text.h"
 #include "agent/base/redact.h"
 #include "agent/checks/curl.h"
-#include "agent/programs/invocation.h"
 #include "agent/supervisor/executable.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
@@ -340,8 +339,12 @@ size_t target_query_offset(const struct target *target) {
     return query != NULL ? (size_t)(query - target->path) : target->path_length;
 }
 
+struct invocation target_invocation(const struct target *target) {
+    return target->words != NULL ? invocation_from_list(target->words) : invocation_make(target->program, false);
+}
+
 static char *name_program(const struct target *target) {
-    struct invocation invocation = invocation_make(target->program, false);
+    struct invocation invocation = target_invocation(target);
     char *name = memory_copy(invocation.name);
     invocation_free(&invocation);
     return name;
@@ -382,7 +385,7 @@ static bool looks_like_address(const char *word) {
 }
 
 static const char *find_program_mistake(const struct target *target) {
-    struct invocation invocation = invocation_make(target->program, false);
+    struct invocation invocation = target_invocation(target);
     const char *mistake = NULL;
     if (invocation.has_shell_syntax) {
         mistake = SHELL_SYNTAX_ADVICE;
@@ -402,4 +405,15 @@ const char *target_mistake(const struct target *target) {
         return find_program_mistake(target);
     }
     return target_uses_curl(target) ? curl_check() : NULL;
+}
+
+const char *target_problem(const struct target *target) {
+    const char *mistake = target_mistake(target);
+    if (mistake != NULL || target->program == NULL) {
+        return mistake;
+    }
+    struct invocation invocation = target_invocation(target);
+    const char *problem = invocation_check(&invocation);
+    invocation_free(&invocation);
+    return problem;
 }

@@ -5,6 +5,7 @@
 
 #include "agent/checks/health.h"
 #include "agent/instances/check_options.h"
+#include "agent/programs/invocation.h"
 #include "selkie/inet.h"
 
 #include <jansson.h>
@@ -19,6 +20,7 @@ enum { TARGET_HOST_SIZE = 254, TARGET_AUTHORITY_SIZE = TARGET_HOST_SIZE + sizeof
 struct target {
     enum check_kind kind;
     const char *program; /* with its arguments; NULL for other kinds */
+    const json_t *words; /* of a script check of Consul, instead of the text of `program`; otherwise NULL */
     uint64_t ttl_ms;     /* how long a report lasts */
     enum health_state initial_state;
     /* For TCP, HTTP and gRPC: */
@@ -71,9 +73,16 @@ size_t target_query_offset(const struct target *target);
  * frees the text. */
 char *target_public_name(const struct target *target);
 
+/* For a program. The caller frees the result. */
+struct invocation target_invocation(const struct target *target);
+
 bool target_uses_curl(const struct target *target);
 
-/* Returns why a program, or a check that uses curl, cannot pass, as a static string, or NULL. Such a check must not run. */
+/* Like target_mistake, but also looks whether a program can be started now. */
+const char *target_problem(const struct target *target);
+
+/* Returns why a program, or a check that uses curl, cannot pass, as a static string, or NULL. Such a check must not
+ * run. */
 const char *target_mistake(const struct target *target);
 
 #endif

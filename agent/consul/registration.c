@@ -226,3 +226,17 @@ void consul_set_node_maintenance(const struct consul_call *call) {
         consul_fail(call->request, call->consul->context->is_leaving ? 503 : 400, error.text);
     }
 }
+
+/* ---- The files of --consul-config-dir ---- */
+
+/* Consul, too, answers a wrong file with status 500. */
+void consul_reload(const struct consul_call *call) {
+    struct error error;
+    if (call->consul->context->is_leaving) {
+        consul_fail(call->request, 503, "the agent is leaving: it reads the files when it has restarted");
+    } else if (call->consul->reload_files(call->consul->host, &error)) {
+        consul_respond(call->request, "");
+    } else {
+        consul_fail(call->request, 500, error.text);
+    }
+}

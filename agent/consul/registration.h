@@ -17,4 +17,6 @@ void consul_update_check(const struct consul_call *call);
 void consul_set_service_maintenance(const struct consul_call *call);
 void consul_set_node_maintenance(const struct consul_call *call);
 
+void consul_reload(const struct consul_call *call);
+
 #endif

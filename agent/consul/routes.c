@@ -60,6 +60,7 @@ static const struct consul_route consul_routes[] = {
     {"PUT", "agent/service/deregister/", CONSUL_REGISTER, consul_deregister_service, NULL},
     {"PUT", "agent/service/maintenance/", CONSUL_REGISTER, consul_set_service_maintenance, NULL},
     {"PUT", "agent/maintenance", CONSUL_REGISTER, consul_set_node_maintenance, NULL},
+    {"PUT", "agent/reload", CONSUL_REGISTER, consul_reload, NULL},
     {"PUT", "agent/check/register", CONSUL_REGISTER, consul_register_check, NULL},
     {"PUT", "agent/check/deregister/", CONSUL_REGISTER, consul_deregister_check, NULL},
     {"PUT", "agent/check/pass/", CONSUL_REGISTER, consul_pass_check, NULL},
@@ -110,6 +111,7 @@ static const struct {
     {"snapshot", "selkie has no Raft snapshots: use `selkie kv export`"},
     {"operator", "selkie has no servers to operate: see `selkie members` and `selkie keys`"},
     {"coordinate", "selkie has no network coordinates: use `selkie rtt`"},
+    {"agent/reload", "this agent has no --consul-config-dir to read again: `selkie reload` reads its settings"},
     {"catalog/register", NO_EXTERNAL},
     {"catalog/deregister", NO_EXTERNAL},
 };
@@ -330,6 +332,9 @@ void consul_handle(struct consul *consul, struct http_request *request) {
     const char *path = skip_path_prefix(request->path, "/v1/");
     path = path != NULL ? path + strspn(path, "/") : request->path;
     const struct consul_route *route = find_consul_route(path, request->method);
+    if (route != NULL && route->handle == consul_reload && consul->context->options->consul_config_dir[0] == '\0') {
+        route = NULL;
+    }
     struct consul_call call;
     consul_call_init(&call, consul, route != NULL ? route->path : "", route != NULL ? match_route(route, path) : path,
                      request->query);

@@ -1,6 +1,5 @@
 #include "agent/definitions/definition.h"
 
-#include "agent/checks/named_check.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
 
@@ -150,7 +149,8 @@ static bool check_addresses(json_t *addresses, struct error *error) {
 }
 
 /* These fields stay JSON. Empty values count as absent, so that they need no record. */
-static bool read_details(struct instance_spec *spec, const json_t *object, struct error *error) {
+static bool read_details(struct instance_spec *spec, const json_t *object, enum check_trust trust,
+                         struct error *error) {
     static const char *const names[] = {"checks", "tagged_addresses", "tag_override", "warning_weight"};
     const json_t *weight = json_object_get(object, "warning_weight");
     bool has_override;
@@ -160,7 +160,7 @@ static bool read_details(struct instance_spec *spec, const json_t *object, struc
     if (!read_meta(spec, json_object_get(object, "meta"), error) ||
         !check_addresses(json_object_get(object, "tagged_addresses"), error) ||
         !read_switch(object, "tag_override", &has_override, error) ||
-        !named_checks_validate(json_object_get(object, "checks"), error)) {
+        !named_checks_validate(json_object_get(object, "checks"), trust, error)) {
         return false;
     }
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -190,7 +190,7 @@ static bool check_name(const char *name, struct error *error) {
     return suggestion_refuse("field", name, known, error);
 }
 
-static bool read_spec(struct instance_spec *spec, const json_t *object, struct error *error) {
+static bool read_spec(struct instance_spec *spec, const json_t *object, enum check_trust trust, struct error *error) {
     const char *service = json_string_value(json_object_get(object, "service"));
     if (service == NULL) {
         return error_set(error, "\"service\" is expected: NAME:PORT or NAME:ADDRESS:PORT, such as \"web:8080\"");
@@ -200,10 +200,11 @@ static bool read_spec(struct instance_spec *spec, const json_t *object, struct e
         const json_t *value = json_object_get(object, fields[i].name);
         good = !is_given(value) || read_field(spec, &fields[i], value, error);
     }
-    return good && read_details(spec, object, error) && instance_spec_validate(spec, error);
+    return good && read_details(spec, object, trust, error) && instance_spec_validate(spec, error);
 }
 
-static bool read_definition(struct definition *definition, json_t *object, struct error *error) {
+static bool read_definition(struct definition *definition, json_t *object, enum check_trust trust,
+                            struct error *error) {
     const char *name;
     json_t *value;
     json_object_foreach(object, name, value) {
@@ -211,7 +212,7 @@ static bool read_definition(struct definition *definition, json_t *object, struc
             return false;
         }
     }
-    return read_spec(&definition->spec, object, error) &&
+    return read_spec(&definition->spec, object, trust, error) &&
            read_switch(object, "attached", &definition->is_attached, error) &&
            read_switch(object, "resumed", &definition->is_resumed, error) &&
            read_switch(object, "more", &definition->has_more, error) &&
@@ -225,7 +226,36 @@ static bool read_definition(struct definition *definition, json_t *object, struc
 
 bool definition_read(struct definition *definition, json_t *object, struct error *error) {
     *definition = (struct definition){.ttl_us = 0};
-    const bool good = read_definition(definition, object, error);
+    const bool good = read_definition(definition, object, TRUST_OF_CLIENTS, error);
+    if (!good) {
+        instance_spec_free(&definition->spec);
+    }
+    return good;
+}
+
+/* ---- Reading: files ---- */
+
+static bool claim_check_ids(json_t *owners, const json_t *object, struct error *error) {
+    const json_t *checks = json_object_get(object, "checks");
+    const char *service_id = json_text_of(object, "id");
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        const char *id = json_text_of(json_array_get(checks, i), "id"), *owner = json_text_of(owners, id);
+        if (owner[0] != '\0' && strcmp(owner, service_id) != 0) {
+            return error_set(error, "%s and %s both have a check with the ID \"%s\"", owner, service_id, id);
+        }
+        json_put(owners, id, json_text(service_id));
+    }
+    return true;
+}
+
+bool definition_read_from_file(struct definition *definition, json_t *object, enum check_trust trust,
+                               json_t *check_owners, struct error *error) {
+    *definition = (struct definition){.ttl_us = 0};
+    const bool good = read_definition(definition, object, trust, error) &&
+                      claim_check_ids(check_owners, object, error) &&
+                      (instance_spec_fits_record(&definition->spec) ||
+                       error_set(error, "%s is too large: an instance has at most 16 KiB, and 255 items in each list",
+                                 definition->spec.id.given));
     if (!good) {
         instance_spec_free(&definition->spec);
     }

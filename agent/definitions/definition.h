@@ -2,12 +2,20 @@
 #ifndef SELKIE_AGENT_DEFINITIONS_DEFINITION_H
 #define SELKIE_AGENT_DEFINITIONS_DEFINITION_H
 
+#include "agent/checks/named_check.h"
 #include "agent/instances/own_table.h"
 
 #define DEFINITION_TTL_MIN_US 1000000
 
+enum { DEFINITION_FILE_MAX_MIB = 8 }; /* a member's instances have at most 2 MiB */
+
 /* Reads and validates a JSON object. After success, the caller frees `spec`. */
 bool definition_read(struct definition *definition, json_t *object, struct error *error);
+
+/* The same for one of several translated definitions, which must all be valid before any takes effect. So it also
+ * refuses what the table would. `check_owners` is an object that collects the service ID for each check ID. */
+bool definition_read_from_file(struct definition *definition, json_t *object, enum check_trust trust,
+                               json_t *check_owners, struct error *error);
 
 /* Returns the object that definition_read reads. */
 json_t *definition_describe(const struct definition *definition);

@@ -1,6 +1,5 @@
 #include "agent/definitions/translate.h"
 
-#include "agent/checks/named_check.h"
 #include "base/minmax.h"
 #include "cli/json_density.h"
 
@@ -10,11 +9,12 @@
 
 #define NO_MESH "selkie has no service mesh: register the service without \"kind\", \"proxy\" and \"connect\""
 #define NO_PROGRAMS                                                                                                    \
-    "script and Docker checks cannot be registered: use an HTTP, TCP or TTL check, or a `check` line in the settings"
+    "script and Docker checks cannot be registered: use an HTTP, TCP or TTL check, or a `check` line in the "          \
+    "settings. The files of --consul-config-dir can have \"args\""
 #define NO_SUCH_CHECK "selkie has no alias, UDP, H2PING or OS service checks: use an HTTP, TCP or TTL check"
 #define NO_NODE_CHECKS "selkie has no checks of a whole machine: give the check a \"service_id\""
 
-enum { CONSUL_TIMEOUT_S = 10, LIST_SIZE_MAX = 1024 };
+enum { CONSUL_TIMEOUT_S = 10, CONSUL_SCRIPT_TIMEOUT_S = 30, LIST_SIZE_MAX = 1024 };
 
 static const struct consul_field service_fields[] = {
     {"id", CONSUL_TEXT, NULL},
@@ -204,10 +204,33 @@ void consul_reword_error(struct error *error) {
 
 /* ---- Checks ---- */
 
-static json_t *read_check_fields(json_t *check, struct error *error) {
-    json_t *fields = consul_fields_read(check, check_fields, error);
+/* Returns the name under which the check has a script, or NULL. */
+static const char *find_script(json_t *check) {
+    const char *name;
+    const json_t *value;
+    json_object_foreach(check, name, value) {
+        const bool is_script = consul_field_name_is(name, "args") || consul_field_name_is(name, "script_args");
+        if (is_script && (json_array_size(value) > 0 || json_string_length(value) > 0)) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
+/* The table refuses scripts, so a script of the settings bypasses it. */
+static json_t *read_check_fields(json_t *check, enum check_trust trust, struct error *error) {
+    const char *script = trust == TRUST_OF_SETTINGS ? find_script(check) : NULL;
+    json_t *others = script != NULL ? json_copy(check) : json_incref(check);
+    if (script != NULL) {
+        (void)json_object_del(others, script);
+    }
+    json_t *fields = consul_fields_read(others, check_fields, error);
+    json_decref(others);
     if (fields == NULL && error->code != 0) {
         error->code += CODE_CHECK_FIELDS;
+    }
+    if (fields != NULL && script != NULL) {
+        copy_field(fields, "args", check, script);
     }
     return fields;
 }
@@ -249,19 +272,32 @@ static void put_grpc_options(json_t *check, const json_t *fields) {
 /* Consul, too, raises a shorter interval to a second. */
 static void put_probe_options(json_t *check, const json_t *fields) {
     const double every_s = seconds_or(fields, "interval", CONSUL_TIMEOUT_S);
+    const double timeout_s = has_field(fields, "args") ? CONSUL_SCRIPT_TIMEOUT_S : CONSUL_TIMEOUT_S;
     json_put(check, "every_s", json_number(every_s < 1 ? 1 : every_s));
-    json_put(check, "timeout_s", json_number(seconds_or(fields, "timeout", CONSUL_TIMEOUT_S)));
+    json_put(check, "timeout_s", json_number(seconds_or(fields, "timeout", timeout_s)));
     json_put(check, "failures", json_count(max_u64(json_count_of(fields, "failures_before_critical"), 1)));
     json_put(check, "successes", json_count(max_u64(json_count_of(fields, "success_before_passing"), 1)));
+}
+
+static size_t count_kinds(const json_t *fields) {
+    static const char *const kinds[] = {"tcp", "http", "grpc", "ttl", "args"};
+    size_t count = 0;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        if (has_field(fields, kinds[i])) {
+            count++;
+        }
+    }
+    return count;
 }
 
 /* Options that do not apply to the kind of check are dropped, as in Consul. */
 static json_t *build_check(const json_t *fields, const char *default_id, const char *default_name,
                            struct error *error) {
     const char *tcp = json_text_of(fields, "tcp");
-    if (has_field(fields, "tcp") + has_field(fields, "http") + has_field(fields, "grpc") + has_field(fields, "ttl") !=
-        1) {
-        error_set(error, "a check needs exactly one of \"http\", \"tcp\", \"grpc\" and \"ttl\"");
+    if (count_kinds(fields) != 1) {
+        error_set(
+            error,
+            "a check needs exactly one of \"http\", \"tcp\", \"grpc\" and \"ttl\", or \"args\" in --consul-config-dir");
         return NULL;
     }
     json_t *check = json_object();
@@ -270,6 +306,7 @@ static json_t *build_check(const json_t *fields, const char *default_id, const c
     json_put(check, "initial_status", json_text(text_or(fields, "status", "critical")));
     copy_field(check, "notes", fields, "notes");
     copy_field(check, "ttl_s", fields, "ttl");
+    copy_field(check, "args", fields, "args");
     if (has_field(fields, "deregister_critical_service_after")) {
         const double after_s = seconds_or(fields, "deregister_critical_service_after", 0);
         json_put(check, "remove_after_s", json_number(after_s < 60 ? 60 : after_s));
@@ -287,8 +324,8 @@ static json_t *build_check(const json_t *fields, const char *default_id, const c
     return keep_if(require_default_namespace(fields, error), check);
 }
 
-json_t *consul_translate_check(json_t *check, struct error *error) {
-    json_t *fields = read_check_fields(check, error), *result = json_object();
+static json_t *translate_check(json_t *check, enum check_trust trust, struct error *error) {
+    json_t *fields = read_check_fields(check, trust, error), *result = json_object();
     const char *name = text_or(fields, "name", text_or(fields, "id", json_text_of(fields, "check_id")));
     const bool is_valid = fields != NULL && (has_field(fields, "service_id") || refuse_node_check(error)) &&
                           (name[0] != '\0' || error_set(error, "the check needs a \"name\" or an \"id\""));
@@ -299,6 +336,10 @@ json_t *consul_translate_check(json_t *check, struct error *error) {
     }
     json_decref(fields);
     return keep_if(built != NULL, result);
+}
+
+json_t *consul_translate_check(json_t *check, struct error *error) {
+    return translate_check(check, TRUST_OF_CLIENTS, error);
 }
 
 json_t *consul_translate_update(json_t *update, struct error *error) {
@@ -320,10 +361,11 @@ static bool refuse_zero_ttl(json_t *check, struct error *error) {
 }
 
 /* Appends the fields of each check that is not empty. */
-static bool read_embedded_checks(json_t *all_fields, const json_t *checks, struct error *error) {
+static bool read_embedded_checks(json_t *all_fields, const json_t *checks, enum check_trust trust,
+                                 struct error *error) {
     for (size_t i = 0; i < json_array_size(checks); i++) {
         json_t *check = json_array_get(checks, i);
-        json_t *fields = json_is_null(check) ? json_object() : read_check_fields(check, error);
+        json_t *fields = json_is_null(check) ? json_object() : read_check_fields(check, trust, error);
         if (fields == NULL || (json_object_size(fields) == 0 && !refuse_zero_ttl(check, error))) {
             json_decref(fields);
             error_prefix(error, "check %zu: ", json_array_size(all_fields) + 1);
@@ -337,12 +379,12 @@ static bool read_embedded_checks(json_t *all_fields, const json_t *checks, struc
     return true;
 }
 
-static bool put_checks(json_t *definition, const json_t *service, struct error *error) {
+static bool put_checks(json_t *definition, const json_t *service, enum check_trust trust, struct error *error) {
     const char *service_id = json_text_of(definition, "id");
     json_t *all_fields = json_array(), *checks = json_array();
     json_t *name = json_pack("s++", "Service '", json_text_of(service, "name"), "' check");
-    bool good = read_embedded_checks(all_fields, json_object_get(service, "check"), error) &&
-                read_embedded_checks(all_fields, json_object_get(service, "checks"), error);
+    bool good = read_embedded_checks(all_fields, json_object_get(service, "check"), trust, error) &&
+                read_embedded_checks(all_fields, json_object_get(service, "checks"), trust, error);
     for (size_t i = 0; good && i < json_array_size(all_fields); i++) {
         char suffix[24] = "";
         if (json_array_size(all_fields) > 1) {
@@ -421,13 +463,13 @@ static bool put_tagged_addresses(json_t *definition, json_t *addresses, struct e
     return true;
 }
 
-json_t *consul_translate_service(json_t *service, struct error *error) {
+static json_t *translate_service(json_t *service, enum check_trust trust, struct error *error) {
     json_t *fields = consul_fields_read(service, service_fields, error), *definition = json_object();
     const bool good = fields != NULL && require_default_namespace(fields, error) &&
                       put_identity(definition, fields, error) &&
                       put_weights(definition, json_object_get(fields, "weights"), error) &&
                       put_tagged_addresses(definition, json_object_get(fields, "tagged_addresses"), error) &&
-                      put_checks(definition, fields, error);
+                      put_checks(definition, fields, trust, error);
     copy_field(definition, "tags", fields, "tags");
     copy_field(definition, "meta", fields, "meta");
     copy_field(definition, "tag_override", fields, "enable_tag_override");
@@ -436,51 +478,63 @@ json_t *consul_translate_service(json_t *service, struct error *error) {
     return keep_if(good, definition);
 }
 
+json_t *consul_translate_service(json_t *service, struct error *error) {
+    return translate_service(service, TRUST_OF_CLIENTS, error);
+}
+
 /* ---- Files ---- */
 
-static bool add_file_service(json_t *definitions, json_t *service, struct error *error) {
-    json_t *definition = consul_translate_service(service, error);
-    if (definition == NULL) {
+static bool add_file_service(json_t *sections, json_t *service, enum check_trust trust, struct error *error) {
+    json_t *definitions = json_object_get(sections, "services"), *definition = translate_service(service, trust, error);
+    const bool good = definition != NULL && append_with_new_id(definitions, definition, "services", error);
+    if (!good) {
         error_prefix(error, "service %zu: ", json_array_size(definitions) + 1);
     }
-    const bool good = definition != NULL && append_with_new_id(definitions, definition, "services", error);
     json_decref(definition);
     return good;
 }
 
-static bool add_file_check(json_t *definitions, json_t *check, struct error *error) {
-    json_t *translated = consul_translate_check(check, error);
-    const char *id = json_text_of(translated, "service_id");
-    const json_t *definition = json_array_get(definitions, consul_index_of_id(definitions, id));
-    const bool good = translated != NULL &&
-                      (definition != NULL || error_set(error, "its service \"%s\" must be in the same file", id)) &&
-                      append_with_new_id(json_object_get(definition, "checks"), json_object_get(translated, "check"),
-                                         "checks", error);
-    if (!good) {
-        error_prefix(error, "a check outside a service: ");
+static bool add_file_check(json_t *sections, json_t *check, enum check_trust trust, struct error *error) {
+    json_t *checks = json_object_get(sections, "checks"), *translated = translate_check(check, trust, error);
+    if (translated == NULL) {
+        error_prefix(error, "check %zu: ", json_array_size(checks) + 1);
+        return false;
     }
-    json_decref(translated);
-    return good;
+    json_append(checks, translated);
+    return true;
 }
 
-typedef bool file_item_adder(json_t *definitions, json_t *item, struct error *error);
+typedef bool file_item_adder(json_t *sections, json_t *item, enum check_trust trust, struct error *error);
 
-static bool add_items(json_t *definitions, json_t *items, file_item_adder *add, struct error *error) {
-    bool good = json_is_array(items) || json_is_null(items) || add(definitions, items, error);
+static bool add_items(json_t *sections, json_t *items, file_item_adder *add, enum check_trust trust,
+                      struct error *error) {
+    bool good = json_is_array(items) || json_is_null(items) || add(sections, items, trust, error);
     for (size_t i = 0; good && i < json_array_size(items); i++) {
-        good = add(definitions, json_array_get(items, i), error);
+        good = add(sections, json_array_get(items, i), trust, error);
     }
     return good;
 }
 
-/* The file may also have settings of Consul's agent, which are skipped. */
-static bool add_sections(json_t *definitions, json_t *file, const char *singular, const char *plural,
-                         file_item_adder *add, struct error *error) {
+static bool add_section(json_t *sections, const char *name, json_t *items, enum check_trust trust,
+                        struct error *error) {
+    if (consul_field_name_is(name, "service") || consul_field_name_is(name, "services")) {
+        return add_items(sections, items, add_file_service, trust, error);
+    }
+    if (consul_field_name_is(name, "check") || consul_field_name_is(name, "checks")) {
+        return add_items(sections, items, add_file_check, trust, error);
+    }
+    json_append(json_object_get(sections, "skipped"), json_text(name));
+    return true;
+}
+
+static bool add_sections(json_t *sections, json_t *file, enum check_trust trust, struct error *error) {
     const char *name;
     json_t *items;
+    if (json_is_array(file) || has_field(file, "name") || has_field(file, "Name")) { /* as for the API */
+        return add_items(sections, file, add_file_service, trust, error);
+    }
     json_object_foreach(file, name, items) {
-        const bool is_section = consul_field_name_is(name, singular) || consul_field_name_is(name, plural);
-        if (is_section && !add_items(definitions, items, add, error)) {
+        if (!add_section(sections, name, items, trust, error)) {
             return false;
         }
     }
@@ -512,17 +566,44 @@ static json_t *parse_file(const char *text, struct error *error) {
     return file;
 }
 
-json_t *consul_translate_file(const char *text, struct error *error) {
-    json_t *file = parse_file(text, error), *definitions = json_array();
-    bool good = file != NULL;
-    if (json_is_array(file) || has_field(file, "name") || has_field(file, "Name")) {
-        good = add_items(definitions, file, add_file_service, error);
-    } else {
-        good = good && add_sections(definitions, file, "service", "services", add_file_service, error) &&
-               add_sections(definitions, file, "check", "checks", add_file_check, error);
-    }
-    good = good && (json_array_size(definitions) > 0 ||
-                    error_set(error, "the file defines no service: \"service\" or \"services\" is expected"));
+json_t *consul_translate_sections(const char *text, enum check_trust trust, struct error *error) {
+    json_t *file = parse_file(text, error), *sections = json_object();
+    json_put(sections, "services", json_array());
+    json_put(sections, "checks", json_array());
+    json_put(sections, "skipped", json_array());
+    const bool good = file != NULL && add_sections(sections, file, trust, error);
     json_decref(file);
+    return keep_if(good, sections);
+}
+
+bool consul_attach_check(const json_t *definition, const json_t *translated, struct error *error) {
+    return append_with_new_id(json_object_get(definition, "checks"), json_object_get(translated, "check"), "checks",
+                              error);
+}
+
+static bool attach_in_file(const json_t *definitions, const json_t *translated, struct error *error) {
+    const char *id = json_text_of(translated, "service_id");
+    const json_t *definition = json_array_get(definitions, consul_index_of_id(definitions, id));
+    if (definition == NULL) {
+        return error_set(error, "its service \"%s\" must be in the same file", id);
+    }
+    return consul_attach_check(definition, translated, error);
+}
+
+json_t *consul_translate_file(const char *text, struct error *error) {
+    json_t *sections = consul_translate_sections(text, TRUST_OF_CLIENTS, error);
+    json_t *definitions = json_incref(json_object_get(sections, "services"));
+    const json_t *checks = json_object_get(sections, "checks");
+    bool good = sections != NULL;
+    for (size_t i = 0; good && i < json_array_size(checks); i++) {
+        good = attach_in_file(definitions, json_array_get(checks, i), error);
+        if (!good) {
+            error_prefix(error, "check %zu: ", i + 1);
+        }
+    }
+    if (good && json_array_size(definitions) == 0) {
+        good = error_set(error, "the file defines no service: \"service\" or \"services\" is expected");
+    }
+    json_decref(sections);
     return keep_if(good, definitions);
 }

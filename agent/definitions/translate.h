@@ -3,6 +3,7 @@
 #ifndef SELKIE_AGENT_DEFINITIONS_TRANSLATE_H
 #define SELKIE_AGENT_DEFINITIONS_TRANSLATE_H
 
+#include "agent/checks/named_check.h"
 #include "agent/definitions/fields.h"
 
 /* Parses JSON. An error never quotes the text, which may hold a token. */
@@ -20,6 +21,13 @@ json_t *consul_translate_update(json_t *update, struct error *error);
 /* Returns the list of the services in a file of Consul's configuration directory, or in a body for its API. `text` is as
  * from text_file_read. */
 json_t *consul_translate_file(const char *text, struct error *error);
+
+/* The same for one of several files. Returns an object with three lists: "services"; "checks", for those outside a
+ * service, as from consul_translate_check; and "skipped", the names of Consul's other settings. */
+json_t *consul_translate_sections(const char *text, enum check_trust trust, struct error *error);
+
+/* Adds a result of consul_translate_check to the checks of its service. */
+bool consul_attach_check(const json_t *definition, const json_t *translated, struct error *error);
 
 /* If an error of these functions is about a feature that selkie lacks, returns the first field with that refusal.
  * Otherwise NULL. */

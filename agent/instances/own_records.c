@@ -73,6 +73,17 @@ static void encode_record(struct encoded_record *encoded, const struct instance_
     json_decref(tags);
 }
 
+/* Returns the type of a named check, as a record has it. */
+static const char *find_type(const json_t *check) {
+    static const char *const types[][2] = {{"args", "program"}, {"http", "http"}, {"grpc", "grpc"}, {"tcp", "tcp"}};
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+        if (json_object_get(check, types[i][0]) != NULL) {
+            return types[i][1];
+        }
+    }
+    return "ttl";
+}
+
 bool instance_spec_fits_record(const struct instance_spec *spec) {
     const json_t *named = json_object_get(spec->details, "checks");
     struct record_check *checks = memory_zeroed(json_array_size(named) + 1, sizeof *checks);
@@ -81,10 +92,8 @@ bool instance_spec_fits_record(const struct instance_spec *spec) {
     for (; record.check_count < json_array_size(named) && record.check_count <= RECORD_ITEMS_MAX;
          record.check_count++) {
         const json_t *check = json_array_get(named, record.check_count);
-        const bool is_request = json_object_get(check, "http") != NULL || json_object_get(check, "grpc") != NULL;
-        const char *type = is_request ? "http" : "tcp"; /* as long as "grpc" and "ttl" */
-        checks[record.check_count] =
-            (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"), type, RECORD_PASSING};
+        checks[record.check_count] = (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"),
+                                                           find_type(check), RECORD_PASSING};
     }
     encode_record(&encoded, spec, record);
     free(checks);

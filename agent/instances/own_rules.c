@@ -200,13 +200,26 @@ static bool admit_registration(const struct own_table *table, const struct insta
            (check_no_alias(table, id, error) && (!is_client || check_no_conflict(table, id, old, error)));
 }
 
+/* A check may move from one setting to another. A setting that is not new is about to be replaced, and its successor
+ * claims its IDs then. */
+static struct own_instance *find_check_holder(const struct own_table *table, const char *check_id,
+                                              const struct own_instance *old, bool is_setting) {
+    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_CHECK, check_id) {
+        const bool is_outgoing = each == old || (is_setting && each->origin == ORIGIN_SETTINGS && !each->is_new);
+        if (!is_outgoing && own_instance_find_check(each, check_id) != NULL) {
+            return each;
+        }
+    }
+    return NULL;
+}
+
 /* A check is reported by its ID alone. A client socket cannot hold an ID against the operator. */
 static bool claim_check_ids(struct own_table *table, const struct own_request *request, const struct own_instance *old,
                             bool is_client, struct error *error) {
     char id[INSTANCE_ID_SIZE];
     for (size_t i = 0; i < request->check_count; i++) {
-        struct own_instance *other = own_table_find_check(table, request->checks[i].id);
-        if (other == NULL || other == old) {
+        struct own_instance *other = find_check_holder(table, request->checks[i].id, old, request->is_setting);
+        if (other == NULL) {
             continue;
         }
         if (is_client || other->origin != ORIGIN_CLIENT) {

@@ -74,6 +74,21 @@ struct invocation invocation_make(const char *program, bool for_serf) {
     return invocation;
 }
 
+struct invocation invocation_from_list(const json_t *words) {
+    size_t size = 0;
+    for (size_t i = 0; i < json_array_size(words); i++) {
+        size += json_string_length(json_array_get(words, i)) + 1;
+    }
+    struct invocation invocation = {.text = memory_zeroed(size, 1)};
+    char *end = invocation.text;
+    for (size_t i = 0; i < json_array_size(words); i++) {
+        invocation.words[i] = end;
+        end = stpcpy(end, json_string_value(json_array_get(words, i))) + 1;
+    }
+    invocation.name = memory_copy_part(invocation.text, (size_t)redact_length(invocation.text));
+    return invocation;
+}
+
 void invocation_free(struct invocation *invocation) {
     free(invocation->name);
     free(invocation->text);

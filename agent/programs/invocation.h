@@ -2,6 +2,7 @@
 #ifndef SELKIE_AGENT_PROGRAMS_INVOCATION_H
 #define SELKIE_AGENT_PROGRAMS_INVOCATION_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -22,6 +23,10 @@ struct invocation {
 /* Programs written for Serf run in a shell, as in Serf. The shell only parses what the operator wrote, never data from
  * other members. */
 struct invocation invocation_make(const char *program, bool for_serf);
+
+/* Takes a list of 1 to ARGUMENTS_MAX + 1 strings as they are. */
+struct invocation invocation_from_list(const json_t *words);
+
 void invocation_free(struct invocation *invocation);
 
 /* Copy what the program printed, with its arguments masked (base/redact.h). The caller frees the copy. */

@@ -9,6 +9,7 @@
 #include "agent/registry/registry.h"
 #include "agent/runtime/dependents.h"
 #include "agent/runtime/member.h"
+#include "agent/settings/consul_files.h"
 #include "agent/settings/credential.h"
 #include "agent/settings/programs.h"
 #include "cli/memory.h"
@@ -344,4 +345,54 @@ void reload_all(struct agent *agent) {
     struct error error;
     enum reload_failure failure;
     json_decref(reload_settings(agent, false, &failure, &error));
+}
+
+/* ---- Reloading only Consul's files ---- */
+
+/* On success, `options` gets the previous instances. */
+static bool apply_services(struct agent *agent, struct agent_options *options, struct error *error) {
+    if (!services_check_change(&agent->services, options, error)) {
+        return false;
+    }
+    const bool good = services_change(&agent->services, options, error);
+    if (good) {
+        const struct service_settings previous = agent->options.services;
+        agent->options.services = options->services;
+        options->services = previous;
+    } else {
+        services_abort_change(&agent->services);
+    }
+    services_use_settings(&agent->services);
+    if (good) {
+        registry_retry(agent->registry);
+    }
+    return good;
+}
+
+static void reduce_to_place(const char *directory, struct error *error) {
+    const struct error whole = *error;
+    const int length = consul_files_place_length(directory, &whole);
+    error_set(error, "%.*s%sthe reload is refused, and nothing has changed: the agent's log has the reason", length,
+              whole.text, length > 0 ? ": " : "");
+}
+
+bool reload_consul_files(struct agent *agent, struct error *error) {
+    const struct agent_options *running = &agent->options;
+    struct agent_options *options = memory_zeroed(1, sizeof *options);
+    struct origins origins = {.count = 0};
+    const bool good = agent_options_read_consul_files(options, running, &origins, error) &&
+                      programs_check(options, running, &origins, error) &&
+                      credential_setting_apply(options, &agent->credential.info, error) &&
+                      apply_services(agent, options, error);
+    service_settings_free(&options->services);
+    free(options);
+    if (good) {
+        origins_log_notices(&origins, &running->log);
+        log_write(&running->log, SELKIE_LOG_INFO, "reloaded the files of %s", running->consul_config_dir);
+    } else {
+        log_write(&running->log, SELKIE_LOG_ERROR, "reload failed, keeping the current services: %s", error->text);
+        reduce_to_place(running->consul_config_dir, error);
+    }
+    origins_free(&origins);
+    return good;
 }

@@ -114,21 +114,52 @@ static void remove_old_settings(struct services *services, const struct agent_op
     }
 }
 
-/* Lets origins_locate find the file and the line. */
-static void name_setting(const struct instance_id *id, struct error *error) {
-    char text[INSTANCE_ID_SIZE];
+static void name_setting(const struct services *services, const struct instance_id *id, struct error *error) {
     if (!instance_id_is_name(id)) {
-        error_prefix(error, "--service %s: ", instance_id_format_endpoint(id, text));
+        service_settings_locate(services->options, id, error);
     }
+}
+
+struct check_counts {
+    size_t all, with_curl;
+};
+
+static void count_named_checks(struct check_counts *counts, const json_t *named) {
+    counts->all += json_array_size(named);
+    counts->with_curl += named_checks_count_curl(named);
+}
+
+/* The files of --consul-config-dir share the limits with the registrations. */
+static bool admit_named_checks(const struct services *services, const struct agent_options *options,
+                               struct error *error) {
+    struct check_counts counts = {0, 0};
+    struct instance_spec spec;
+    OWN_ROWS_OF_ORIGIN (each, &services->table, ORIGIN_REGISTRATION) {
+        if (own_instance_is_offered(each)) {
+            count_named_checks(&counts, json_object_get(each->definition.spec.details, "checks"));
+        }
+    }
+    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
+        const json_t *named = service_settings_named_checks(options, &spec.id);
+        count_named_checks(&counts, named);
+        if (named != NULL && !named_checks_are_within_limits(counts.all, counts.with_curl, error)) {
+            name_setting(services, &spec.id, error);
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool put_settings(struct services *services, const struct agent_options *options, struct error *error) {
     struct definition setting = {.is_resumed = services->table.is_starting};
+    if (!admit_named_checks(services, options, error)) {
+        return false;
+    }
     for (size_t cursor = 0; service_settings_next_whole(options, &cursor, &setting.spec);) {
         const enum service_result result = own_checks_put_instance(services, &setting, true, error);
         instance_spec_free(&setting.spec);
         if (result != SERVICE_OK) {
-            name_setting(&setting.spec.id, error);
+            name_setting(services, &setting.spec.id, error);
             return false;
         }
     }
@@ -140,7 +171,7 @@ static bool publish_settings(struct services *services, struct error *error) {
         return true;
     }
     if (services->table.refused != NULL) {
-        name_setting(own_id(services->table.refused), error);
+        name_setting(services, own_id(services->table.refused), error);
     }
     return false;
 }

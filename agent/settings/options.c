@@ -4,6 +4,7 @@
 #include "agent/base/systemd.h"
 #include "agent/checks/target.h"
 #include "agent/programs/invocation.h"
+#include "agent/settings/consul_files.h"
 #include "agent/settings/seed_list.h"
 #include "agent/settings/sources.h"
 #include "base/panic.h"
@@ -347,6 +348,10 @@ static const struct setting service_settings[] = {
      "healthy, tcp:HOST:PORT, http://HOST:PORT/PATH or grpc://HOST:PORT/SERVICE. Options can precede it: every=TIME, "
      "timeout=TIME, failures=N, grace=TIME, host=HOST and status=200-299,404. Can be repeated",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_check, ON_RELOAD)},
+    {"consul-config-dir", "DIRECTORY",
+     "offer the services and run the checks that Consul's *.json files in this directory define, including script "
+     "checks",
+     TEXT(consul_config_dir, ON_RELOAD)},
     {"check-every", "TIME", "the default interval between health checks (10s)",
      DURATION(check_every_us, SELKIE_MS(100), DURATION_MAX_US, ON_RELOAD)},
     SETTING_END};
@@ -522,8 +527,9 @@ static bool check_credential(const struct agent_options *options, struct error *
            error_set(error, "SELKIE_CREDENTIAL is empty: a file is expected. Unset it to run without a credential");
 }
 
-static bool check_checks(const struct agent_options *options, struct error *error) {
-    return options->help || service_settings_check(options, error);
+static bool complete_services(struct agent_options *options, struct origins *origins, struct error *error) {
+    return options->help || (consul_files_read(options->consul_config_dir, &options->services, origins, error) &&
+                             service_settings_check(options, error));
 }
 
 static bool check_quorum(const struct agent_options *options, struct error *error) {
@@ -551,10 +557,10 @@ static bool check_all(struct agent_options *options, struct origins *origins, st
     options->has_kv = origins_have(origins, "kv");
     bool good = check_key(options, error) && check_credential(options, error) && profile_check(options, error) &&
                 (options->credential[0] == '\0' || datagram_size_fits_credential(options, error)) &&
-                handler_list_check(&options->handlers, options->serf_handlers, error) && check_checks(options, error) &&
-                check_quorum(options, error) && election_settings_check(options, error) &&
-                check_propagation(options, error) && kv_settings_complete(options, origins, error) &&
-                consul_settings_check(options, origins, error);
+                handler_list_check(&options->handlers, options->serf_handlers, error) &&
+                complete_services(options, origins, error) && check_quorum(options, error) &&
+                election_settings_check(options, error) && check_propagation(options, error) &&
+                kv_settings_complete(options, origins, error) && consul_settings_check(options, origins, error);
     if (good) {
         settings_warn(options, origins);
     } else {
@@ -582,6 +588,13 @@ bool agent_options_read(struct agent_options *options, int argc, char **argv, st
                 sources_read(options, &arguments, origins, error) && check_all(options, origins, error);
     arguments_free(&arguments);
     return good;
+}
+
+bool agent_options_read_consul_files(struct agent_options *options, const struct agent_options *running,
+                                     struct origins *origins, struct error *error) {
+    *options = *running;
+    options->services = service_settings_copy_without_files(&running->services);
+    return complete_services(options, origins, error) && election_settings_check(options, error);
 }
 
 void agent_options_free(struct agent_options *options) {

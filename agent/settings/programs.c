@@ -1,9 +1,10 @@
 #include "agent/settings/programs.h"
 
 #include "agent/checks/curl.h"
-#include "agent/checks/target.h"
+#include "agent/checks/named_check.h"
 #include "agent/programs/invocation.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* A setting that names programs. */
@@ -97,6 +98,51 @@ static bool check_curl(const struct agent_options *options, const struct agent_o
     return true;
 }
 
+/* ---- The checks of Consul's files ---- */
+
+static bool has_equal_item(const json_t *list, const json_t *item) {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (json_equal(json_array_get(list, i), item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool can_run_named(json_t *check, struct error *error) {
+    struct target target;
+    (void)named_check_read(&target, check, error); /* it was validated */
+    const char *problem = target_problem(&target);
+    if (problem == NULL) {
+        return true;
+    }
+    char *name = target_public_name(&target);
+    error_set(error, "the health check %s (%s) cannot run: %s", json_text_of(check, "id"), name, problem);
+    free(name);
+    return false;
+}
+
+static bool check_named(const struct agent_options *options, const struct agent_options *running,
+                        const struct instance_id *id, struct origins *origins, struct error *error) {
+    const json_t *checks = service_settings_named_checks(options, id);
+    struct error problem;
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        json_t *check = json_array_get(checks, i);
+        if (can_run_named(check, &problem)) {
+            continue;
+        }
+        service_settings_locate(options, id, &problem);
+        if (running == NULL || !has_equal_item(service_settings_named_checks(running, id), check)) {
+            *error = problem;
+            return false;
+        }
+        origins_add_notice(origins, SELKIE_LOG_WARNING, &problem);
+    }
+    return true;
+}
+
+/* ---- All programs ---- */
+
 bool programs_check(const struct agent_options *options, const struct agent_options *running, struct origins *origins,
                     struct error *error) {
     const bool is_running = running != NULL;
@@ -110,6 +156,10 @@ bool programs_check(const struct agent_options *options, const struct agent_opti
     bool good = check_curl(options, running, origins, error);
     for (size_t i = 0; good && i < sizeof lists / sizeof *lists; i++) {
         good = check_list(&lists[i], origins, error);
+    }
+    struct instance_spec spec;
+    for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
+        good = check_named(options, running, &spec.id, origins, error);
     }
     return good;
 }

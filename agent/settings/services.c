@@ -18,6 +18,7 @@ struct service_setting {
     struct hash_link id_link, service_link;
     size_t index; /* in `items` */
     unsigned source;
+    char *place; /* in a file of --consul-config-dir; NULL: it is from --service */
     struct instance_spec spec;
 };
 
@@ -38,7 +39,7 @@ static const struct service_setting *find_setting(const struct service_settings 
     return NULL;
 }
 
-/* Returns any instance of the service, or NULL. They all have the same source. */
+/* Returns any instance of the service, or NULL. Those of --service all have the same source. */
 static struct service_setting *find_of_service(const struct service_settings *settings, const char *service) {
     HASH_TABLE_EACH_MATCH (each, &settings->by_service, hash_service(service), struct service_setting, service_link) {
         if (strcasecmp(each->spec.id.service, service) == 0) {
@@ -48,10 +49,12 @@ static struct service_setting *find_of_service(const struct service_settings *se
     return NULL;
 }
 
-static void add_setting(struct service_settings *settings, const struct instance_spec *spec, unsigned source) {
+static void add_setting(struct service_settings *settings, const struct instance_spec *spec, unsigned source,
+                        const char *place) {
     struct service_setting *added = memory_zeroed(1, sizeof *added);
     added->index = settings->count;
     added->source = source;
+    added->place = place != NULL ? memory_copy(place) : NULL;
     added->spec = *spec;
     json_incref(spec->details);
     hash_table_add(&settings->by_id, &added->id_link, instance_id_hash(&spec->id), NULL);
@@ -63,6 +66,7 @@ static void add_setting(struct service_settings *settings, const struct instance
 
 static void free_setting(struct service_setting *setting) {
     instance_spec_free(&setting->spec);
+    free(setting->place);
     free(setting);
 }
 
@@ -109,7 +113,7 @@ static bool store_instance(struct service_settings *settings, const struct insta
     remove_overridden(settings, spec->id.service, source);
     const struct service_setting *known = find_setting(settings, &spec->id);
     if (known == NULL) {
-        add_setting(settings, spec, source);
+        add_setting(settings, spec, source, NULL);
         return true;
     }
     if (is_repetition(&known->spec, spec)) {
@@ -157,7 +161,44 @@ bool service_settings_add(struct service_settings *settings, const char *line, u
     return good;
 }
 
+bool service_settings_add_from_file(struct service_settings *settings, const struct instance_spec *spec,
+                                    const char *place, struct error *error) {
+    const struct service_setting *known = find_setting(settings, &spec->id);
+    if (known != NULL) {
+        return error_set(error, "the ID \"%s\" is given twice: first in %s", spec->id.given,
+                         known->place != NULL ? known->place : "the setting `service`");
+    }
+    add_setting(settings, spec, SOURCE_FILE, place);
+    return true;
+}
+
+struct service_settings service_settings_copy_without_files(const struct service_settings *settings) {
+    struct service_settings copy = {.count = 0};
+    for (size_t i = 0; i < settings->count; i++) {
+        const struct service_setting *setting = settings->items[i];
+        if (setting != NULL && setting->place == NULL) {
+            add_setting(&copy, &setting->spec, setting->source, NULL);
+        }
+    }
+    return copy;
+}
+
 /* ---- Using ---- */
+
+const json_t *service_settings_named_checks(const struct agent_options *options, const struct instance_id *id) {
+    const struct service_setting *setting = find_setting(&options->services, id);
+    return setting != NULL ? json_object_get(setting->spec.details, "checks") : NULL;
+}
+
+void service_settings_locate(const struct agent_options *options, const struct instance_id *id, struct error *error) {
+    const struct service_setting *setting = find_setting(&options->services, id);
+    char text[INSTANCE_ID_SIZE];
+    if (setting != NULL && setting->place != NULL) {
+        error_prefix(error, "%s: ", setting->place);
+    } else {
+        error_prefix(error, "--service %s: ", instance_id_format_endpoint(id, text));
+    }
+}
 
 /* An instance of the same name at the member's address takes precedence. */
 static bool read_tags(const struct agent_options *options, struct instance_spec *spec) {
@@ -262,7 +303,6 @@ static bool check_store(const struct agent_options *options, const struct instan
 static bool check_options_have_checks(const struct agent_options *options, const struct instance_spec *spec,
                                       struct error *error) {
     struct further_checks further = {.has_any = false};
-    char id[INSTANCE_ID_SIZE];
     struct target target;
     for (const char *check = NULL; (check = check_list_next(&options->checks, &spec->id, check)) != NULL;) {
         (void)target_read(&target, check_target(check), error); /* the text was validated */
@@ -271,7 +311,7 @@ static bool check_options_have_checks(const struct agent_options *options, const
         further.take_options |= check_options_suit(&spec->check_options, target.kind);
     }
     if (!instance_spec_validate_with(spec, further, error) || !check_store(options, spec, error)) {
-        error_prefix(error, "--service %s: ", instance_id_format_endpoint(&spec->id, id));
+        service_settings_locate(options, &spec->id, error);
         return false;
     }
     return true;

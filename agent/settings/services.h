@@ -1,4 +1,4 @@
-/* The instances of this member, as --service gives them: `web:8080 tag=canary`. */
+/* The instances of this member, as --service gives them (`web:8080 tag=canary`), and those of --consul-config-dir. */
 #ifndef SELKIE_AGENT_SETTINGS_SERVICES_H
 #define SELKIE_AGENT_SETTINGS_SERVICES_H
 
@@ -20,10 +20,16 @@ struct service_settings {
 /* Adds instances, which are separated by commas. They replace the instances of the same services from other sources. */
 bool service_settings_add(struct service_settings *settings, const char *line, unsigned source, struct error *error);
 
+/* Adds an instance of --consul-config-dir, after all those of --service. `place` is its file and its position. */
+bool service_settings_add_from_file(struct service_settings *settings, const struct instance_spec *spec,
+                                    const char *place, struct error *error);
+
+struct service_settings service_settings_copy_without_files(const struct service_settings *settings);
+
 /* Leaves an empty list. */
 void service_settings_free(struct service_settings *settings);
 
-/* Iterates over the instances of --service, and then the service that the tags describe, whose port is 0. The cursor
+/* Iterates over the instances of the list, and then the service that the tags describe, whose port is 0. The cursor
  * starts as 0. The descriptions lack their details. */
 bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec);
 
@@ -35,6 +41,12 @@ bool service_settings_need_record(const struct agent_options *options, const str
 
 /* Returns true if service_settings_next yields this instance. */
 bool service_settings_have(const struct agent_options *options, const struct instance_id *id);
+
+/* Returns NULL if there is no such instance, or if it has no named checks. */
+const json_t *service_settings_named_checks(const struct agent_options *options, const struct instance_id *id);
+
+/* Puts the place of an instance before an error: its file, or a flag that origins_locate finds. */
+void service_settings_locate(const struct agent_options *options, const struct instance_id *id, struct error *error);
 
 /* Validates --service and --check against each other. */
 bool service_settings_check(const struct agent_options *options, struct error *error);

@@ -1,5 +1,6 @@
 #include "agent/settings/sources.h"
 
+#include "agent/base/path.h"
 #include "agent/base/redact.h"
 #include "agent/settings/origins.h"
 #include "cli/config_file.h"
@@ -8,7 +9,6 @@
 #include "cli/text_file.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,26 +50,11 @@ static void add_file(struct config_paths *paths, const char *path, const struct 
 
 /* ---- The files of --config: directories ---- */
 
-/* Editors, and Kubernetes in a mounted ConfigMap, keep their own files under hidden names. */
-static int is_visible(const struct dirent *entry) {
-    return entry->d_name[0] != '.';
-}
-
-/* Not alphasort: the order must not depend on the locale. */
-static int compare_names(const struct dirent **a, const struct dirent **b) {
-    return strcmp((*a)->d_name, (*b)->d_name);
-}
-
-static bool has_suffix(const char *path) {
-    size_t length = strlen(path);
-    return length > strlen(SUFFIX) && strcmp(path + length - strlen(SUFFIX), SUFFIX) == 0;
-}
-
 /* Only regular files are read, since a FIFO would block the agent in a reload. */
 static bool add_entry(struct config_paths *paths, const char *path, struct origins *origins, struct error *error) {
     struct stat about;
     struct error message;
-    bool is_wanted = has_suffix(path);
+    bool is_wanted = path_has_suffix(path, SUFFIX);
     if (is_wanted && stat(path, &about) != 0) {
         return error_set(error, "%s: %s", path, strerror(errno));
     }
@@ -84,22 +69,13 @@ static bool add_entry(struct config_paths *paths, const char *path, struct origi
 
 static bool add_directory(struct config_paths *paths, const char *directory, struct origins *origins,
                           struct error *error) {
-    struct dirent **entries;
-    int count = scandir(directory, &entries, is_visible, compare_names);
-    if (count < 0) {
-        return error_set(error, "%s: %s", directory, strerror(errno));
-    }
-    const char *separator = directory[strlen(directory) - 1] == '/' ? "" : "/";
-    bool good = true;
-    for (int i = 0; i < count; i++) {
-        size_t size = strlen(directory) + strlen(entries[i]->d_name) + sizeof "/";
-        char *path = memory_resize(NULL, size, 1);
-        snprintf(path, size, "%s%s%s", directory, separator, entries[i]->d_name);
+    struct text_list entries = {.size = 0};
+    const int failed = path_list_directory(directory, &entries);
+    bool good = failed == 0 || error_set(error, "%s: %s", directory, strerror(failed));
+    TEXT_LIST_EACH (path, &entries) {
         good = good && add_entry(paths, path, origins, error);
-        free(path);
-        free(entries[i]);
     }
-    free(entries);
+    text_list_free(&entries);
     return good;
 }
 

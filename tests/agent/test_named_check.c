@@ -22,7 +22,8 @@ static json_t *parse(const char *text) {
 static void assert_refused(const char *text, const char *reason) {
     struct error error = {0};
     json_t *list = parse(text);
-    if (named_checks_validate(list, &error) || strstr(error.text, reason) == NULL || strstr(error.text, "secret")) {
+    if (named_checks_validate(list, TRUST_OF_CLIENTS, &error) || strstr(error.text, reason) == NULL ||
+        strstr(error.text, "secret")) {
         fail_msg("%s: \"%s\"", text, error.text);
     }
     json_decref(list);

@@ -11,6 +11,8 @@ import time
 
 import _lab
 import _requests
+from _lab import _namespaces
+import _grpc  # after _lab, which finds tests/agent
 
 CONSUL, SELKIE = BOTH = "127.0.0.1:8510", _lab.API
 ACCEPTED = pathlib.Path(__file__).with_name("accepted_differences.txt")
@@ -66,18 +68,25 @@ def body_of(response):
 
 
 @_lab.needs("consul")
-class Differences(_lab.Lab):
+class Both(_lab.Lab):
     def setUp(self):
         self.network = self.enterContext(_lab._network.Network())
         self.folder, self.found = self.network.agents.folder, set()
         self.here = _lab.Machine(self, 1)
-        self.network.start_member(self.here.host, *_lab.LISTENER, "--tag", "rack=a", name="m1")
+        self.directory = self.folder / "consul.d"
+        self.directory.mkdir()
+        self.write_directory()
+        directory = "--consul-config-dir", self.directory
+        self.network.start_member(self.here.host, *_lab.LISTENER, *directory, "--tag", "rack=a", name="m1")
         flags = "agent -dev -node=m1 -node-meta=rack:a -bind=10.0.0.1 -http-port=8510 -hcl=disable_update_check=true"
-        self.here.start("consul", *flags.split())
+        self.here.start("consul", *flags.split(), "-enable-local-script-checks", "-config-dir", self.directory)
         for address in BOTH:
-            self.expect(1, lambda: len(self.here.get("health/node/m1?node-meta=rack:a", address) or []))
+            self.expect(True, lambda: bool(self.here.get("health/node/m1?node-meta=rack:a", address)))
             self.expect(1, lambda: len(self.here.get("catalog/nodes?node-meta=rack:a", address) or []))
             self.expect([], lambda: self.here.get("kv/?keys", address))
+
+    def write_directory(self):
+        pass
 
     def send(self, request, body=None):
         """Returns both responses. Consul redirects to a cleaned path, which its clients follow."""
@@ -111,6 +120,8 @@ class Differences(_lab.Lab):
         if lines:
             self.fail("\n".join([f"[{section}] of {ACCEPTED.name}:", *sorted(lines)]))
 
+
+class Differences(Both):
     def test_the_same_requests_are_accepted(self):
         for number, fields in enumerate(_requests.DEFINITIONS):
             definition = {"Name": "web", "ID": f"web-{number}", "Port": 9000 + number, **fields}
@@ -141,6 +152,53 @@ class Differences(_lab.Lab):
                 if paths := [path for path in moved if moved[path] == pattern]:
                     self.found.add(f"{name}: only {owner} wakes {' '.join(paths)}")
         self.assert_accepted("indexes")
+
+
+@_grpc.needed
+class Directory(Both):
+    def write_services(self, name, *services, **others):
+        (self.directory / name).write_text(json.dumps({"services": services, **others}))
+
+    def write_directory(self):
+        self.here.serve("web", 8080)
+        server = _namespaces.call(self.here.host, _grpc.Server, self)
+        every = {"interval": "1s"}
+        http, tcp = {"http": "http://10.0.0.1:8080/health", **every}, {"tcp": "10.0.0.1:8080", **every}
+        scripts = [{"args": ["/bin/sh", "-c", f"exit {status}"], **every} for status in (0, 1, 2)]
+        calls = [{"grpc": server.address + name, **every} for name in ("", "/sick", "/unknown")]
+        self.write_services("web.json", {"name": "web", "port": 8080, "tags": ["a", "b=c"], "checks": [http, tcp]})
+        self.write_services("mail.json", {"name": "mail", "id": "mail-1", "port": 25, "checks": scripts})
+        self.write_services("orders.json", {"name": "orders", "port": server.port, "checks": calls})
+        self.write_services("cron.json", {"name": "cron", "check": {"ttl": "1h"}}, log_level="info")
+        closed = {"id": "closed", "name": "a", "service_id": "web", "tcp": "127.0.0.1:9", **every}
+        self.write_services("check.json", check=closed)
+
+    def compare_directory(self, statuses, services):
+        def statuses_at(address):
+            return {check["CheckID"]: check["Status"] for check in self.here.get("health/node/m1", address) or []}
+
+        for address in BOTH:
+            self.expect({"serfHealth": "passing", **statuses}, lambda: statuses_at(address))
+        for path in "agent/services", "agent/checks", *(f"health/service/{name}" for name in services):
+            self.compare(f"GET {path}")
+
+    def test_the_same_directory_gives_the_same_services(self):
+        self.change("PUT agent/check/warn/service:cron", None)
+        statuses = {"service:cron": "warning", "closed": "critical"}
+        statuses |= {"service:web:1": "passing", "service:web:2": "passing", "service:orders:1": "passing"}
+        statuses |= {"service:orders:2": "critical", "service:orders:3": "critical"}
+        scripts = {"service:mail-1:1": "passing", "service:mail-1:2": "warning", "service:mail-1:3": "critical"}
+        self.compare_directory(statuses | scripts, ["web", "mail", "orders", "cron"])
+
+        self.write_services("web.json", {"name": "web", "port": 8081, "tags": ["d"]})
+        self.write_services("db.json", {"name": "db", "port": 5432, "check": {"args": ["true"], "interval": "1s"}})
+        (self.directory / "mail.json").unlink()
+        for address in BOTH:
+            self.here.run("consul", "reload", "-http-addr", address)
+        del statuses["service:web:1"], statuses["service:web:2"]
+        self.compare_directory(statuses | {"service:db": "passing"}, ["web", "mail", "orders", "cron", "db"])
+        self.found -= accepted("answers")
+        self.assert_accepted("directory")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,220 @@
+/* A check may stand in another file than its service, so all files are translated before any service is added. */
+#include "agent/settings/consul_files.h"
+
+#include "agent/base/path.h"
+#include "agent/definitions/definition.h"
+#include "agent/definitions/translate.h"
+#include "cli/memory.h"
+#include "cli/text_file.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define SUFFIX ".json"
+
+/* Both lists have objects with the fields "place" and "value". */
+struct reading {
+    json_t *services, *checks;
+    json_t *by_id; /* the definitions of `services` */
+    struct origins *origins;
+};
+
+/* ---- Files ---- */
+
+static void append_items(json_t *list, const json_t *values, const char *path, const char *noun) {
+    struct error place;
+    for (size_t i = 0; i < json_array_size(values); i++) {
+        json_t *item = json_object();
+        error_set(&place, "%s: %s %zu", path, noun, i + 1);
+        json_put(item, "place", json_text(place.text));
+        json_put(item, "value", json_incref(json_array_get(values, i)));
+        json_append(list, item);
+    }
+}
+
+static void report_skipped_settings(struct origins *origins, const char *path, const json_t *names) {
+    char *list = memory_copy("");
+    struct error message;
+    for (size_t i = 0; i < json_array_size(names) && strlen(list) < sizeof message.text; i++) {
+        memory_append(&list, ", ", json_string_value(json_array_get(names, i)));
+    }
+    if (json_array_size(names) > 0) {
+        error_set(&message, "%s: skipping the settings that are no services or checks: %s", path, list);
+        origins_add_notice(origins, SELKIE_LOG_INFO, &message);
+    }
+    free(list);
+}
+
+/* An empty file is an error, because it is what a reload sees while the file is being written. */
+static bool read_file(struct reading *reading, const char *path, struct error *error) {
+    char *text = text_file_read_large(path, DEFINITION_FILE_MAX_MIB, error);
+    if (text == NULL) {
+        return false;
+    }
+    json_t *sections = consul_translate_sections(text, TRUST_OF_SETTINGS, error);
+    free(text);
+    if (sections == NULL) {
+        error_prefix(error, "%s: ", path);
+        return false;
+    }
+    append_items(reading->services, json_object_get(sections, "services"), path, "service");
+    append_items(reading->checks, json_object_get(sections, "checks"), path, "check");
+    report_skipped_settings(reading->origins, path, json_object_get(sections, "skipped"));
+    json_decref(sections);
+    return true;
+}
+
+/* Scripts and certificates often lie beside the definitions, so only HCL gets a warning. */
+static void report_skipped_file(struct origins *origins, const char *path) {
+    const bool is_hcl = path_has_suffix(path, ".hcl");
+    struct error message;
+    error_set(&message, "%s is skipped: %s", path,
+              is_hcl ? "selkie does not read HCL, so write its services and checks as JSON"
+                     : "only files named *" SUFFIX " are read");
+    origins_add_notice(origins, is_hcl ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO, &message);
+}
+
+/* Only regular files are read, since a FIFO would block the agent. */
+static bool read_entry(struct reading *reading, const char *path, struct error *error) {
+    struct stat about;
+    const bool is_wanted = path_has_suffix(path, SUFFIX);
+    if (is_wanted && stat(path, &about) != 0) {
+        return error_set(error, "%s: %s", path, strerror(errno));
+    }
+    if (!is_wanted || S_ISDIR(about.st_mode)) {
+        report_skipped_file(reading->origins, path);
+        return true;
+    }
+    if (!S_ISREG(about.st_mode)) {
+        return error_set(error, "%s: a regular file is expected", path);
+    }
+    return read_file(reading, path, error);
+}
+
+static bool read_directory(struct reading *reading, const char *directory, struct error *error) {
+    struct text_list paths = {.size = 0};
+    const int failed = path_list_directory(directory, &paths);
+    if (failed != 0) {
+        return error_set(error, "--consul-config-dir %s: %s", directory, strerror(failed));
+    }
+    bool good = true;
+    for (const char *path = text_list_first(&paths); good && *path != '\0'; path += strlen(path) + 1) {
+        good = read_entry(reading, path, error);
+    }
+    text_list_free(&paths);
+    return good;
+}
+
+/* ---- Services and checks ---- */
+
+static bool refuse_item(const json_t *item, struct error *error) {
+    consul_reword_error(error);
+    error_prefix(error, "%s: ", json_text_of(item, "place"));
+    return false;
+}
+
+static bool attach_check(const struct reading *reading, const json_t *translated, struct error *error) {
+    const char *id = json_text_of(translated, "service_id");
+    const json_t *definition = json_object_get(reading->by_id, id);
+    struct target target;
+    if (definition == NULL) {
+        return error_set(error, "no file of the directory defines its service \"%s\"", id);
+    }
+    return named_check_read(&target, json_object_get(translated, "check"), error) &&
+           consul_attach_check(definition, translated, error);
+}
+
+static bool attach_checks(struct reading *reading, struct error *error) {
+    for (size_t i = 0; i < json_array_size(reading->services); i++) {
+        json_t *definition = json_object_get(json_array_get(reading->services, i), "value");
+        json_put(reading->by_id, json_text_of(definition, "id"), json_incref(definition));
+    }
+    for (size_t i = 0; i < json_array_size(reading->checks); i++) {
+        const json_t *item = json_array_get(reading->checks, i);
+        if (!attach_check(reading, json_object_get(item, "value"), error)) {
+            return refuse_item(item, error);
+        }
+    }
+    return true;
+}
+
+/* Consul would remove the service only until the next reload. */
+static void drop_removal(struct origins *origins, const json_t *item) {
+    const json_t *checks = json_object_get(json_object_get(item, "value"), "checks");
+    struct error message;
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        if (json_object_del(json_array_get(checks, i), "remove_after_s") == 0) {
+            error_set(&message,
+                      "%s: deregister_critical_service_after has no effect: the service stays as long as its file",
+                      json_text_of(item, "place"));
+            origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
+        }
+    }
+}
+
+static bool add_services(const struct reading *reading, struct service_settings *services, struct error *error) {
+    json_t *check_owners = json_object();
+    struct definition definition;
+    bool good = true;
+    for (size_t i = 0; good && i < json_array_size(reading->services); i++) {
+        const json_t *item = json_array_get(reading->services, i);
+        drop_removal(reading->origins, item);
+        good = definition_read_from_file(&definition, json_object_get(item, "value"), TRUST_OF_SETTINGS, check_owners,
+                                         error) &&
+               service_settings_add_from_file(services, &definition.spec, json_text_of(item, "place"), error);
+        instance_spec_free(&definition.spec);
+        if (!good) {
+            (void)refuse_item(item, error);
+        }
+    }
+    json_decref(check_owners);
+    return good;
+}
+
+bool consul_files_read(const char *directory, struct service_settings *services, struct origins *origins,
+                       struct error *error) {
+    if (directory[0] == '\0') {
+        return true;
+    }
+    struct reading reading = {json_array(), json_array(), json_object(), origins};
+    const bool good = read_directory(&reading, directory, error) && attach_checks(&reading, error) &&
+                      add_services(&reading, services, error);
+    json_decref(reading.services);
+    json_decref(reading.checks);
+    json_decref(reading.by_id);
+    return good;
+}
+
+/* ---- Errors ---- */
+
+/* Returns the length of one part of a position, such as ": service 2", or 0. */
+static size_t position_length(const char *text) {
+    static const char *const labels[] = {": line ", ", column ", ": service ", ": check ", ":"};
+    for (size_t i = 0; i < sizeof labels / sizeof *labels; i++) {
+        const size_t length = strlen(labels[i]);
+        const size_t digits = strncmp(text, labels[i], length) == 0 ? strspn(text + length, "0123456789") : 0;
+        if (digits > 0) {
+            return length + digits;
+        }
+    }
+    return 0;
+}
+
+int consul_files_place_length(const char *directory, const struct error *error) {
+    if (strncmp(error->text, directory, strlen(directory)) != 0) {
+        return 0;
+    }
+    const char *name = error->text + strlen(directory);
+    name += strspn(name, "/");
+    const char *end = strstr(name, SUFFIX ":");
+    if (end == NULL || memchr(name, '/', (size_t)(end - name)) != NULL) {
+        return 0;
+    }
+    end += strlen(SUFFIX);
+    while (position_length(end) > 0) {
+        end += position_length(end);
+    }
+    return (int)(end - error->text);
+}

@@ -1,0 +1,263 @@
+"""The setting consul-config-dir, and `consul reload`."""
+
+import http.server
+import json
+import os
+import threading
+import unittest
+
+import _consul_api
+from _agents import _selkie, request, until
+from _consul_api import ask
+from _registration import instances, stop
+
+SECRET = "hunter2"
+TTL = {"ttl": "1h"}
+
+
+def script(text, *arguments, **fields):
+    return {"args": ["/bin/sh", "-c", text, *arguments], "interval": "1s", **fields}
+
+
+def service(name, **fields):
+    return {"service": {"name": name, "port": 80, **fields}}
+
+
+class Echo(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response_only(503)
+        self.end_headers()
+        self.wfile.write(self.headers["X-Key"].encode())
+
+
+class Files(_consul_api.Case):
+    def setUp(self):
+        super().setUp()
+        self.directory = self.agents.folder / "consul.d"
+        self.directory.mkdir()
+        self.setting = "--consul-config-dir", self.directory
+
+    def write(self, name, contents):
+        contents = contents if isinstance(contents, (str, bytes)) else json.dumps(contents)
+        (self.directory / name).write_bytes(contents if isinstance(contents, bytes) else contents.encode())
+
+    def start_with_files(self, *flags):
+        self.agent = self.start("m0", *_consul_api.EVERYTHING, *self.setting, *flags)
+
+    def statuses(self):
+        return {name: check["Status"] for name, check in ask(self.agent, "agent/checks").json.items()}
+
+    def state(self):
+        return ask(self.agent, "agent/services").json, self.statuses()
+
+    def assert_reload_is_refused(self, place, reason):
+        before, log = self.state(), self.agent.text()
+        answer = ask(self.agent, "agent/reload", "PUT")
+        expected = f"{self.directory}/{place}: the reload is refused, and nothing has changed: the agent's log has"
+        self.assertEqual((answer.status, answer.text.strip()), (500, f"{expected} the reason"))
+        until(lambda: reason in self.agent.text()[len(log) :], self.agent)
+        status, answer = request(self.agent, "POST", "reload", {})
+        self.assertEqual(status, 400)
+        self.assertIn(f"{self.directory}/{place}", answer["error"])
+        self.assertNotIn(SECRET, answer["error"] + self.agent.text())
+        self.assertEqual(self.state(), before)
+
+    def test_scripts_have_the_statuses_of_consul_and_their_arguments_stay_secret(self):
+        words = ["", "a 'b' \"c\"", "x;\n|"]
+        checks = [script(f"exit {status}", id=f"exit{status}", status="warning") for status in (0, 2)]
+        checks += [script("exit 1", id="exit1"), script("kill -9 $$", id="killed", status="passing")]
+        checks += [script(f'printf "%s," "$@" >{self.directory}/.words', "sh", *words, id="words")]
+        checks += [script('echo "denied: $0"; exit 3', f"--password={SECRET}", id="secret", status="passing")]
+        checks += [script("exec sleep 600", id="hung", timeout="100ms", status="passing")]
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Echo))
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        url = f"http://127.0.0.1:{server.server_port}/"
+        checks += [{"id": "header", "http": url, "header": {"X-Key": [SECRET]}, "status": "passing"}]
+        self.write("web.json", service("web", checks=checks, token=SECRET))
+        self.start_with_files()
+        expected = {"exit0": "passing", "exit1": "warning", "words": "passing"}
+        expected |= dict.fromkeys(("exit2", "killed", "secret", "hung", "header"), "critical")
+        until(lambda: self.statuses() == expected, self.agent)
+        self.assertEqual((self.directory / ".words").read_text(), ",".join(words) + ",")
+        found = ask(self.agent, "agent/checks").json["secret"]
+        self.assertEqual((found["Type"], found["Output"]), ("script", "/bin/sh: exit code 3: denied: ***"))
+        self.until(self.agent, "health/service/web", len)
+        texts = [ask(self.agent, path).text for path in ("agent/checks", "agent/services", "health/service/web")]
+        texts += [str(request(self.agent, "GET", path)) for path in ("services", "members", "agent")]
+        self.assertNotIn(SECRET, "".join(texts) + self.agent.text())
+
+    def test_a_reload_follows_the_files_and_nothing_is_stored(self):
+        snapshot = "--snapshot", self.agents.folder / "snapshot"
+        self.write("a.json", {"services": [{"name": "web", "port": 80, "check": TTL}, {"name": "db"}]})
+        self.write("0-check.json", {"check": {"id": "disk", "name": "disk", "service_id": "db", **TTL}})
+        self.write("gone.json", service("gone"))
+        self.start_with_files(*snapshot, "--service", "own:1")
+        self.put(self.agent, "agent/service/register", {"Name": "registered"})
+        self.put(self.agent, "agent/check/pass/service:web")
+        self.put(self.agent, "agent/service/maintenance/db?enable=true")
+        self.write("a.json", {"services": [{"name": "web", "port": 81, "check": TTL}, {"name": "db"}]})
+        self.write("0-check.json", {"check": {"id": "disk", "name": "disk", "service_id": "web", **TTL}})
+        (self.directory / "gone.json").rename(self.directory / "gone.json.bak")
+        self.write("new.json", service("new"))
+        self.put(self.agent, "agent/reload")
+        services, statuses = self.state()
+        self.assertEqual((set(services), services["web"]["Port"]), ({"web", "db", "new", "own:1", "registered"}, 81))
+        expected = {"service:web": "passing", "disk": "critical", "_service_maintenance:db": "critical"}
+        self.assertEqual(statuses, expected)
+        self.assertEqual(ask(self.agent, "agent/checks").json["disk"]["ServiceID"], "web")
+        (self.directory / "new.json").unlink()
+        self.assertEqual(self.agent.run("reload")[0], 0)
+        self.assertNotIn("new", instances(self.agent))
+        stop(self.agent)
+        self.assertEqual(set(instances(self.start("m0", *snapshot))), {"registered"})
+
+    def test_consul_reload_reads_no_other_setting_and_needs_the_access_register(self):
+        config = self.agents.folder / "agent.conf"
+        config.write_text("consul-anonymous catalog\nservice old:1\n")
+        token = self.agents.folder / "token"
+        token.write_text(_selkie.run("keygen")[1])
+        token.chmod(0o600)
+        agent = self.start("m0", *self.setting, "--config", config, "--consul-token", token)
+        config.write_text("service new:1\nno-such-setting\n")
+        self.write("web.json", service("web"))
+        self.assertEqual((ask(agent, "agent/reload", "PUT").status, set(instances(agent))), (403, {"old:1"}))
+        self.assertEqual(ask(agent, "agent/reload", "PUT", X_Consul_Token=token.read_text().strip()).status, 200)
+        self.assertEqual(set(instances(agent)), {"old:1", "web"})
+        self.assertEqual(ask(self.start("m1", *_consul_api.EVERYTHING), "agent/reload", "PUT").status, 501)
+
+    def test_no_client_changes_an_instance_of_a_file_or_runs_a_script(self):
+        self.write("web.json", service("web", check=TTL))
+        self.start_with_files()
+        before, check = self.state(), script(f"touch {self.directory}/ran")
+        for path, body in (
+            ("service/register", {"Name": "web", "Port": 81}),
+            ("service/register", {"Name": "other", "ID": "web"}),
+            ("service/register", {"Name": "other", "Check": {"CheckID": "service:web", **TTL}}),
+            ("service/register", {"Name": "other", "Check": check}),
+            ("service/deregister/web", None),
+            ("check/register", {"Name": "more", "ServiceID": "web", **TTL}),
+            ("check/register", {"Name": "more", "ServiceID": "web", **check}),
+            ("check/deregister/service:web", None),
+        ):
+            self.assertIn(ask(self.agent, f"agent/{path}", "PUT", body).status, (400, 404), (path, body))
+        for body in {"service": "web:81", "id": "web"}, {"service": "a:1", "checks": [{"args": check["args"]}]}:
+            self.assertEqual(request(self.agent, "POST", "register", body)[0], 400, body)
+        self.write("script.txt", service("other", check=check))
+        self.assertIn("cannot be registered", self.agent.run("register", self.directory / "script.txt")[2])
+        self.assertNotEqual(self.agent.run("deregister", "id=web")[0], 0)
+        self.assertEqual(self.state(), before)
+
+    def test_a_stored_registration_cannot_run_a_script(self):
+        definition = json.dumps({"service": "a:1", "id": "a", "checks": [{"args": ["/bin/true"]}]})
+        stored = {"version": 1, "registrations": [], "definitions": [{"definition": definition}]}
+        (self.agents.folder / "snapshot.registrations").write_text(json.dumps(stored))
+        self.start_with_files("--snapshot", self.agents.folder / "snapshot")
+        until(lambda: "only the settings of the agent can run a program" in self.agent.text(), self.agent)
+        self.assertEqual(instances(self.agent), {})
+
+    def test_a_wrong_file_is_named_with_its_position_and_changes_nothing(self):
+        self.write("a.json", service("web", check={**TTL, "status": "passing"}))
+        self.write("b.json", service("gone"))
+        self.start_with_files("--service", "own:1 id=own")
+        self.put(self.agent, "agent/service/register", {"Name": "registered"})
+        (self.directory / "b.json").unlink()
+        self.write("c.json", service("new"))
+        orphan, missing = {"name": "c", "service_id": "nobody", **TTL}, {"args": ["/missing", SECRET]}
+        grpc_checks = 129 * [{"grpc": "127.0.0.1:1"}]
+        for contents, position, reason in (
+            ("", "", "the file is empty"),
+            (f'{{\n"encrypt": "{SECRET}', ": line 2, column 19", "not valid JSON"),
+            (f'{{"encrypt": {SECRET}}}', ": line 1, column 18", "not valid JSON"),
+            (bytes(100), ":1", "binary file"),
+            ((8 << 20) * " " + "{}", "", "at most 8 MiB"),
+            ({"services": [{"name": "a"}, {"name": "b", "prot": 1}]}, ": service 2", 'unknown field "prot"'),
+            (service("a", checks=[TTL, {"ttl": "1ms"}]), ": service 1: check 2", '"TTL"'),
+            (service("a", check={"args": f"curl {SECRET}"}), ": service 1: check 1", "a list of strings"),
+            (service("a", check={**script("true"), "docker_container_id": "a"}), ": service 1: check 1", "Docker"),
+            (service("a", check=missing), ": service 1", "(/missing) cannot run"),
+            (service("a", checks=grpc_checks), ": service 1", "128 of them"),
+            (service("web"), ": service 1", "a.json: service 1"),
+            (service("own"), ": service 1", "the setting `service`"),
+            (service("registered"), ": service 1", "this instance is registered"),
+            ({"check": orphan}, ": check 1", 'defines its service "nobody"'),
+            ({"check": {**orphan, "service_id": "web", "ttl": "1ms"}}, ": check 1", '"TTL"'),
+            ({"check": {"name": "memory", **TTL}}, ": check 1", "no checks of a whole machine"),
+        ):
+            with self.subTest(reason):
+                self.write("wrong.json", contents)
+                self.assert_reload_is_refused(f"wrong.json{position}", reason)
+        (self.directory / "wrong.json").unlink()
+        for create, reason in (os.mkfifo, "a regular file"), (lambda path: path.symlink_to("none"), "No such file"):
+            create(self.directory / "wrong.json")
+            self.assert_reload_is_refused("wrong.json", reason)
+            (self.directory / "wrong.json").unlink()
+
+    def test_a_half_written_file_changes_nothing(self):
+        text = json.dumps(service("web", check={**TTL, "status": "passing"}))
+        self.write("web.json", text)
+        self.start_with_files()
+        before = self.state()
+        for length in range(len(text)):
+            self.write("web.json", text[:length])
+            answer = ask(self.agent, "agent/reload", "PUT")
+            self.assertEqual((answer.status, "web.json" in answer.text), (500, True))
+        self.assertEqual(self.state(), before)
+
+    def test_files_as_people_save_them(self):
+        encodings = "utf-8-sig", "utf-16"
+        for encoding in encodings:
+            text = json.dumps(service(encoding), indent=2).replace("\n", "\r\n")
+            self.write(f"{encoding}.json", text.encode(encoding))
+        for name in "web.json~", "web.json.bak", "#web.json#", ".web.json.swp", ".#web.json", "web.hcl":
+            self.write(name, f"not JSON {SECRET}")
+        self.write("agent.json", {"encrypt": SECRET, "acl": {"tokens": {"agent": SECRET}}})
+        self.write("late.json", service("late", check={**TTL, "deregister_critical_service_after": "1m"}))
+        self.start_with_files()
+        self.assertEqual(set(instances(self.agent)), {*encodings, "late"})
+        log = self.agent.text()
+        self.assertRegex(log, r"warning .*/web\.hcl is skipped")
+        self.assertRegex(log, r"warning .*/late\.json: service 1: deregister_critical_service_after has no effect")
+        self.assertRegex(log, r"/agent\.json: skipping .*: encrypt, acl\n")
+        self.assertEqual((log.count("agent.json"), log.count(SECRET)), (1, 0))
+
+    def test_validate_and_the_start_check_the_files(self):
+        def validate(*flags):
+            return _selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting, *flags)
+
+        self.write("web.json", service("web"))
+        self.assertEqual(validate("--check", "web=tcp", "--election", "db service=web quorum=1")[::2], (0, ""))
+        self.assertRegex(validate("--kv", "off")[2], r"web\.json: service 1: .*`kv on`")
+        self.assertIn("/none: No such file", validate("--consul-config-dir", self.directory / "none")[2])
+        self.write("web.json", service("web", check={"args": ["/missing"]}))
+        self.assertEqual(validate()[0], 1)
+        self.write("web.json", "{")
+        self.assertRegex(validate()[2], r"web\.json: line 1, column 1")
+        with self.assertRaisesRegex(AssertionError, r"the agent ended: .*web\.json: line 1"):
+            self.start_with_files()
+
+    def test_a_script_that_has_gone_missing_does_not_block_a_reload(self):
+        self.write("check", "#!/bin/sh\n")
+        (self.directory / "check").chmod(0o755)
+        self.write("web.json", service("web", check={"args": [f"{self.directory}/check"]}))
+        self.start_with_files()
+        (self.directory / "check").unlink()
+        self.put(self.agent, "agent/reload")
+        until(lambda: "cannot run" in self.agent.text(), self.agent)
+
+    def test_a_credential_limits_the_services_of_the_files(self):
+        authority, credential = self.agents.folder / "authority", self.agents.folder / "credential"
+        self.assertEqual(_selkie.run("authority", "new", authority)[0], 0)
+        rights = "service:web,store-read"
+        credential.write_text(_selkie.run("credential", "new", "m0", "--authority", authority, "--allow", rights)[1])
+        credential.chmod(0o600)
+        self.write("web.json", service("web"))
+        self.start_with_files("--credential", credential)
+        self.write("db.json", service("db"))
+        answer = ask(self.agent, "agent/reload", "PUT")
+        self.assertEqual((answer.status, "db.json: service 1: the reload" in answer.text), (500, True))
+        self.assertEqual(set(instances(self.agent)), {"web"})
+
+
+if __name__ == "__main__":
+    unittest.main()
