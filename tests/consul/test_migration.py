@@ -47,7 +47,10 @@ class FromConsul(unittest.TestCase):
         second.until(f"{curl} -s", "404 page not found")
 
     def start_consul(self, first, second):
-        write(_manual.file("docs/from-consul.md", "/etc/consul.d/web.json"))
+        check = {"http": "http://localhost:8080/health", "interval": "1s"}
+        service = {"name": "web", "port": 8080, "tags": ["primary", "traefik.enable=true"], "check": check}
+        pathlib.Path("/etc/consul.d").mkdir(exist_ok=True)
+        pathlib.Path("/etc/consul.d/web.json").write_text(json.dumps({"service": service}))
         agents = [
             first.start(CONSUL.format("10.0.0.5", "-server -bootstrap")),
             second.start(CONSUL.format("10.0.0.6", "-retry-join host1 -retry-interval 1s")),
@@ -58,15 +61,20 @@ class FromConsul(unittest.TestCase):
     def move_services_and_dns(self, hosts):
         write(_manual.file("docs/from-consul.md", "/etc/selkie/conf.d/cluster.conf"))
         shutil.copy(self.network.key, "/var/lib/selkie/cluster.key")
-        compare = _manual.block("docs/from-consul.md", "diff ")
+        reload, compare = _manual.block("docs/from-consul.md", "consul reload").commands
         for host in hosts:
             host.agent = host.start(SELKIE)
         for host in hosts:
             host.until("selkie wait --members 2 --synced", "")
-        self.assertFalse(hosts[0].attempt(compare), "the comparison overlooks a missing service")
-        for host in hosts:
-            host.run(_manual.block("docs/from-consul.md", "selkie register"))
         hosts[0].until(compare, r"\A\Z")
+        extra = pathlib.Path("/etc/consul.d/extra.json")
+        extra.write_text('{"service": {"name": "extra"}}')
+        hosts[0].run("consul reload")
+        hosts[0].until("consul catalog services", "extra")
+        self.assertFalse(hosts[0].attempt(compare), "the comparison overlooks a missing service")
+        hosts[0].run(reload)
+        hosts[0].until(compare, r"\A\Z")
+        extra.unlink()
         write(_manual.file("docs/from-consul.md", "/etc/dnsmasq.d/consul.conf"))
         pathlib.Path("/etc/resolv.conf").unlink(missing_ok=True)  # in the overlay
         pathlib.Path("/etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
