@@ -16,6 +16,7 @@ struct encoded_record {
     unsigned char bytes[SELKIE_KV_VALUE_MAX];
     size_t size; /* 0: it is too large */
     size_t cost;
+    uint32_t state;
 };
 
 /* Each list ends after its first item too many, which record_encode refuses. */
@@ -67,6 +68,7 @@ static void encode_record(struct encoded_record *encoded, const struct instance_
     record_key(record.service, record.id, encoded->key);
     encoded->size = record_encode(&record, encoded->bytes);
     encoded->cost = record_cost(&record, encoded->size);
+    encoded->state = record_state_digest(&record);
     free((void *)record.tags);
     free((void *)record.meta);
     free((void *)record.tagged_addresses);
@@ -105,6 +107,7 @@ bool instance_spec_fits_record(const struct instance_spec *spec) {
 struct own_record {
     const char *key; /* follows the struct */
     size_t cost;
+    uint32_t state;
     struct own_instance *writer;
 };
 
@@ -134,7 +137,8 @@ static void remove_own_record(struct own_records *own, struct own_record *remove
     own->count--;
     own->cost -= removed->cost;
     own->digest -= record_key_digest(removed->key);
-    SELKIE_ASSERT(own->count > 0 || (own->cost == 0 && own->digest == 0));
+    own->state -= removed->state;
+    SELKIE_ASSERT(own->count > 0 || (own->cost == 0 && own->digest == 0 && own->state == 0));
     free(removed);
 }
 
@@ -156,8 +160,18 @@ static bool is_stored(const selkie_node *node, const struct selkie_kv_entry *wan
 
 int own_records_announce(const struct own_table *table) {
     const struct selkie_node_member self = own_member(table->node);
-    const uint32_t digest = table->records.digest;
-    return selkie_node_record_digest(&self) != digest ? selkie_node_set_record_digest(table->node, digest) : 0;
+    const struct own_records *own = &table->records;
+    const bool has_same_digest = selkie_node_record_digest(&self) == own->digest;
+    if (has_same_digest && selkie_node_record_state(table->node, &self.address) == own->state) {
+        return 0;
+    }
+    const int failed = selkie_node_announce_records(table->node, own->digest, own->state);
+    if (failed == SELKIE_NODE_E_TOO_LARGE && !has_same_digest) {
+        /* Readers need the digest, also if the caller cannot make room for the state. */
+        const int digest_failed = selkie_node_set_record_digest(table->node, own->digest);
+        return digest_failed != 0 ? digest_failed : failed;
+    }
+    return failed;
 }
 
 /* `before` is the published record with this key, or NULL. */
@@ -234,6 +248,8 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     }
     own->cost += encoded.cost - record->cost;
     record->cost = encoded.cost;
+    own->state += encoded.state - record->state;
+    record->state = encoded.state;
     record->writer = instance;
     instance->written = record;
     if (own->count == 1) {

@@ -57,6 +57,15 @@ uint32_t record_key_digest(const char *key) {
     return (uint32_t)(fnv64_add(FNV64_INIT, key, strlen(key) + 1) >> 24);
 }
 
+/* P31.57 */
+uint32_t record_state_digest(const struct instance_record *record) {
+    const unsigned char numbers[] = {(uint8_t)(record->port >> 8), (uint8_t)record->port, record->is_draining};
+    uint64_t hash = fnv64_add(FNV64_INIT, numbers, sizeof numbers);
+    hash = fnv64_add(hash, record->id, strlen(record->id) + 1);
+    hash = fnv64_add(hash, record->host, strlen(record->host) + 1);
+    return (uint32_t)(hash >> 24);
+}
+
 /* ---- Encoding ---- */
 
 static void put_text(struct selkie_writer *writer, const char *text) {

@@ -90,4 +90,7 @@ enum record_status record_worst_status(const struct instance_record *record);
 /* Returns what a key adds to the digest of its member's records (selkie_node_record_digest). */
 uint32_t record_key_digest(const char *key);
 
+/* Returns what a record adds to the state of its member's records (selkie_node_record_state). */
+uint32_t record_state_digest(const struct instance_record *record);
+
 #endif

@@ -73,7 +73,11 @@ int selkie_node_set_maintenance(selkie_node *node, const char *reason) {
 }
 
 int selkie_node_set_record_digest(selkie_node *node, uint32_t digest) {
-    return call_end(node, own_services_set_record_digest(call_begin(node), digest));
+    return selkie_node_announce_records(node, digest, 0);
+}
+
+int selkie_node_announce_records(selkie_node *node, uint32_t digest, uint32_t state) {
+    return call_end(node, own_services_announce_records(call_begin(node), digest, state));
 }
 
 int selkie_node_leave(selkie_node *node, uint64_t timeout_us) {

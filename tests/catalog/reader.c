@@ -101,7 +101,9 @@ void publish(unsigned member, struct instance_record record) {
                                           .is_ephemeral = true,
                                           .may_be_reserved = true};
     assert_int_equal(selkie_node_kv_set(node_of(member), &entry), 0);
-    assert_int_equal(selkie_node_set_record_digest(node_of(member), record_key_digest(key)), 0);
+    record.host = record.host != NULL ? record.host : "";
+    assert_int_equal(
+        selkie_node_announce_records(node_of(member), record_key_digest(key), record_state_digest(&record)), 0);
     run_ms(3000);
 }
 

@@ -129,6 +129,30 @@ static void saved_records_are_not_offered_if_their_member_has_announced_others(v
     assert_null(service("web"));
 }
 
+/* The reader is killed before the drain, or after it has stored its snapshot but not yet its catalog. */
+/* Rules: P31.57 */
+static void a_drain_that_only_a_record_shows_outdates_the_memory(void **state) {
+    for (unsigned sees_drain = 0; sees_drain <= 1; sees_drain++) {
+        PUBLISH(6, "web", .id = "a");
+        run_ms(15000);
+        char *saved = catalog_save(catalog);
+        network.members[READER].paused_until = sees_drain ? 0 : UINT64_MAX;
+        PUBLISH(6, "web", .id = "a", .is_draining = true);
+        run_ms(15000);
+        free(kill_reader());
+        network.members[READER].paused_until = 0;
+        network.partition = 6;
+        network_run(&network, SELKIE_S(20));
+        start_reader(saved);
+        free(saved);
+        RUN_UNTIL(view->readiness == CATALOG_READY, 35)
+        assert_true(member_at(6)->is_failed && member_at(7)->is_doubted);
+        assert_false(is_kept("web"));
+        (void)tear_down(state);
+        (void)set_up(state);
+    }
+}
+
 static void members_that_restarted_in_an_earlier_cut_know_of_later_changes(void **state) {
     (void)state;
     OFFER(7, "web");
@@ -195,6 +219,7 @@ int main(void) {
         CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
         CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
         CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
+        CLUSTER_TEST(a_drain_that_only_a_record_shows_outdates_the_memory),
         CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes),
         CLUSTER_TEST(failures_just_before_and_after_a_restart_count_as_together),
         CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fails),

@@ -20,6 +20,7 @@ enum data_section {
     SECTION_KV_LEGACY = 4,    /* of version 0.3; members of 0.4 still take it for a store */
     SECTION_KV = 5,           /* kv/store.h */
     SECTION_SIGNATURE = 6,    /* signed_data.h. It is written last, also after higher kinds */
+    SECTION_RECORD_STATE = 7, /* see selkie_node_record_state */
     SECTION_KIND_COUNT
 };
 

@@ -157,6 +157,30 @@ uint32_t selkie_node_record_digest(const struct selkie_node_member *member) {
     return instance_list_digest(instance_list_of(member));
 }
 
+/* P31.57 */
+static uint32_t read_record_state(const void *data, size_t size) {
+    struct selkie_reader section = tags_read_section(data, size, SECTION_RECORD_STATE);
+    uint32_t state;
+    return selkie_get_u32(&section, &state) ? state : 0;
+}
+
+static uint32_t own_record_state(const selkie_node *node) {
+    return read_record_state(node->tags.data, node->tags.size);
+}
+
+uint32_t selkie_node_record_state(const selkie_node *node, const struct selkie_inet *address) {
+    if (selkie_inet_same_address(address, node_self(node))) {
+        return own_record_state(node);
+    }
+    struct selkie_member member;
+    if (!selkie_find(node->engine, address, &member)) {
+        return 0;
+    }
+    size_t size = 0;
+    const void *data = history_data(node, &member, &size);
+    return read_record_state(data, size);
+}
+
 /* ---- Our own instances ---- */
 
 /* Containers reuse addresses, so an instance that is not set again within this time is no longer known as draining. */
@@ -247,7 +271,7 @@ static const char *edit_list(struct instance_builder *builder, const char *list,
     return fits ? instance_builder_finish(builder) : NULL;
 }
 
-static int publish_list(selkie_node *node, const char *list) {
+static int publish_list_and_state(selkie_node *node, const char *list, uint32_t record_state) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
@@ -255,13 +279,18 @@ static int publish_list(selkie_node *node, const char *list) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     /* A plain list may fill all bytes, as the API promises. */
-    bool needs_reserve = !instance_list_is_plain(list) && instance_list_maintenance(list) == NULL &&
-                         instance_list_size(list) > instance_list_size(own_record(node).services);
-    int error = tags_set_services(node, list, needs_reserve ? MAINTENANCE_RESERVE : 0);
+    const bool grows = instance_list_size(list) > instance_list_size(own_record(node).services) ||
+                       (record_state != 0 && own_record_state(node) == 0);
+    const bool needs_reserve = grows && !instance_list_is_plain(list) && instance_list_maintenance(list) == NULL;
+    int error = tags_set_services(node, list, record_state, needs_reserve ? MAINTENANCE_RESERVE : 0);
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));
     }
     return error;
+}
+
+static int publish_list(selkie_node *node, const char *list) {
+    return publish_list_and_state(node, list, own_record_state(node));
 }
 
 /* ---- Draining across a restart ---- */
@@ -292,7 +321,7 @@ int own_services_init(selkie_node *node) {
     struct instance_builder builder;
     instance_builder_init(&builder, instance_list_maintenance(drained));
     const char *list = edit_list(&builder, services, &(struct list_edit){.selection = select_instances("", NULL)});
-    int error = list != NULL ? tags_set_services(node, list, 0) : 0;
+    int error = list != NULL ? tags_set_services(node, list, 0, 0) : 0;
     return error == SELKIE_NODE_E_NO_MEMORY ? error : 0;
 }
 
@@ -457,12 +486,13 @@ int own_services_drain(selkie_node *node, const char *name, const struct selkie_
     return apply_edit(node, &edit, is_draining ? &nothing : &edit.selection);
 }
 
-int own_services_set_record_digest(selkie_node *node, uint32_t digest) {
+int own_services_announce_records(selkie_node *node, uint32_t digest, uint32_t state) {
     const char *list = own_record(node).services;
     struct instance_builder builder;
     instance_builder_init(&builder, instance_list_maintenance(list));
     builder.digest = digest;
-    return publish_list(node, edit_list(&builder, list, &(struct list_edit){.selection = select_instances("", NULL)}));
+    const struct list_edit none = {.selection = select_instances("", NULL)};
+    return publish_list_and_state(node, edit_list(&builder, list, &none), state);
 }
 
 int own_services_set_maintenance(selkie_node *node, const char *reason) {

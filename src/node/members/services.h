@@ -33,7 +33,7 @@ int own_services_set_instance(selkie_node *node, const struct selkie_node_instan
 int own_services_remove(selkie_node *node, const char *name, const struct selkie_inet *address);
 int own_services_drain(selkie_node *node, const char *name, const struct selkie_inet *address, bool is_draining);
 
-int own_services_set_record_digest(selkie_node *node, uint32_t digest);
+int own_services_announce_records(selkie_node *node, uint32_t digest, uint32_t state);
 int own_services_set_maintenance(selkie_node *node, const char *reason);
 
 #endif

@@ -384,9 +384,12 @@ int tags_sign_again(selkie_node *node) {
     return publish_tail(node, &tail) == SELKIE_NODE_E_NO_MEMORY ? SELKIE_NODE_E_NO_MEMORY : 0;
 }
 
-int tags_set_services(selkie_node *node, const char *list, size_t reserve) {
+int tags_set_services(selkie_node *node, const char *list, uint32_t record_state, size_t reserve) {
+    unsigned char state[sizeof record_state];
+    selkie_put_u32(&(struct selkie_writer){state, sizeof state, false}, record_state);
     struct data_tail tail = tail_of(node);
     tail.services = list;
+    tail.sections[SECTION_RECORD_STATE] = (struct selkie_reader){state, record_state != 0 ? sizeof state : 0, false};
     tail.reserve = reserve;
     return publish_tail(node, &tail);
 }
