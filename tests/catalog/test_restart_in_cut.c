@@ -47,6 +47,21 @@ static void one_absent_member_is_awaited_in_full_beside_a_doubted_one(void **sta
     expect_no_denial("web", 35);
 }
 
+/* The first member looks like a single crash, and the agent is killed while the second is suspect. */
+static void a_kill_between_two_failures_keeps_the_second_member(void **state) {
+    (void)state;
+    OFFER(7, "web");
+    run_ms(15000);
+    crash(2);
+    run_ms(2000);
+    char *saved = kill_reader();
+    network_crash(&network, 7);
+    network_run(&network, SELKIE_S(60));
+    start_reader(saved);
+    free(saved);
+    expect_no_denial("web", 35);
+}
+
 static void members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once(void **state) {
     (void)state;
     for (unsigned i = 1; i < MEMBERS; i++) {
@@ -214,6 +229,7 @@ static void the_former_address_of_a_member_does_not_return_when_that_member_fail
 int main(void) {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_doubted_one),
+        CLUSTER_TEST(a_kill_between_two_failures_keeps_the_second_member),
         CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
         CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones),
         CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),

@@ -252,12 +252,15 @@ static void check_cut(struct process *reader) {
 
 /* ---- A restart changes nothing ---- */
 
-/* An agent that is alone cannot tell whether its seeds are gone or cut off. */
+/* An agent that is alone cannot tell whether its seeds are gone or cut off, and none sees a leave behind a cut. */
 static bool reaches_most(const struct process *reader) {
     const struct world *world = reader->world;
     unsigned members = 0, reached = 0;
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        members += history_of(world, i)->left_us == NEVER;
+        const uint64_t left_us = history_of(world, i)->left_us;
+        const bool has_left_unseen =
+            is_cut(world, reader->machine->index, i) && left_us >= world->guest->episode.cut_us;
+        members += left_us == NEVER || has_left_unseen;
         reached += reaches(reader, i);
     }
     return reached > 1 && 2 * reached > members;
@@ -297,6 +300,27 @@ static enum counter find_excuse(const struct process *reader, const struct proce
     return !offers_more && (has_missed(reader, changed_us) || is_too_old) ? EXCUSE_CHANGED : COUNTER_COUNT;
 }
 
+static bool has_passing_instance(const struct world *world, unsigned machine, enum service service) {
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        if (slots[slot].service == service && world->guest->sites[machine].intents[slot].passing_since_us != NEVER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* DNS falls back to failing instances if it keeps none. So they differ under the same exception as the kept ones. */
+static enum counter find_fallback_excuse(const struct process *reader, const struct process *neighbour,
+                                         const struct answer *ours, const struct answer *theirs) {
+    for (unsigned i = 0; i < reader->world->plan->machine_count; i++) {
+        const bool offers_more = (ours->endpoints[i] & ~theirs->endpoints[i]) != 0;
+        if (ours->endpoints[i] != theirs->endpoints[i] && !reaches(reader, i)) {
+            return find_excuse(reader, neighbour, i, offers_more);
+        }
+    }
+    return COUNTER_COUNT;
+}
+
 /* A difference is a violation only if it outlasts the time that a change takes to reach both agents. */
 static bool check_same_answer(struct process *reader, struct process *neighbour, enum service service) {
     struct world *world = reader->world;
@@ -306,7 +330,9 @@ static bool check_same_answer(struct process *reader, struct process *neighbour,
             continue;
         }
         const bool offers_more = (ours->endpoints[i] & ~theirs->endpoints[i]) != 0;
-        const enum counter excuse = find_excuse(reader, neighbour, i, offers_more);
+        const bool is_fallback = reaches(reader, i) && !has_passing_instance(world, i, service);
+        const enum counter excuse = is_fallback ? find_fallback_excuse(reader, neighbour, ours, theirs)
+                                                : find_excuse(reader, neighbour, i, offers_more);
         if (excuse != COUNTER_COUNT) {
             count(world, excuse);
             continue;
