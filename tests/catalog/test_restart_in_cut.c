@@ -168,6 +168,22 @@ static void a_drain_that_only_a_record_shows_outdates_the_memory(void **state) {
     }
 }
 
+/* The member announces the same record, which never arrives, and fails only after the catalog is ready. */
+static void saved_records_stand_in_for_those_that_do_not_arrive(void **state) {
+    (void)state;
+    char key[RECORD_KEY_SIZE];
+    PUBLISH(6, "web", .id = "a");
+    run_ms(15000);
+    char *saved = kill_reader();
+    assert_int_equal(selkie_node_kv_delete_reserved(node_of(6), record_key("web", "a", key), true), 0);
+    network_run(&network, SELKIE_S(1));
+    start_reader(saved);
+    free(saved);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 12)
+    network.partition = 6;
+    expect_no_denial("web", 30);
+}
+
 static void members_that_restarted_in_an_earlier_cut_know_of_later_changes(void **state) {
     (void)state;
     OFFER(7, "web");
@@ -236,6 +252,7 @@ int main(void) {
         CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
         CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
         CLUSTER_TEST(a_drain_that_only_a_record_shows_outdates_the_memory),
+        CLUSTER_TEST(saved_records_stand_in_for_those_that_do_not_arrive),
         CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes),
         CLUSTER_TEST(failures_just_before_and_after_a_restart_count_as_together),
         CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fails),

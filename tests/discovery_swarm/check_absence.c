@@ -252,15 +252,28 @@ static void check_cut(struct process *reader) {
 
 /* ---- A restart changes nothing ---- */
 
-/* An agent that is alone cannot tell whether its seeds are gone or cut off, and none sees a leave behind a cut. */
+/* A leave is lost if it was behind a cut, or if all that saw it were killed before they had stored it. */
+static bool can_know_of_leave(const struct process *reader, unsigned machine) {
+    const struct world *world = reader->world;
+    const uint64_t left_us = history_of(world, machine)->left_us;
+    if (left_us == NEVER ||
+        (is_cut(world, reader->machine->index, machine) && left_us >= world->guest->episode.cut_us)) {
+        return false;
+    }
+    FOR_EACH_PROCESS(reader->world, witness) {
+        if (reaches(reader, witness->machine->index) && !has_missed(witness, left_us)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An agent that is alone cannot tell whether its seeds are gone or cut off. */
 static bool reaches_most(const struct process *reader) {
     const struct world *world = reader->world;
     unsigned members = 0, reached = 0;
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        const uint64_t left_us = history_of(world, i)->left_us;
-        const bool has_left_unseen =
-            is_cut(world, reader->machine->index, i) && left_us >= world->guest->episode.cut_us;
-        members += left_us == NEVER || has_left_unseen;
+        members += !can_know_of_leave(reader, i);
         reached += reaches(reader, i);
     }
     return reached > 1 && 2 * reached > members;
