@@ -83,6 +83,19 @@ static bool has_failed_first(const struct process *reader, unsigned machine) {
 
 /* ---- The dead leave ---- */
 
+/* Then most probes of each agent get no answer, as if it were cut off itself. */
+static bool have_most_just_died(const struct world *world, uint64_t since_us) {
+    unsigned died = 0, running = 0;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        if (world->machines[i].process != NULL) {
+            running++;
+        } else if (world->guest->sites[i].stopped_us >= since_us) {
+            died++;
+        }
+    }
+    return died > running;
+}
+
 /* An agent that is alone cannot tell that it is not the one that is cut off. */
 static bool was_untroubled_since(const struct process *reader, uint64_t since_us) {
     const struct world *world = reader->world;
@@ -96,7 +109,7 @@ static bool was_untroubled_since(const struct process *reader, uint64_t since_us
             has_neighbour = true;
         }
     }
-    return has_neighbour && truth_has_working_path(reader, reader, since_us);
+    return has_neighbour && !have_most_just_died(world, since_us) && truth_has_working_path(reader, reader, since_us);
 }
 
 /* Returns a set of services. */
