@@ -4,6 +4,7 @@
 #include "agent/checks/curl.h"
 #include "agent/programs/invocation.h"
 #include "agent/programs/program.h"
+#include "base/fnv.h"
 #include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
@@ -76,24 +77,38 @@ enum health_state checks_state(const struct checks *checks) {
     return has_check_in(checks, HEALTH_WARNING) ? HEALTH_WARNING : HEALTH_PASSING;
 }
 
-const char *checks_reason(const struct checks *checks) {
+/* Returns NULL if no result explains the state. */
+static const char *find_reason(const struct checks *checks) {
     enum health_state state = checks_state(checks);
     LIST_EACH (check, &checks->list, const struct check, link) {
         if (check->health.state == state && state != HEALTH_PASSING && check->reason != NULL) {
             return check->reason;
         }
     }
-    return "not checked yet";
+    return NULL;
 }
 
+const char *checks_reason(const struct checks *checks) {
+    const char *reason = find_reason(checks);
+    return reason != NULL ? reason : "not checked yet";
+}
+
+/* A check that begins as critical has not failed yet, and a reason that was just logged is no news. */
 static void log_change(const struct check *check) {
-    const struct checks *checks = check->checks;
-    bool is_cause = check->health.state == HEALTH_FAILING;
+    struct checks *checks = check->checks;
+    const bool is_cause = check->health.state == HEALTH_FAILING;
+    const char *reason = is_cause && check->reason != NULL ? check->reason : find_reason(checks);
     char label[INSTANCE_ID_SIZE];
-    if (checks_state(checks) == HEALTH_FAILING) {
+    if (checks_state(checks) != HEALTH_FAILING || reason == NULL) {
+        checks->logged_reason = 0;
+        return;
+    }
+    const uint64_t hash = fnv64_add(FNV64_INIT, reason, strlen(reason));
+    if (is_cause || hash != checks->logged_reason) {
+        checks->logged_reason = hash;
         checks->host->label(checks->context, label);
         log_write(checks->host->log, SELKIE_LOG_WARNING, "the service %s is %sfailing: %s", label,
-                  is_cause ? "" : "still ", is_cause && check->reason != NULL ? check->reason : checks_reason(checks));
+                  is_cause ? "" : "still ", reason);
     }
 }
 

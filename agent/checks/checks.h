@@ -30,8 +30,9 @@ struct check_host {
 struct checks {
     struct check_host *host;
     void *context;
-    struct list list; /* in the order of the settings */
-    uint64_t version; /* grows when the set of checks, or the state of a check, changes */
+    struct list list;       /* in the order of the settings */
+    uint64_t version;       /* grows when the set of checks, or the state of a check, changes */
+    uint64_t logged_reason; /* the hash of the last reason in the log, or 0 */
 };
 
 /* The checks that an instance should have. */

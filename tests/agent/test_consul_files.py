@@ -193,6 +193,19 @@ class Files(_consul_api.Case):
             self.assert_reload_is_refused("wrong.json", reason)
             (self.directory / "wrong.json").unlink()
 
+    def test_the_log_has_no_failure_before_a_result_and_repeats_no_reason(self):
+        self.write("web.json", service("web", checks=3 * [TTL]))
+        self.write("db.json", service("db", checks=4 * [TTL]))
+        self.start_with_files()
+        self.put(self.agent, "agent/check/fail/service:db:4")
+        for name in "web", "db":
+            for number in 1, 2, 3:
+                self.put(self.agent, f"agent/check/pass/service:{name}:{number}")
+        self.put(self.agent, "agent/reload")
+        until(lambda: "reloaded the files" in self.agent.text(), self.agent)
+        counts = [self.agent.text().count(f"the service {name} is still failing") for name in ("web", "db")]
+        self.assertEqual(counts, [0, 1])
+
     def test_a_half_written_file_changes_nothing(self):
         text = json.dumps(service("web", check={**TTL, "status": "passing"}))
         self.write("web.json", text)
