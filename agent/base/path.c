@@ -73,9 +73,9 @@ static int compare_names(const struct dirent **a, const struct dirent **b) {
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-int path_list_directory(const char *directory, struct text_list *paths) {
+int path_list_directory(const char *directory, bool with_hidden, struct text_list *paths) {
     struct dirent **entries;
-    const int count = scandir(directory, &entries, is_visible, compare_names);
+    const int count = scandir(directory, &entries, with_hidden ? NULL : is_visible, compare_names);
     if (count < 0) {
         return errno;
     }

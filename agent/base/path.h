@@ -13,8 +13,8 @@ char *path_with_suffix(const char *path, const char *suffix);
 
 bool path_has_suffix(const char *path, const char *suffix);
 
-/* Appends the paths of the entries of a directory, sorted by name. Returns 0 or an errno. Hidden names are left out:
- * editors, and Kubernetes in a mounted ConfigMap, keep their own files under them. */
-int path_list_directory(const char *directory, struct text_list *paths);
+/* Appends the paths of the entries of a directory, sorted by name. Returns 0 or an errno. Editors, and Kubernetes in a
+ * mounted ConfigMap, keep their own files under hidden names. These include "." and "..". */
+int path_list_directory(const char *directory, bool with_hidden, struct text_list *paths);
 
 #endif

@@ -76,9 +76,22 @@ static void report_skipped_file(struct origins *origins, const char *path) {
     origins_add_notice(origins, is_hcl ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO, &message);
 }
 
+/* Consul would read a hidden JSON file. Other hidden entries, such as "..data" of Kubernetes, are not worth a line. */
+static void report_hidden_file(struct origins *origins, const char *path) {
+    struct error message;
+    if (path_has_suffix(path, SUFFIX)) {
+        error_set(&message, "%s is skipped: hidden files are not read", path);
+        origins_add_notice(origins, SELKIE_LOG_INFO, &message);
+    }
+}
+
 /* Only regular files are read, since a FIFO would block the agent. */
 static bool read_entry(struct reading *reading, const char *path, struct error *error) {
     struct stat about;
+    if (strrchr(path, '/')[1] == '.') {
+        report_hidden_file(reading->origins, path);
+        return true;
+    }
     const bool is_wanted = path_has_suffix(path, SUFFIX);
     if (is_wanted && stat(path, &about) != 0) {
         return error_set(error, "%s: %s", path, strerror(errno));
@@ -95,7 +108,7 @@ static bool read_entry(struct reading *reading, const char *path, struct error *
 
 static bool read_directory(struct reading *reading, const char *directory, struct error *error) {
     struct text_list paths = {.size = 0};
-    const int failed = path_list_directory(directory, &paths);
+    const int failed = path_list_directory(directory, true, &paths);
     if (failed != 0) {
         return error_set(error, "--consul-config-dir %s: %s", directory, strerror(failed));
     }

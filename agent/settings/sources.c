@@ -70,7 +70,7 @@ static bool add_entry(struct config_paths *paths, const char *path, struct origi
 static bool add_directory(struct config_paths *paths, const char *directory, struct origins *origins,
                           struct error *error) {
     struct text_list entries = {.size = 0};
-    const int failed = path_list_directory(directory, &entries);
+    const int failed = path_list_directory(directory, false, &entries);
     bool good = failed == 0 || error_set(error, "%s: %s", directory, strerror(failed));
     TEXT_LIST_EACH (path, &entries) {
         good = good && add_entry(paths, path, origins, error);
