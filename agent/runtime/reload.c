@@ -372,8 +372,8 @@ static bool apply_services(struct agent *agent, struct agent_options *options, s
 static void reduce_to_place(const char *directory, struct error *error) {
     const struct error whole = *error;
     const int length = consul_files_place_length(directory, &whole);
-    error_set(error, "%.*s%sthe reload is refused, and nothing has changed: the agent's log has the reason", length,
-              whole.text, length > 0 ? ": " : "");
+    error_set(error, "%.*s%s: the reload is refused, and nothing has changed: the agent's log has the reason", length,
+              whole.text, length > 0 ? "" : directory);
 }
 
 bool reload_consul_files(struct agent *agent, struct error *error) {
@@ -390,7 +390,9 @@ bool reload_consul_files(struct agent *agent, struct error *error) {
         origins_log_notices(&origins, &running->log);
         log_write(&running->log, SELKIE_LOG_INFO, "reloaded the files of %s", running->consul_config_dir);
     } else {
-        log_write(&running->log, SELKIE_LOG_ERROR, "reload failed, keeping the current services: %s", error->text);
+        struct error located = *error;
+        origins_locate(&running->places, &located);
+        log_write(&running->log, SELKIE_LOG_ERROR, "reload failed, keeping the current services: %s", located.text);
         reduce_to_place(running->consul_config_dir, error);
     }
     origins_free(&origins);

@@ -552,6 +552,13 @@ bool datagram_size_fits_credential(const struct agent_options *options, struct e
                      size, min);
 }
 
+static void keep_places(struct agent_options *options, const struct origins *origins) {
+    static const char *const names[] = {"consul-config-dir", "service", "check", "election"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        origins_copy_setting(&options->places, origins, names[i]);
+    }
+}
+
 static bool check_all(struct agent_options *options, struct origins *origins, struct error *error) {
     options->has_name = origins_have(origins, "name");
     options->has_kv = origins_have(origins, "kv");
@@ -563,6 +570,7 @@ static bool check_all(struct agent_options *options, struct origins *origins, st
                 kv_settings_complete(options, origins, error) && consul_settings_check(options, origins, error);
     if (good) {
         settings_warn(options, origins);
+        keep_places(options, origins);
     } else {
         origins_locate(origins, error);
     }
@@ -601,6 +609,7 @@ void agent_options_free(struct agent_options *options) {
     service_settings_free(&options->services);
     check_list_free(&options->checks);
     text_list_free(&options->handlers);
+    origins_free(&options->places);
 }
 
 void agent_options_move(struct agent_options *to, struct agent_options *from) {

@@ -138,6 +138,18 @@ void origins_add(struct origins *origins, const struct setting *setting, const c
     add_to_group(origins, origins->count++);
 }
 
+void origins_copy_setting(struct origins *copy, const struct origins *origins, const char *setting) {
+    for (size_t i = 0; i < origins->count; i++) {
+        struct origin origin = origins->items[i];
+        if (!origin.is_overridden && strcmp(origin.setting->name, setting) == 0) {
+            origin.value = memory_copy(origin.value);
+            origin.name = memory_copy(origin.name);
+            copy->items = memory_for_one_more(copy->items, copy->count, &copy->capacity, sizeof origin);
+            copy->items[copy->count++] = origin;
+        }
+    }
+}
+
 bool origins_have(const struct origins *origins, const char *setting) {
     for (size_t i = 0; i < origins->count; i++) {
         if (strcmp(origins->items[i].setting->name, setting) == 0) {

@@ -36,6 +36,9 @@ struct origins {
 /* Records a value that was accepted, and adds a notice for each earlier value that it overrides. */
 void origins_add(struct origins *origins, const struct setting *setting, const char *value, struct place place);
 
+/* Appends the values of one setting that are in effect. The copy only serves to locate errors. */
+void origins_copy_setting(struct origins *copy, const struct origins *origins, const char *setting);
+
 /* Returns true if any source gave this setting. */
 bool origins_have(const struct origins *origins, const char *setting);
 

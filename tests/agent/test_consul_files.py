@@ -206,6 +206,25 @@ class Files(_consul_api.Case):
         counts = [self.agent.text().count(f"the service {name} is still failing") for name in ("web", "db")]
         self.assertEqual(counts, [0, 1])
 
+    def test_the_log_has_the_place_of_a_setting_that_refuses_the_reload(self):
+        def assert_refused(logged):
+            answer = ask(agent, "agent/reload", "PUT")
+            self.assertEqual(answer.status, 500)
+            self.assertTrue(answer.text.startswith(f"{self.directory}: the reload is refused"), answer.text)
+            until(lambda: f"keeping the current services: {config}:{logged}" in agent.text(), agent)
+
+        config = self.agents.folder / "agent.conf"
+        config.write_text(f"consul-config-dir {self.directory}\ncheck web=tcp\n")
+        self.write("web.json", service("web"))
+        agent = self.start("m0", *_consul_api.EVERYTHING, "--config", config)
+        (self.directory / "web.json").unlink()
+        assert_refused("2: --check web: ")
+        self.write("web.json", service("web"))
+        config.write_text("# moved\n" + config.read_text())
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.directory.rename(self.agents.folder / "moved")
+        assert_refused(f"2: --consul-config-dir {self.directory}: No such file")
+
     def test_a_half_written_file_changes_nothing(self):
         text = json.dumps(service("web", check={**TTL, "status": "passing"}))
         self.write("web.json", text)
