@@ -255,12 +255,16 @@ static json_t *given_value(const json_t *object, const struct field *field) {
     return json_is_null(value) ? NULL : value;
 }
 
+/* Only clients can get this error, so it does not offer them a program. */
 static bool check_field_name(const char *name, struct error *error) {
     const char *known[FIELD_COUNT + 1] = {NULL};
+    size_t count = 0;
     for (size_t i = 0; i < FIELD_COUNT; i++) {
-        known[i] = fields[i].name;
-        if (strcmp(name, known[i]) == 0) {
+        if (strcmp(name, fields[i].name) == 0) {
             return true;
+        }
+        if (fields[i].read != read_program_field) {
+            known[count++] = fields[i].name;
         }
     }
     return suggestion_refuse("field", name, known, error);

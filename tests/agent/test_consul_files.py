@@ -143,6 +143,8 @@ class Files(_consul_api.Case):
             self.assertIn(ask(self.agent, f"agent/{path}", "PUT", body).status, (400, 404), (path, body))
         for body in {"service": "web:81", "id": "web"}, {"service": "a:1", "checks": [{"args": check["args"]}]}:
             self.assertEqual(request(self.agent, "POST", "register", body)[0], 400, body)
+        error = request(self.agent, "POST", "register", {"service": "a:1", "checks": [{"program": "a"}]})[1]["error"]
+        self.assertIn("there are tcp, http, grpc, ttl_s, id,", error)
         self.write("script.txt", service("other", check=check))
         self.assertIn("cannot be registered", self.agent.run("register", self.directory / "script.txt")[2])
         self.assertNotEqual(self.agent.run("deregister", "id=web")[0], 0)
@@ -175,6 +177,7 @@ class Files(_consul_api.Case):
             (service("a", checks=[TTL, {"ttl": "1ms"}]), ": service 1: check 2", '"TTL"'),
             (service("a", check={"args": f"curl {SECRET}"}), ": service 1: check 1", "a list of strings"),
             (service("a", check={**script("true"), "docker_container_id": "a"}), ": service 1: check 1", "Docker"),
+            (service("a", check={"script": f"curl {SECRET}"}), ": service 1: check 1", 'its arguments in "args"'),
             (service("a", check=missing), ": service 1", "(/missing) cannot run"),
             (service("a", checks=grpc_checks), ": service 1", "128 of them"),
             (service("web"), ": service 1", "a.json: service 1"),
