@@ -19,7 +19,7 @@ enum { DNS_DOMAIN_MAX = 100, DNS_TTL_MAX_S = 86400, DNS_ADDRESSES_MAX = 1000 };
 struct dns_settings {
     char domain[DNS_DOMAIN_MAX + 1]; /* a valid host name in lower case, without a final dot */
     uint32_t ttl_s;
-    uint32_t max_addresses;  /* in an answer to an A or AAAA query; 0: no limit */
+    uint32_t max_addresses;  /* in an answer to an A, AAAA or ANY query; 0: no limit */
     uint64_t keep_failed_us; /* 0: off */
 };
 

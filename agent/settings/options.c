@@ -328,7 +328,8 @@ static const struct setting member_settings[] = {
     {"dns-ttl", "TIME", "how long clients may cache DNS records, except those of leaders (0)", SETTING_FUNCTION, 0, 0,
      FIELD(dns_settings), NULL, dns_settings_read_ttl, ON_RELOAD},
     {"dns-max-addresses", "N",
-     "answer A and AAAA queries with at most this many addresses, chosen at random among the nearest; 0 means all (0)",
+     "answer A, AAAA and ANY queries with at most this many addresses, chosen at random among the nearest; 0 means "
+     "all (0)",
      NUMBER(dns_settings.max_addresses, SETTING_COUNT, 0, DNS_ADDRESSES_MAX, ON_RELOAD)},
     {"dns-keep-failed", "TIME",
      "how long DNS keeps the instances of failed members, if their service has no passing instance and several members "

@@ -44,6 +44,9 @@ static void a_limited_answer_has_random_addresses_of_the_nearest_and_is_not_trun
     assert_int_equal(count(" AAAA "), 3);
     (void)ask_as(LOCAL | OVER_TCP, "web.service.selkie", SRV, 0);
     assert_true(count(" SRV ") == 115 && count("additional") == 115);
+    (void)ask_as(LOCAL | OVER_TCP, "web.service.selkie", ANY, 0);
+    assert_int_equal(count(" SRV "), 115);
+    assert_int_equal(count(" A ") + count(" AAAA ") - count("additional"), 3);
 }
 
 static void instances_at_one_address_count_once(void **state) {
