@@ -69,6 +69,7 @@ struct handler {
     unsigned runs;         /* including the runs for queries */
     unsigned stops;        /* the runs that end a duty */
     bool is_active;        /* false: removed from the settings, or not yet given the members */
+    bool is_new;           /* the latest settings have added it */
     struct list duties;
     uint64_t dropped;   /* since the last warning */
     uint64_t warned_ms; /* the time of that warning */
@@ -93,10 +94,10 @@ static int presence(const struct agent_event *event) {
 }
 
 static bool must_follow(const struct handler *handler, const struct waiting *waiting, const struct waiting *other) {
-    return other->number < waiting->number && strcmp(other->event.member.name, waiting->event.member.name) == 0 &&
-           agent_event_same_service(&other->event, &waiting->event) &&
-           presence(&other->event) * presence(&waiting->event) == -1 &&
-           handler_match(handler->text, &other->event) == NULL;
+    return other->number < waiting->number && strcmp(other->event->member.name, waiting->event->member.name) == 0 &&
+           agent_event_same_service(other->event, waiting->event) &&
+           presence(other->event) * presence(waiting->event) == -1 &&
+           handler_match(handler->text, other->event) == NULL;
 }
 
 /* What a removed handler started as the leader has to stop before another handler starts it. */
@@ -114,21 +115,21 @@ static bool waits_for_removed_handler(const struct handlers *handlers, const str
  * joined and left, the removal must not run first. A handler that receives both types waits for no other. */
 static bool waits_for_others(const struct handlers *handlers, const struct handler *handler,
                              const struct waiting *waiting) {
-    const char *name = waiting->event.member.name;
-    if (waiting->event.is_about_leader) {
-        return waits_for_removed_handler(handlers, handler, waiting->event.election);
+    const char *name = waiting->event->member.name;
+    if (waiting->event->is_about_leader) {
+        return waits_for_removed_handler(handlers, handler, waiting->event->election);
     }
-    if (waiting->event.name != NULL || presence(&waiting->event) == 0 || name[0] == '\0') {
+    if (waiting->event->name != NULL || presence(waiting->event) == 0 || name[0] == '\0') {
         return false;
     }
     LIST_EACH (other, &handlers->list, const struct handler, link) {
-        if (other == handler || handler_match(other->text, &waiting->event) != NULL) {
+        if (other == handler || handler_match(other->text, waiting->event) != NULL) {
             continue;
         }
         if (other->run != NULL && must_follow(handler, waiting, other->run->events)) {
             return true;
         }
-        for (const struct waiting *at = NULL; (at = queue_next_like(&other->queue, &waiting->event, at)) != NULL;) {
+        for (const struct waiting *at = NULL; (at = queue_next_like(&other->queue, waiting->event, at)) != NULL;) {
             if (must_follow(handler, waiting, at)) {
                 return true;
             }
@@ -154,7 +155,7 @@ static struct waiting *take_stop_event(const struct handlers *handlers, struct h
         return NULL; /* the queue can be long */
     }
     LIST_EACH (waiting, &handler->queue.events, struct waiting, link) {
-        const struct agent_event *event = &waiting->event;
+        const struct agent_event *event = waiting->event;
         if (event->is_about_leader && !event->member.is_self && find_duty(&handler->duties, event->election) != NULL &&
             !is_running_for(handlers, handler, event->election)) {
             return queue_remove(&handler->queue, waiting);
@@ -198,7 +199,7 @@ static uint64_t next_of_other_kind(const struct handlers *handlers, const char *
     uint64_t next = UINT64_MAX;
     LIST_EACH (handler, &handlers->list, const struct handler, link) {
         const struct waiting *waiting = queue_first(&handler->queue);
-        while (waiting != NULL && strcmp(waiting->event.kind, kind) == 0) {
+        while (waiting != NULL && strcmp(waiting->event->kind, kind) == 0) {
             waiting = LIST_AFTER(waiting, struct waiting, link);
         }
         if (waiting != NULL) {
@@ -210,10 +211,10 @@ static uint64_t next_of_other_kind(const struct handlers *handlers, const char *
 
 /* A Serf handler gets all member events of the same type in one run, up to the next event of another type. */
 static void take_more_events(struct run *run, struct queue *queue) {
-    const char *kind = run->events->event.kind;
+    const char *kind = run->events->event->kind;
     uint64_t end = next_of_other_kind(run->handlers, kind);
     LIST_EACH_SAFE (waiting, &queue->events, struct waiting, link) {
-        if (waiting->number >= end || strcmp(waiting->event.kind, kind) != 0) {
+        if (waiting->number >= end || strcmp(waiting->event->kind, kind) != 0) {
             break;
         }
         list_append(&run->more_events, &queue_remove(queue, waiting)->link);
@@ -231,7 +232,7 @@ static void start_soon(struct handlers *handlers) {
 
 static bool is_in_queue(const struct queue *queue, uint64_t query) {
     LIST_EACH (waiting, &queue->events, const struct waiting, link) {
-        if (waiting->event.query == query) {
+        if (waiting->event->query == query) {
             return true;
         }
     }
@@ -241,7 +242,7 @@ static bool is_in_queue(const struct queue *queue, uint64_t query) {
 /* Returns true if another program is handling the query, or will handle it. */
 static bool is_open(const struct handlers *handlers, uint64_t query) {
     LIST_EACH (run, &handlers->runs, const struct run, link) {
-        if (run->events->event.query == query) {
+        if (run->events->event->query == query) {
             return true;
         }
     }
@@ -258,7 +259,7 @@ static bool is_open(const struct handlers *handlers, uint64_t query) {
 static void answer(const struct run *run, const struct program_end *end, bool is_good) {
     const struct handlers *handlers = run->handlers;
     const struct output *output = end->output;
-    uint64_t query = run->events->event.query;
+    uint64_t query = run->events->event->query;
     if ((!is_good || output->size == 0) && is_open(handlers, query)) {
         return;
     }
@@ -306,8 +307,8 @@ static void warn_slow_handler(const struct handlers *handlers) {
 static void clear(struct handlers *handlers, struct queue *queue) {
     while (queue_first(queue) != NULL) {
         struct waiting *waiting = queue_take(queue);
-        uint64_t query = waiting->event.query;
-        free(waiting);
+        uint64_t query = waiting->event->query;
+        waiting_free(waiting);
         if (query != 0 && !handlers->has_stopped && !is_open(handlers, query)) {
             (void)selkie_node_answer(handlers->context->member->node, query, NULL, 0);
         }
@@ -335,7 +336,7 @@ static void free_unused(struct handlers *handlers) {
 /* The work of a handler that was removed from the settings is being stopped anyway. */
 static void report_failure(const struct run *run, const struct program_end *end) {
     struct handlers *handlers = run->handlers;
-    const struct agent_event *event = &run->events->event;
+    const struct agent_event *event = run->events->event;
     bool is_start = event->is_about_leader && event->member.is_self && run->handler->is_active;
     run_log_failure(run, end);
     if (run->is_aborted) {
@@ -358,13 +359,13 @@ static void on_ended(struct run *run, const struct program_end *end) {
     }
     if (run->is_stop) {
         run->handler->stops--;
-        end_duty(&run->handler->duties, run->events->event.election);
+        end_duty(&run->handler->duties, run->events->event->election);
     }
     if (!handlers->has_stopped) {
         if (!is_good || (run->is_stop && end->was_stopped)) {
             report_failure(run, end);
         }
-        if (run->events->event.query != 0 && uv_now(handlers->context->loop) < run->events->ends_ms) {
+        if (run->events->event->query != 0 && uv_now(handlers->context->loop) < run->events->ends_ms) {
             answer(run, end, is_good);
         }
         start_soon(handlers);
@@ -375,7 +376,7 @@ static void on_ended(struct run *run, const struct program_end *end) {
 
 /* Returns true if the query has timed out. Serf handlers receive such queries, too. */
 static bool is_late(const struct handlers *handlers, const struct waiting *events) {
-    return events->event.query != 0 && !handlers->context->options->serf_handlers &&
+    return events->event->query != 0 && !handlers->context->options->serf_handlers &&
            events->ends_ms <= uv_now(handlers->context->loop);
 }
 
@@ -385,7 +386,7 @@ uint64_t handlers_timeout_ms(const struct handlers *handlers) {
 }
 
 static uint64_t timeout_ms(const struct handlers *handlers, const struct waiting *events) {
-    bool ends_with_query = events->event.query != 0 && !handlers->context->options->serf_handlers;
+    bool ends_with_query = events->event->query != 0 && !handlers->context->options->serf_handlers;
     return ends_with_query ? events->ends_ms - uv_now(handlers->context->loop) : handlers_timeout_ms(handlers);
 }
 
@@ -395,10 +396,10 @@ static struct run *start(struct handlers *handlers, struct handler *handler, str
     list_prepend(&handlers->runs, &run->link);
     handlers->running++;
     handler->runs++;
-    if (events->event.is_about_leader && events->event.member.is_self) {
-        begin_duty(&handler->duties, events->event.election);
+    if (events->event->is_about_leader && events->event->member.is_self) {
+        begin_duty(&handler->duties, events->event->election);
     }
-    if (handlers->context->options->serf_handlers && events->event.name == NULL && !events->event.is_about_leader) {
+    if (handlers->context->options->serf_handlers && events->event->name == NULL && !events->event->is_about_leader) {
         take_more_events(run, &handler->queue);
     }
     run_start(run, handler->text, timeout_ms(handlers, events), on_ended);
@@ -423,7 +424,7 @@ static void on_time_to_start(uv_timer_t *timer) {
         struct waiting *events = queue_take(queue);
         if (is_late(handlers, events)) {
             handlers->counts.dropped++;
-            free(events);
+            waiting_free(events);
         } else if (queue == &handler->queue) {
             handler->run = start(handlers, handler, events);
         } else {
@@ -437,10 +438,11 @@ static void on_time_to_start(uv_timer_t *timer) {
 
 /* ---- Events ---- */
 
-static bool add(struct handlers *handlers, struct handler *handler, const struct agent_event *event) {
+static bool add(struct handlers *handlers, struct handler *handler, struct shared_event *shared) {
+    const struct agent_event *event = &shared->event;
     bool is_at_once = event->query != 0 && !handlers->context->options->serf_handlers;
     struct queue *queue = is_at_once ? &handler->queries : &handler->queue;
-    struct waiting *waiting = queue_add(queue, event, handlers->event_count);
+    struct waiting *waiting = queue_add(queue, shared, handlers->event_count);
     if (waiting == NULL) {
         drop(handlers, handler);
         return false;
@@ -456,16 +458,29 @@ static bool is_for(const struct handlers *handlers, const struct handler *handle
            handler_match(handler->text, event) != NULL;
 }
 
-unsigned handlers_run(struct handlers *handlers, const struct agent_event *event) {
+/* Queues one copy of the event for the matching handlers that are active, or else for those that are new. */
+static unsigned add_to_all(struct handlers *handlers, const struct agent_event *event, bool is_replay) {
+    struct shared_event *shared = NULL;
     unsigned count = 0;
     handlers->event_count++;
     LIST_EACH (handler, &handlers->list, struct handler, link) {
-        if (!handlers->has_stopped && handler->is_active && is_for(handlers, handler, event) &&
-            add(handlers, handler, event)) {
+        const bool is_wanted = is_replay ? handler->is_new : handler->is_active;
+        if (handlers->has_stopped || !is_wanted || !is_for(handlers, handler, event)) {
+            continue;
+        }
+        if (shared == NULL) {
+            shared = shared_event_make(event);
+        }
+        if (add(handlers, handler, shared)) {
             count++;
         }
     }
+    shared_event_release(shared);
     return count;
+}
+
+unsigned handlers_run(struct handlers *handlers, const struct agent_event *event) {
+    return add_to_all(handlers, event, false);
 }
 
 bool handlers_have_duty(const struct handlers *handlers, const char *election) {
@@ -479,7 +494,8 @@ bool handlers_have_duty(const struct handlers *handlers, const char *election) {
 
 void handlers_abort_start(const struct handlers *handlers, const char *election) {
     LIST_EACH (run, &handlers->runs, struct run, link) {
-        if (waiting_is_about_election(run->events, election) && run->events->event.member.is_self && !run->is_aborted) {
+        if (waiting_is_about_election(run->events, election) && run->events->event->member.is_self &&
+            !run->is_aborted) {
             run->is_aborted = true;
             program_abort(run->program);
         }
@@ -503,18 +519,24 @@ static struct handler *claim_handler(struct handlers *handlers, struct list *lis
 }
 
 /* Queues an event for one handler alone. */
-static void deliver_to(void *context, const struct agent_event *event) {
-    struct handler *handler = context;
+static void deliver_to(struct handler *handler, const struct agent_event *event) {
     handler->handlers->event_count++;
     if (is_for(handler->handlers, handler, event)) {
-        (void)add(handler->handlers, handler, event);
+        struct shared_event *shared = shared_event_make(event);
+        (void)add(handler->handlers, handler, shared);
+        shared_event_release(shared);
     }
+}
+
+static void deliver_to_new(void *handlers, const struct agent_event *event) {
+    (void)add_to_all(handlers, event, true);
 }
 
 /* The handler was removed from the settings. What it started as the leader must stop. */
 static void retire_handler(struct handlers *handlers, struct handler *handler) {
     static const struct agent_leader none = {.term = 0};
     handler->is_active = false;
+    handler->is_new = false;
     clear(handlers, &handler->queue);
     clear(handlers, &handler->queries);
     LIST_EACH (duty, &handler->duties, const struct duty, link) {
@@ -568,15 +590,18 @@ void handlers_use_settings(struct handlers *handlers) {
          handler = LIST_AFTER(handler, struct handler, link)) {
         retire_handler(handlers, handler);
     }
+    bool has_new = false;
     LIST_EACH (handler, &handlers->list, struct handler, link) {
         if (handler == first_removed) {
             break;
         }
         warn_missing_programs(handlers, handler);
-        if (!handler->is_active) {
-            handler->is_active = true;
-            handlers->replay(handlers->host, deliver_to, handler);
-        }
+        handler->is_new = !handler->is_active;
+        handler->is_active = true;
+        has_new = has_new || handler->is_new;
+    }
+    if (has_new) {
+        handlers->replay(handlers->host, deliver_to_new, handlers);
     }
     free_unused(handlers);
     kv_handlers_use_settings(handlers);

@@ -7,18 +7,34 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Copies the event and all that it points to into one allocation. */
-static struct waiting *copy(const struct agent_event *event, uint64_t number) {
-    size_t size = sizeof(struct waiting) + agent_event_copy_size(event);
-    struct waiting *waiting = memory_zeroed(1, size);
-    waiting->number = number;
-    waiting->size = size;
-    waiting->event = agent_event_copy(event, (char *)(waiting + 1));
-    return waiting;
+/* ---- Shared events ---- */
+
+struct shared_event *shared_event_make(const struct agent_event *event) {
+    const size_t size = sizeof(struct shared_event) + agent_event_copy_size(event);
+    struct shared_event *shared = memory_resize(NULL, size, 1);
+    shared->references = 1;
+    shared->size = size;
+    shared->event = agent_event_copy(event, (char *)(shared + 1));
+    return shared;
+}
+
+void shared_event_release(struct shared_event *shared) {
+    if (shared != NULL && --shared->references == 0) {
+        free(shared);
+    }
+}
+
+static struct shared_event *shared_of(const struct waiting *waiting) {
+    return CONTAINER_OF(waiting->event, struct shared_event, event);
+}
+
+void waiting_free(struct waiting *waiting) {
+    shared_event_release(shared_of(waiting));
+    free(waiting);
 }
 
 bool waiting_is_about_election(const struct waiting *waiting, const char *election) {
-    return waiting->event.is_about_leader && strcmp(waiting->event.election, election) == 0;
+    return waiting->event->is_about_leader && strcmp(waiting->event->election, election) == 0;
 }
 
 /* ---- Index by member and instance ---- */
@@ -61,8 +77,8 @@ struct waiting *queue_next_like(const struct queue *queue, const struct agent_ev
         last != NULL ? hash_table_find_next(&last->name_link) : hash_table_find(&queue->by_name, hash_subject(event));
     for (; link != NULL; link = hash_table_find_next(link)) {
         struct waiting *waiting = CONTAINER_OF(link, struct waiting, name_link);
-        if (strcmp(waiting->event.member.name, event->member.name) == 0 &&
-            agent_event_same_service(&waiting->event, event)) {
+        if (strcmp(waiting->event->member.name, event->member.name) == 0 &&
+            agent_event_same_service(waiting->event, event)) {
             return waiting;
         }
     }
@@ -73,10 +89,10 @@ struct waiting *queue_next_like(const struct queue *queue, const struct agent_ev
 
 struct waiting *queue_remove(struct queue *queue, struct waiting *waiting) {
     list_remove(&queue->events, &waiting->link);
-    if (waiting->event.name == NULL) {
+    if (waiting->event->name == NULL) {
         hash_table_remove(&queue->by_name, &waiting->name_link, NULL);
     } else {
-        queue->event_bytes -= waiting->size;
+        queue->event_bytes -= shared_of(waiting)->size;
     }
     return waiting;
 }
@@ -85,8 +101,8 @@ struct waiting *queue_remove(struct queue *queue, struct waiting *waiting) {
  * Another name at that address is another member, whose departure must still be delivered. */
 static struct waiting *find_same(const struct queue *queue, const struct agent_event *event) {
     for (struct waiting *old = NULL; (old = queue_next_like(queue, event, old)) != NULL;) {
-        if (strcmp(old->event.kind, event->kind) == 0 &&
-            selkie_inet_same_address(&old->event.member.address, &event->member.address)) {
+        if (strcmp(old->event->kind, event->kind) == 0 &&
+            selkie_inet_same_address(&old->event->member.address, &event->member.address)) {
             return old;
         }
     }
@@ -95,7 +111,7 @@ static struct waiting *find_same(const struct queue *queue, const struct agent_e
 
 static void discard(struct queue *queue, struct waiting *old) {
     if (old != NULL) {
-        free(queue_remove(queue, old));
+        waiting_free(queue_remove(queue, old));
     }
 }
 
@@ -104,7 +120,7 @@ static void discard(struct queue *queue, struct waiting *old) {
 static void discard_earlier_leaders(struct queue *queue, const struct agent_event *event) {
     bool keeps_stop = event->member.is_self;
     LIST_EACH_SAFE (old, &queue->events, struct waiting, link) {
-        if (waiting_is_about_election(old, event->election) && (!keeps_stop || old->event.member.is_self)) {
+        if (waiting_is_about_election(old, event->election) && (!keeps_stop || old->event->member.is_self)) {
             discard(queue, old);
         }
     }
@@ -118,16 +134,19 @@ static void replace(struct queue *queue, const struct agent_event *event) {
     }
 }
 
-struct waiting *queue_add(struct queue *queue, const struct agent_event *event, uint64_t number) {
-    struct waiting *waiting = copy(event, number);
+struct waiting *queue_add(struct queue *queue, struct shared_event *shared, uint64_t number) {
+    const struct agent_event *event = &shared->event;
+    if (event->name != NULL && queue->event_bytes + shared->size > QUEUE_MAX) {
+        return NULL;
+    }
+    struct waiting *waiting = memory_resize(NULL, 1, sizeof *waiting);
+    *waiting = (struct waiting){.number = number, .event = &shared->event};
+    shared->references++;
     if (event->name == NULL) {
         replace(queue, event);
         hash_table_add(&queue->by_name, &waiting->name_link, hash_subject(event), NULL);
-    } else if (queue->event_bytes + waiting->size > QUEUE_MAX) {
-        free(waiting);
-        return NULL;
     } else {
-        queue->event_bytes += waiting->size;
+        queue->event_bytes += shared->size;
     }
     list_append(&queue->events, &waiting->link);
     return waiting;

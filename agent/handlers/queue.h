@@ -9,15 +9,26 @@
 
 enum { QUEUE_MAX = 1 << 20 };
 
-/* A queued event, with copies of all that it points to. */
+/* A copy of an event and of all that it points to, for the queues of all handlers. */
+struct shared_event {
+    size_t references, size;
+    struct agent_event event;
+};
+
+/* The caller has the first reference. NULL may be released. */
+struct shared_event *shared_event_make(const struct agent_event *event);
+void shared_event_release(struct shared_event *shared);
+
+/* An event in one queue. */
 struct waiting {
     struct list_link link;
     struct hash_link name_link;
-    uint64_t number;  /* the sequence number of the event */
-    uint64_t ends_ms; /* the deadline of a query */
-    struct agent_event event;
-    size_t size;
+    uint64_t number;           /* the sequence number of the event */
+    uint64_t ends_ms;          /* the deadline of a query */
+    struct agent_event *event; /* in a shared_event, so nothing may change it */
 };
+
+void waiting_free(struct waiting *waiting);
 
 bool waiting_is_about_election(const struct waiting *waiting, const char *election);
 
@@ -32,10 +43,10 @@ static inline struct waiting *queue_first(const struct queue *queue) {
     return LIST_FRONT(&queue->events, struct waiting, link);
 }
 
-/* Adds an event. Returns NULL if the queue is full. */
-struct waiting *queue_add(struct queue *queue, const struct agent_event *event, uint64_t number);
+/* Adds an event, with a reference of its own. Returns NULL if the queue is full. */
+struct waiting *queue_add(struct queue *queue, struct shared_event *shared, uint64_t number);
 
-/* Remove an entry, or the first entry, and return it. The caller frees it. */
+/* Remove an entry, or the first entry, and return it. The caller calls waiting_free. */
 struct waiting *queue_remove(struct queue *queue, struct waiting *waiting);
 struct waiting *queue_take(struct queue *queue);
 

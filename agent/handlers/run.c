@@ -84,7 +84,7 @@ static bool use_latest_data(const struct run *run, const char *text, struct agen
 /* The records of a member usually arrive after its join. */
 static struct handler_input make_input(const struct run *run, const char *text, bool for_serf) {
     const struct handlers *handlers = run->handlers;
-    struct agent_event event = run->events->event;
+    struct agent_event event = *run->events->event;
     if (!use_latest_data(run, text, &event) || !agent_event_is_about_member(&event)) {
         return handler_input_make(handlers->context, &event, for_serf);
     }
@@ -107,7 +107,7 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
     run->invocation = invocation_make(handler_program(text), for_serf);
     run->input = make_input(run, text, for_serf);
     LIST_EACH (next, &run->more_events, const struct waiting, link) {
-        struct agent_event event = next->event;
+        struct agent_event event = *next->event;
         (void)use_latest_data(run, text, &event);
         handler_input_add_member(&run->input, &event.member);
     }
@@ -116,7 +116,7 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                                     .input = run->input.input,
                                     .input_size = run->input.input_size,
                                     .timeout_ms = timeout_ms,
-                                    .answer_max = run->events->event.query != 0 ? SELKIE_NODE_MESSAGE_MAX : 0,
+                                    .answer_max = run->events->event->query != 0 ? SELKIE_NODE_MESSAGE_MAX : 0,
                                     .answers_with_errors = for_serf,
                                     .ended = on_ended,
                                     .context = run};
@@ -124,9 +124,9 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
 }
 
 void run_free(struct run *run) {
-    free(run->events);
+    waiting_free(run->events);
     LIST_EACH_SAFE (waiting, &run->more_events, struct waiting, link) {
-        free(waiting);
+        waiting_free(waiting);
     }
     handler_input_free(&run->input);
     invocation_free(&run->invocation);

@@ -212,10 +212,17 @@ static unsigned choose(struct world *world, unsigned count) {
     return (unsigned)(world->random >> 33) % count;
 }
 
+static struct waiting *add_copy(struct queue *queue, const struct agent_event *event, uint64_t number) {
+    struct shared_event *shared = shared_event_make(event);
+    struct waiting *waiting = queue_add(queue, shared, number);
+    shared_event_release(shared);
+    return waiting;
+}
+
 static void enqueue(void *context, const struct agent_event *event) {
     struct world *world = context;
     assert_false(agent_event_is_about_service(event));
-    assert_non_null(queue_add(&world->queue, event, ++world->told));
+    assert_non_null(add_copy(&world->queue, event, ++world->told));
 }
 
 static void follow(struct world *world, enum selkie_node_change change, const struct selkie_node_member *member) {
@@ -225,7 +232,7 @@ static void follow(struct world *world, enum selkie_node_change change, const st
 /* The handler is told the next thing. */
 static void handle(struct world *world) {
     struct waiting *waiting = queue_take(&world->queue);
-    const struct agent_event *event = &waiting->event;
+    const struct agent_event *event = waiting->event;
     bool is_there = strcmp(event->kind, "member-join") == 0;
     if (is_there || strcmp(event->kind, "member-update") != 0) {
         world->by_address[event->member.address.ip[15] - 1] = is_there;
@@ -235,7 +242,7 @@ static void handle(struct world *world) {
             }
         }
     }
-    free(waiting);
+    waiting_free(waiting);
 }
 
 /* The node learns that a member is gone. Of one that runs at another address by now, it says that it moved. */
@@ -343,12 +350,12 @@ static void what_waits_is_bounded_by_the_members(void **state) {
     for (unsigned i = 0; i < 1000; i++) {
         struct selkie_node_member member = member_at(i % 10, "web", "", i + 1);
         assert_true(agent_event_from_change(&event, i / 10 % 2 ? SELKIE_NODE_FAILED : SELKIE_NODE_JOINED, &member));
-        assert_non_null(queue_add(&queue, &event, i));
+        assert_non_null(add_copy(&queue, &event, i));
     }
     for (; queue_first(&queue) != NULL; count++) {
         struct waiting *waiting = queue_take(&queue);
         assert_int_equal(waiting->number, 980 + count); /* the latest ones, in order */
-        free(waiting);
+        waiting_free(waiting);
     }
     assert_int_equal(count, 20);
     hash_table_free(&queue.by_name, NULL);
@@ -361,12 +368,12 @@ static void the_event_of_a_nameless_member_is_found_without_a_search(void **stat
     for (unsigned i = 0; i < 200; i++) {
         struct selkie_node_member member = member_at(i % 100, "", "", i + 1);
         assert_true(agent_event_from_change(&event, SELKIE_NODE_JOINED, &member));
-        const struct waiting *added = queue_add(&queue, &event, i);
+        const struct waiting *added = add_copy(&queue, &event, i);
         assert_ptr_equal(queue_next_like(&queue, &event, NULL), added);
         assert_null(queue_next_like(&queue, &event, added));
     }
     while (queue_first(&queue) != NULL) {
-        free(queue_take(&queue));
+        waiting_free(queue_take(&queue));
     }
     hash_table_free(&queue.by_name, NULL);
 }
@@ -378,16 +385,29 @@ static void events_wait_up_to_a_limit(void **state) {
     uint64_t number = 0;
     (void)state;
     event.member = member_at(1, "web", "", 1);
-    while (queue_add(&queue, &event, number) != NULL) {
+    while (add_copy(&queue, &event, number) != NULL) {
         number++;
     }
     assert_in_range(number, 600, 1023);
-    free(queue_take(&queue));
-    assert_non_null(queue_add(&queue, &event, number));
+    waiting_free(queue_take(&queue));
+    assert_non_null(add_copy(&queue, &event, number));
     while (queue_first(&queue) != NULL) {
-        free(queue_take(&queue));
+        waiting_free(queue_take(&queue));
     }
     assert_int_equal(queue.event_bytes, 0);
+}
+
+static void queues_share_an_event_until_the_last_has_delivered_it(void **state) {
+    struct agent_event event = {.kind = "event", .name = "deploy", .payload = "v2", .payload_size = 2};
+    struct queue one = {0}, other = {0};
+    (void)state;
+    event.member = member_at(1, "web", "", 1);
+    struct shared_event *shared = shared_event_make(&event);
+    assert_ptr_equal(queue_add(&one, shared, 1)->event, queue_add(&other, shared, 1)->event);
+    shared_event_release(shared);
+    waiting_free(queue_take(&one));
+    assert_string_equal(queue_first(&other)->event->payload, "v2");
+    waiting_free(queue_take(&other));
 }
 
 int main(void) {
@@ -404,6 +424,7 @@ int main(void) {
         cmocka_unit_test(what_waits_is_bounded_by_the_members),
         cmocka_unit_test(the_event_of_a_nameless_member_is_found_without_a_search),
         cmocka_unit_test(events_wait_up_to_a_limit),
+        cmocka_unit_test(queues_share_an_event_until_the_last_has_delivered_it),
     };
     return cmocka_run_group_tests(tests, start_node, stop_node);
 }
