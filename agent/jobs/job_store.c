@@ -340,10 +340,20 @@ static size_t count_jobs(const struct jobs *jobs) {
     return count;
 }
 
+void job_store_follow_entry(struct jobs *jobs, const struct selkie_kv_entry *entry) {
+    if (jobs->room > 0 && strncmp(entry->key, JOB_KEY_PREFIX, strlen(JOB_KEY_PREFIX)) == 0 && is_definition(entry)) {
+        jobs->room--;
+    }
+}
+
 /* Members that add jobs at the same moment can exceed the limit. Each further new job then evicts more than one. */
 static bool make_space(struct jobs *jobs, struct error *error) {
+    if (jobs->room > 0) {
+        return true;
+    }
     bool good = true;
     const size_t count = count_jobs(jobs);
+    jobs->room = count < JOBS_MAX ? JOBS_MAX - count : 0;
     for (size_t evictions = 0; good && evictions < EVICTIONS_MAX && count - evictions >= JOBS_MAX; evictions++) {
         char *evicted = choose_evicted(jobs);
         if (evicted == NULL) {

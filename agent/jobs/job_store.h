@@ -58,6 +58,9 @@ bool job_store_next_claim(const struct jobs *jobs, const char *name, struct selk
 /* Adds the job or updates it, if necessary. Ignores first_seen_ms. */
 bool job_store_define(struct jobs *jobs, const struct job_definition *wanted, struct error *error);
 
+/* Call it for each change of the store. */
+void job_store_follow_entry(struct jobs *jobs, const struct selkie_kv_entry *entry);
+
 /* Records the start or the end of a run. */
 bool job_store_record(struct jobs *jobs, const char *name, const struct job_run *run, struct error *error);
 

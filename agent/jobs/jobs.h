@@ -11,6 +11,7 @@ struct jobs {
     struct job_runs *runs;     /* NULL: not used yet */
     struct job_quorum *quorum; /* NULL: no quorum is being checked */
     json_t *future_times;      /* when each time from a wrong clock was first read; or NULL */
+    size_t room;               /* at least so many jobs can be added. At 0, they are counted again */
 };
 
 #endif
