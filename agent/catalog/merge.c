@@ -2,6 +2,7 @@
  * whatever its record does not supply. Only member data and the records that have changed are merged again. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -226,18 +227,20 @@ struct merge {
     const struct catalog *catalog;
     const struct catalog_member *owner, *next;
     bool withholds_all;
-    const struct member_records *records; /* may be NULL */
+    struct member_records *records; /* may be NULL */
     struct sorted list;                   /* instances of the owner that stay, and new ones, which have no member yet */
+    struct sorted plain; /* the new instances without a record, until they join the list */
+    size_t listed_count; /* at most so many instances are in member data */
 };
 
 static bool is_new(const struct catalog_instance *instance) {
     return instance->member == NULL;
 }
 
-/* Whether an instance that only a record describes stays as it is, if the record does. */
-static bool can_stay(const struct merge *merge, const struct catalog_instance *old) {
+/* Whether the instances that only a record describes stay as they are, if their records do. */
+static bool can_stay(const struct merge *merge) {
     const struct catalog_member *owner = merge->owner, *next = merge->next;
-    return !old->is_in_member_data && old->is_withheld == merge->withholds_all && owner->ip == next->ip &&
+    return merge->records->merged.withheld_all == merge->withholds_all && owner->ip == next->ip &&
            (owner->maintenance == NULL) == (next->maintenance == NULL);
 }
 
@@ -250,22 +253,74 @@ static bool is_allowed(struct known_record *known, const struct selkie_credentia
     return true;
 }
 
+/* Returns the instances from `first` up to `end`. */
+static struct catalog_instances slice(struct catalog_instances list, size_t first, size_t end) {
+    return end > first ? (struct catalog_instances){list.items + first, end - first} : (struct catalog_instances){0};
+}
+
+static void append_all(struct sorted *list, struct catalog_instances instances) {
+    if (instances.count > 0) {
+        memcpy(list->items + list->count, instances.items, instances.count * sizeof(void *));
+        list->count += instances.count;
+    }
+}
+
+/* Adds instances of the owner whose records have not changed. It reads only those that member data has described. */
+static void add_unchanged(struct merge *merge, struct catalog_instances rest) {
+    const struct catalog_instances listed = merge->owner->listed;
+    for (size_t i = 0; i < listed.count && rest.count > 0; i++) {
+        const struct catalog_instance *old = listed.items[i];
+        const size_t index =
+            rest.items[0] == old ? 0 : sorted_search(rest.items, rest.count, order_in_member, old, SORTED_AT);
+        if (index == rest.count || rest.items[index] != old) {
+            continue;
+        }
+        append_all(&merge->list, slice(rest, 0, index));
+        if (old->source != NULL) {
+            merge->list.items[merge->list.count++] = from_record(old->source);
+        }
+        rest = slice(rest, index + 1, rest.count);
+    }
+    append_all(&merge->list, rest);
+}
+
+/* Returns the place of a record's instance among those of the owner. */
+static size_t find_previous(const struct merge *merge, const struct known_record *known, enum sorted_side side) {
+    const struct catalog_instances previous = merge->owner->instances;
+    const struct catalog_instance like = {.record = *known->record, .has_record = true};
+    return sorted_search(previous.items, previous.count, order_in_member, &like, side);
+}
+
 static void add_records(struct merge *merge) {
     const struct sorted *by_id = &merge->records->by_id;
-    struct catalog_instances previous = merge->owner->instances;
+    const struct catalog_instances previous = merge->owner->instances;
+    struct merged_records *merged = &merge->records->merged;
     struct selkie_credential_info credential;
     const bool is_certified =
         selkie_node_find_credential(merge->catalog->options.node, &merge->next->address, &credential) &&
         credential.name[0] != '\0';
+    const uint64_t serial = is_certified ? credential.serial : 0;
+    const bool has_same_rights = serial == merged->serial && (serial != 0 || !is_certified);
+    const bool may_stay = can_stay(merge);
+    const size_t head = may_stay && has_same_rights ? merged->head : 0;
+    const size_t tail = may_stay && has_same_rights ? min_size(merged->tail, by_id->count - head) : 0;
+    const size_t first = head > 0 ? find_previous(merge, by_id->items[head - 1], SORTED_AFTER) : 0;
+    const size_t end = tail > 0 ? find_previous(merge, by_id->items[by_id->count - tail], SORTED_AT) : previous.count;
+
+    struct catalog_instances rest = slice(previous, first, end);
     sorted_reserve(&merge->list, by_id->count);
-    for (size_t i = 0; i < by_id->count; i++) {
+    add_unchanged(merge, slice(previous, 0, first));
+    for (size_t i = head; i < by_id->count - tail; i++) {
         struct known_record *known = by_id->items[i];
         if (is_certified && !is_allowed(known, &credential)) {
             continue;
         }
-        const struct catalog_instance *old = take_of_record(&previous, known);
-        merge->list.items[merge->list.count++] = old != NULL && can_stay(merge, old) ? (void *)old : from_record(known);
+        const struct catalog_instance *old = may_stay ? take_of_record(&rest, known) : NULL;
+        const bool stays = old != NULL && !old->is_in_member_data;
+        merge->list.items[merge->list.count++] = stays ? (void *)old : from_record(known);
     }
+    add_unchanged(merge, slice(previous, end, previous.count));
+    *merged = (struct merged_records){by_id->count, by_id->count, serial, merge->withholds_all};
 }
 
 /* Returns the place of the record's instance in the list. It is NULL if the member may not have that instance, or if
@@ -286,7 +341,7 @@ static void **find_listed(const struct merge *merge, const struct known_record *
 }
 
 /* Applies an entry to the instances of its records. Returns false if there are none. */
-static bool impose_on_records(const struct merge *merge, const struct selkie_node_instance *listed,
+static bool impose_on_records(struct merge *merge, const struct selkie_node_instance *listed,
                               const struct instance_id *id, const char *default_id) {
     const struct sorted *all = &merge->records->by_endpoint;
     const size_t first = sorted_search(all->items, all->count, records_order_by_endpoint, id, SORTED_AT);
@@ -302,6 +357,7 @@ static bool impose_on_records(const struct merge *merge, const struct selkie_nod
             *place = impose_health(is_new(*place) ? *place : from_record(all->items[i]), listed, count > 1);
         }
     }
+    merge->listed_count += count;
     return count > 0;
 }
 
@@ -313,8 +369,9 @@ static void add_listed(struct merge *merge, const struct selkie_node_instance *l
     if (merge->records != NULL && impose_on_records(merge, listed, &id, text)) {
         return;
     }
-    if (sorted_find(&merge->list, order_in_member, &plain) == NULL) {
-        sorted_insert(&merge->list, order_in_member, &plain, from_member_data(listed, text));
+    if (sorted_find(&merge->plain, order_in_member, &plain) == NULL) {
+        sorted_insert(&merge->plain, order_in_member, &plain, from_member_data(listed, text));
+        merge->listed_count++;
     }
 }
 
@@ -333,34 +390,60 @@ static const struct catalog_instance *finish_instance(const struct merge *merge,
     return instance;
 }
 
-struct catalog_instances merge_instances(const struct catalog *catalog, const struct catalog_member *owner,
-                                         const struct catalog_member *next, bool withholds_all) {
+/* The list of those in member data shares the allocation of all instances. */
+static void finish_instances(const struct merge *merge, struct catalog_member *next) {
+    const size_t count = merge->list.count;
+    const size_t listed_max = merge->records != NULL ? merge->listed_count : 0;
+    const struct catalog_instance **items = memory_resize(NULL, count + listed_max + 1, sizeof(void *));
+    const struct catalog_instance **listed = merge->records != NULL ? items + count : items;
+    struct catalog_instances previous = merge->owner->instances;
+    size_t listed_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct catalog_instance *instance = merge->list.items[i];
+        const bool is_shared = previous.count > 0 && previous.items[0] == instance; /* saves reading the instance */
+        const struct catalog_instance *old = merge_take(&previous, instance);
+        items[i] = !is_shared && is_new(instance) ? finish_instance(merge, instance, old) : instance;
+        if (!is_shared && items[i]->is_in_member_data) {
+            listed[listed_count++] = items[i];
+        }
+    }
+    next->instances = (struct catalog_instances){items, count};
+    next->listed = (struct catalog_instances){listed, listed_count};
+}
+
+void merge_instances(const struct catalog *catalog, const struct catalog_member *owner, struct catalog_member *next,
+                     bool withholds_all) {
     const struct selkie_node_member data = catalog_describe_member(next);
+    struct member_records *records = records_find(catalog, &next->address);
     struct merge merge = {.catalog = catalog, .owner = owner, .next = next, .withholds_all = withholds_all};
     struct selkie_node_instance listed;
-    struct catalog_instances previous = owner->instances;
-    if (next->has_name || next->is_failed) {
-        merge.records = records_find(catalog, &next->address);
-    }
-    if (merge.records != NULL) {
+    if (records != NULL && (next->has_name || next->is_failed)) {
+        merge.records = records;
         add_records(&merge);
+    } else if (records != NULL) {
+        records->merged = (struct merged_records){0};
     }
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&data, &cursor, &listed);) {
         add_listed(&merge, &listed);
     }
-    const struct catalog_instance **items = memory_resize(NULL, merge.list.count + 1, sizeof(void *));
-    for (size_t i = 0; i < merge.list.count; i++) {
-        struct catalog_instance *instance = merge.list.items[i];
-        const bool is_shared = previous.count > 0 && previous.items[0] == instance; /* saves reading the instance */
-        const struct catalog_instance *old = merge_take(&previous, instance);
-        items[i] = !is_shared && is_new(instance) ? finish_instance(&merge, instance, old) : instance;
-    }
+    sorted_insert_all(&merge.list, order_in_member, merge.plain.items, merge.plain.count);
+    finish_instances(&merge, next);
     free(merge.list.items);
-    return (struct catalog_instances){items, merge.list.count};
+    free(merge.plain.items);
 }
 
 /* Drops what both lists have in common at their beginning and their end. That is most of a member with thousands. */
 static void merge_trim(struct catalog_instances *a, struct catalog_instances *b) {
+    enum { BLOCK = 64 };
+    while (min_size(a->count, b->count) > BLOCK && memcmp(a->items, b->items, BLOCK * sizeof(void *)) == 0) {
+        *a = slice(*a, BLOCK, a->count);
+        *b = slice(*b, BLOCK, b->count);
+    }
+    while (min_size(a->count, b->count) > BLOCK &&
+           memcmp(a->items + a->count - BLOCK, b->items + b->count - BLOCK, BLOCK * sizeof(void *)) == 0) {
+        a->count -= BLOCK;
+        b->count -= BLOCK;
+    }
     for (; a->count > 0 && b->count > 0; a->count--, b->count--) {
         if (a->items[0] == b->items[0]) {
             a->items++;

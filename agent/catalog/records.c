@@ -4,6 +4,7 @@
  * forgotten, until the records in the store match the digest in its member data again, or until it loses the right. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
+#include "base/minmax.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,9 +97,14 @@ int records_order_by_endpoint(const void *known, const void *id) {
     return compare_endpoint(known, endpoint->service, &endpoint->address);
 }
 
+static int order_by_endpoint(const void *a, const void *b) {
+    const struct known_record *other = b;
+    return compare_endpoint(a, other->record->service, &other->endpoint);
+}
+
 static int order_by_endpoint_and_id(const void *a, const void *b) {
     const struct known_record *one = a, *other = b;
-    const int order = compare_endpoint(one, other->record->service, &other->endpoint);
+    const int order = order_by_endpoint(one, other);
     return order != 0 ? order : strcmp(one->record->id, other->record->id);
 }
 
@@ -111,11 +117,20 @@ static void mark_vanished(struct member_records *records, struct known_record *k
     }
 }
 
+/* The record is in by_id: it was just added, or is about to be removed. */
+static void mark_unmerged(struct member_records *records, const struct known_record *known) {
+    const struct sorted *all = &records->by_id;
+    const size_t index = sorted_search(all->items, all->count, order_by_id, known->record, SORTED_AT);
+    records->merged.head = min_size(records->merged.head, index);
+    records->merged.tail = min_size(records->merged.tail, all->count - 1 - index);
+}
+
 static void remove_record(struct member_records *records, struct known_record *known) {
     mark_vanished(records, known, 0);
     records->cost -= known->cost;
     sorted_remove(&records->by_key, order_by_key, known->key, known);
     if (known->record != NULL) {
+        mark_unmerged(records, known);
         sorted_remove(&records->by_id, order_by_id, known->record, known);
         sorted_remove(&records->by_endpoint, order_by_endpoint_and_id, known, known);
     }
@@ -157,6 +172,7 @@ static bool put_record(struct member_records *records, struct known_record *know
     if (known->record != NULL) {
         sorted_insert(&records->by_id, order_by_id, known->record, known);
         sorted_insert(&records->by_endpoint, order_by_endpoint_and_id, known, known);
+        mark_unmerged(records, known);
     }
     records->stored_count++;
     records->cost += known->cost;
@@ -245,6 +261,24 @@ static bool review_stale(const struct catalog *catalog, struct member_records *r
 
 struct member_records *records_find(const struct catalog *catalog, const struct selkie_inet *address) {
     return sorted_find(&catalog->records, order_by_address, address);
+}
+
+bool catalog_shares_endpoint(const struct catalog *catalog, const struct catalog_instance *instance) {
+    const struct member_records *records = records_find(catalog, &instance->member->address);
+    if (records == NULL) {
+        return false;
+    }
+    const struct sorted *all = &records->by_endpoint;
+    const struct known_record like = {.record = (struct instance_record *)&instance->record,
+                                      .endpoint = instance->endpoint};
+    size_t index = sorted_search(all->items, all->count, order_by_endpoint, &like, SORTED_AT);
+    for (; index < all->count && order_by_endpoint(all->items[index], &like) == 0; index++) {
+        const struct known_record *known = all->items[index];
+        if (!instance->has_record || strcmp(known->record->id, instance->record.id) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void free_owner(struct catalog *catalog, struct member_records *records) {

@@ -78,29 +78,31 @@ static int compare_by_endpoint(const void *a, const void *b) {
     return order_by_endpoint(*(void *const *)a, *(void *const *)b);
 }
 
-static void add_missing(struct sorted *changed, struct catalog_instances list, struct catalog_instances others) {
-    const struct catalog_instances missing = catalog_instances_without(list, others);
-    sorted_reserve(changed, changed->count + missing.count + 1);
-    memcpy(changed->items + changed->count, missing.items, missing.count * sizeof(void *));
-    changed->count += missing.count;
-    free((void *)missing.items);
+static void add_sharing(const struct catalog *catalog, struct sorted *shared, struct catalog_instances changed) {
+    for (size_t i = 0; i < changed.count; i++) {
+        if (catalog_shares_endpoint(catalog, changed.items[i])) {
+            sorted_reserve(shared, shared->count + 1);
+            shared->items[shared->count++] = (void *)changed.items[i];
+        }
+    }
 }
 
-/* A member can have thousands of instances, and most changes add, replace or remove a few. Returns those, by endpoint.
- * `before` and `after` may be NULL. Free the items. */
-static struct sorted list_changed(const struct catalog_member *before, const struct catalog_member *after) {
-    const struct catalog_instances none = {0};
-    const struct catalog_instances old = before != NULL ? before->instances : none;
-    const struct catalog_instances now = after != NULL ? after->instances : none;
-    struct sorted changed = {0};
-    add_missing(&changed, old, now);
-    add_missing(&changed, now, old);
-    qsort(changed.items, changed.count, sizeof(void *), compare_by_endpoint);
-    return changed;
+/* Returns the changed instances whose endpoints have further instances, by endpoint. Free the items. */
+static struct sorted list_shared(const struct catalog *catalog, struct catalog_instances removed,
+                                 struct catalog_instances added) {
+    struct sorted shared = {0};
+    add_sharing(catalog, &shared, removed);
+    add_sharing(catalog, &shared, added);
+    if (shared.count > 1) {
+        qsort(shared.items, shared.count, sizeof(void *), compare_by_endpoint);
+    }
+    return shared;
 }
 
-/* `member` may be NULL. Leaves out the records that share no endpoint with a changed instance. Free the items. */
-static struct endpoints list_endpoints(const struct catalog_member *member, const struct sorted *changed) {
+/* A member can have thousands of instances, and most changes add, replace or remove a few. So this lists only member
+ * data, the `changed` instances and the `shared` endpoints. `member` may be NULL. Free the items. */
+static struct endpoints list_endpoints(const struct catalog_member *member, struct catalog_instances changed,
+                                       const struct sorted *shared) {
     struct endpoints list = {0};
     if (member == NULL) {
         return list;
@@ -110,9 +112,18 @@ static struct endpoints list_endpoints(const struct catalog_member *member, cons
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&described, &cursor, &listed.instance.data);) {
         add_endpoint(&list, &listed);
     }
-    for (size_t i = 0; i < member->instances.count; i++) {
+    for (size_t i = 0; i < member->listed.count; i++) {
+        add_source(&list, member->listed.items[i]);
+    }
+    for (size_t i = 0; i < changed.count; i++) {
+        const struct catalog_instance *instance = changed.items[i];
+        if (!instance->is_in_member_data && sorted_find(shared, order_by_endpoint, instance) == NULL) {
+            add_source(&list, instance);
+        }
+    }
+    for (size_t i = 0; shared->count > 0 && i < member->instances.count; i++) {
         const struct catalog_instance *instance = member->instances.items[i];
-        if (instance->is_in_member_data || sorted_find(changed, order_by_endpoint, instance) != NULL) {
+        if (!instance->is_in_member_data && sorted_find(shared, order_by_endpoint, instance) != NULL) {
             add_source(&list, instance);
         }
     }
@@ -174,9 +185,17 @@ static void deliver_endpoint(const struct roster *roster, const struct selkie_no
  * changes, a consumer that keys by the name of the service must end up with the new instance. */
 static void deliver_instances(const struct roster *roster, const struct selkie_node_member *member,
                               const struct catalog_member *before, const struct catalog_member *after) {
-    const struct sorted changed = list_changed(before, after);
-    const struct endpoints old = list_endpoints(before, &changed), now = list_endpoints(after, &changed);
-    free(changed.items);
+    const struct catalog_instances none = {0};
+    const struct catalog_instances all_old = before != NULL ? before->instances : none;
+    const struct catalog_instances all_now = after != NULL ? after->instances : none;
+    const struct catalog_instances removed = catalog_instances_without(all_old, all_now);
+    const struct catalog_instances added = catalog_instances_without(all_now, all_old);
+    const bool has_unchanged = added.count < all_now.count;
+    const struct sorted shared = has_unchanged ? list_shared(roster->catalog, removed, added) : (struct sorted){0};
+    const struct endpoints old = list_endpoints(before, removed, &shared), now = list_endpoints(after, added, &shared);
+    free((void *)removed.items);
+    free((void *)added.items);
+    free(shared.items);
     SELKIE_ASSERT((old.items != NULL || old.count == 0) && (now.items != NULL || now.count == 0));
     for (size_t i = 0, at = 0; i < old.count; i++) {
         if (seek_endpoint(&now, &at, &old.items[i]) == NULL) {
