@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,12 +20,18 @@ enum { LINE_SIZE = 1000, QUEUE_SIZE = 1 << 20 };
 const char *const log_level_names[] = {"error", "warning", "info", NULL};
 const char *const log_format_names[] = {"text", "json", NULL};
 
+/* In a burst, dozens of lines and events have the same time. */
 const char *log_time_at(char text[LOG_TIME_SIZE], uint64_t unix_ms) {
-    struct tm parts;
-    time_t seconds = (time_t)(unix_ms / 1000);
-    size_t length = strftime(text, LOG_TIME_SIZE, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &parts));
-    snprintf(text + length, LOG_TIME_SIZE - length, ".%03dZ", (int)(unix_ms % 1000));
-    return text;
+    static _Thread_local char last[LOG_TIME_SIZE];
+    static _Thread_local uint64_t last_ms;
+    if (last[0] == '\0' || unix_ms != last_ms) {
+        struct tm parts;
+        time_t seconds = (time_t)(unix_ms / 1000);
+        size_t length = strftime(last, LOG_TIME_SIZE, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &parts));
+        snprintf(last + length, LOG_TIME_SIZE - length, ".%03dZ", (int)(unix_ms % 1000));
+        last_ms = unix_ms;
+    }
+    return memcpy(text, last, LOG_TIME_SIZE);
 }
 
 const char *log_time_ago(char text[LOG_TIME_SIZE], uint64_t ago_us) {

@@ -228,9 +228,9 @@ struct merge {
     const struct catalog_member *owner, *next;
     bool withholds_all;
     struct member_records *records; /* may be NULL */
-    struct sorted list;                   /* instances of the owner that stay, and new ones, which have no member yet */
-    struct sorted plain; /* the new instances without a record, until they join the list */
-    size_t listed_count; /* at most so many instances are in member data */
+    struct sorted list;             /* instances of the owner that stay, and new ones, which have no member yet */
+    struct sorted plain;            /* the new instances without a record, until they join the list */
+    size_t listed_count;            /* at most so many instances are in member data */
 };
 
 static bool is_new(const struct catalog_instance *instance) {

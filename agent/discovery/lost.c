@@ -401,13 +401,23 @@ static void mark_obsolete(struct lost_instances *lost, const char *what, bool by
     json_append(lost->obsolete, item);
 }
 
+/* It can also return true for a service whose name only begins like this one. */
+static bool may_have_losses(const struct lost_instances *lost, const char *service) {
+    char prefix[KEY_SIZE];
+    struct selkie_kv_entry entry;
+    (void)stpcpy(stpcpy(prefix, KEY_PREFIX), service);
+    return json_object_get(lost->records, service) != NULL || selkie_node_kv_next(lost->node, prefix, NULL, &entry);
+}
+
 /* Gossip is slower than the store, so an agent may hear that an instance passes after the announcement of its loss.
  * That is why only the agent of the passing instance deletes entries. */
 static void follow_presence(struct lost_instances *lost, const struct selkie_inet *member, bool is_self,
                             const struct instance_id *id, bool is_passing) {
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
+    if (!may_have_losses(lost, service_name_lower(id->service, service))) {
+        return;
+    }
     const bool by_client = is_self && is_of_client(lost, id);
-    service_name_lower(id->service, service);
     if (is_passing) {
         drop_older(lost, service, 0, by_client);
         if (is_self) {

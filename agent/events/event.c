@@ -1,5 +1,6 @@
 #include "agent/events/event.h"
 
+#include "agent/base/text_copy.h"
 #include "agent/events/describe.h"
 #include "agent/instances/instance.h"
 #include "base/panic.h"
@@ -61,8 +62,8 @@ static const char *or_empty(const char *text) {
 
 struct instance_id agent_event_instance_id(const struct agent_event *event) {
     struct instance_id id = instance_id_of(&event->instance.data);
-    snprintf(id.host, sizeof id.host, "%s", or_empty(event->instance.host));
-    snprintf(id.given, sizeof id.given, "%s", or_empty(event->instance.id));
+    text_copy(id.host, sizeof id.host, or_empty(event->instance.host));
+    text_copy(id.given, sizeof id.given, or_empty(event->instance.id));
     id.has_no_port = event->instance.id != NULL;
     return id;
 }
@@ -97,7 +98,7 @@ struct agent_event agent_event_from_leader(const selkie_node *node, const char *
                                 .member = {.struct_size = sizeof event.member, .name = "", .tags = ""},
                                 .is_about_leader = true,
                                 .term = leader->term};
-    snprintf(event.election, sizeof event.election, "%s", election);
+    text_copy(event.election, sizeof event.election, election);
     if (leader->term != 0) {
         event.member = find_member(node, &leader->address);
         event.member.is_self = leader->is_self;

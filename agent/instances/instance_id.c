@@ -1,5 +1,6 @@
 /* The identity of an instance (instance.h). */
 #include "agent/base/address_text.h"
+#include "agent/base/text_copy.h"
 #include "agent/instances/instance.h"
 #include "base/fnv.h"
 
@@ -23,7 +24,7 @@ bool service_name_is_valid(const char *name) {
 }
 
 const char *service_name_lower(const char *name, char lower[SERVICE_NAME_SIZE]) {
-    snprintf(lower, SERVICE_NAME_SIZE, "%s", name);
+    text_copy(lower, SERVICE_NAME_SIZE, name);
     for (char *c = lower; *c != '\0'; c++) {
         *c = (char)tolower((unsigned char)*c);
     }
@@ -103,7 +104,7 @@ bool instance_id_read_selector(struct instance_id *id, const char *text, struct 
 
 struct instance_id instance_id_of(const struct selkie_node_instance *instance) {
     struct instance_id id = {.service = ""};
-    snprintf(id.service, sizeof id.service, "%s", instance->service);
+    text_copy(id.service, sizeof id.service, instance->service);
     if (instance->has_own_address) {
         memcpy(id.address.ip, instance->address.ip, sizeof id.address.ip);
     }

@@ -164,7 +164,9 @@ static void succeed_row(struct own_table *table, struct own_instance *row, struc
 }
 
 static void begin_row(struct own_table *table, struct own_instance *row) {
-    own_states_resume(table, row);
+    if (!table->is_dry_run) {
+        own_states_resume(table, row);
+    }
     if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_removes_drained(row)) {
         row->drain = memory_copy(""); /* a new port must not put a drained service back into rotation */
     }
@@ -271,7 +273,12 @@ void own_table_abort(struct own_table *table) {
     drop_changes(table, true);
 }
 
+void own_table_begin_dry_run(struct own_table *table) {
+    table->is_dry_run = true;
+}
+
 void own_table_end_dry_run(struct own_table *table) {
+    table->is_dry_run = false;
     drop_changes(table, false);
 }
 

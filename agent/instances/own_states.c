@@ -15,7 +15,7 @@ enum { KEY_SIZE = sizeof OPERATOR + INSTANCE_ID_SIZE };
 
 static const char *format_key(char key[KEY_SIZE], const char *kind, const struct instance_id *id) {
     char text[INSTANCE_ID_SIZE];
-    snprintf(key, KEY_SIZE, "%s%s", kind, instance_id_format(id, text));
+    (void)stpcpy(stpcpy(key, kind), instance_id_format(id, text));
     return key;
 }
 
@@ -247,13 +247,6 @@ json_t *own_states_describe_checks(const struct own_instance *instance) {
     return statuses;
 }
 
-static void put_unless_empty(json_t *object, const char *key, json_t *value) {
-    if (json_object_size(value) > 0) {
-        json_put(object, key, json_incref(value));
-    }
-    json_decref(value);
-}
-
 /* Frees the object, and returns its text without the braces. */
 static char *format_fields(json_t *object) {
     char *line = json_line(object), *fields = memory_copy_part(line + 1, strlen(line) - 2);
@@ -261,20 +254,47 @@ static char *format_fields(json_t *object) {
     return fields;
 }
 
+/* Appends a field to the text of an object without its braces. Frees `value`, which is JSON. */
+static void append_field(char **fields, const char *name, char *value) {
+    char *quoted = json_quote(name);
+    memory_append(fields, ",", quoted);
+    memory_append(fields, ":", value);
+    free(quoted);
+    free(value);
+}
+
+/* Returns NULL if the instance has no state. */
+static char *format_state(const struct own_instance *instance) {
+    char *fields = memory_copy(""), *state = NULL;
+    if (instance->drain != NULL) {
+        append_field(&fields, "drain", json_quote(instance->drain));
+    }
+    json_t *checks = instance->check_count > 0 ? own_states_describe_checks(instance) : NULL;
+    if (json_object_size(checks) > 0) {
+        append_field(&fields, "checks", json_line(json_incref(checks)));
+    }
+    if (fields[0] != '\0') {
+        state = memory_resize(NULL, strlen(fields) + sizeof "{}", 1);
+        (void)stpcpy(stpcpy(stpcpy(state, "{"), fields), "}");
+    }
+    json_decref(checks);
+    free(fields);
+    return state;
+}
+
+/* It builds no JSON tree, because a drain can change thousands of instances. */
 void own_states_update(struct own_table *table, struct own_instance *instance) {
     char key[KEY_SIZE], endpoint[INSTANCE_ID_SIZE];
-    json_t *fields = json_object(), *state = json_object();
-    if (instance->drain != NULL) {
-        json_put(state, "drain", json_text(instance->drain));
-    }
+    char *text = memory_copy(""), *state = format_state(instance);
     if (instance->drain != NULL && instance->origin == ORIGIN_SETTINGS) {
-        json_put(fields, format_key(key, SETTING, own_id(instance)),
-                 json_text(instance_id_format_endpoint(own_id(instance), endpoint)));
+        append_field(&text, format_key(key, SETTING, own_id(instance)),
+                     json_quote(instance_id_format_endpoint(own_id(instance), endpoint)));
     }
-    put_unless_empty(state, "checks", own_states_describe_checks(instance));
-    put_unless_empty(fields, key_of(key, instance), state);
+    key_of(key, instance);
+    if (state != NULL) {
+        append_field(&text, key, state);
+    }
     release_key(table, key); /* a duplicate would damage the file */
-    char *text = format_fields(fields);
     table->is_unsaved |= strcmp(text, instance->state_text) != 0;
     free(instance->state_text);
     instance->state_text = text;

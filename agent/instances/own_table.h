@@ -97,6 +97,7 @@ struct own_table {
     selkie_node *node;
     struct own_host host;
     bool is_starting; /* until the owner clears it: a full store postpones a record, and does not refuse it */
+    bool is_dry_run;  /* new rows take no state of the previous run */
     bool is_unsaved;  /* the contents of the file have changed. Whoever writes the file clears it */
 
     const struct own_instance *refused; /* the new row for which own_table_publish has just failed, or NULL */
@@ -237,7 +238,8 @@ enum service_result own_table_commit(struct own_table *table, struct error *erro
 /* Drops the tentative changes. */
 void own_table_abort(struct own_table *table);
 
-/* The same at less cost, if nothing but own_table_put and own_table_remove has followed the last commit. */
+/* A dry run follows a commit, and has only own_table_put and own_table_remove. Its end drops these changes. */
+void own_table_begin_dry_run(struct own_table *table);
 void own_table_end_dry_run(struct own_table *table);
 
 /* Publishes the table, but leaves its changes tentative: a reload has further steps that can fail. */

@@ -1,11 +1,11 @@
 #include "agent/instances/record.h"
 
+#include "agent/base/text_copy.h"
 #include "base/fnv.h"
 #include "base/utf8.h"
 #include "cli/memory.h"
 #include "selkie/bytes.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,8 +22,13 @@ const char *record_status_name(enum record_status status) {
 
 const char *record_key(const char *service, const char *id, char key[RECORD_KEY_SIZE]) {
     char lower[SERVICE_NAME_SIZE];
-    snprintf(key, RECORD_KEY_SIZE, RECORD_PREFIX "%s/%016" PRIx64, service_name_lower(service, lower),
-             fnv64_add(FNV64_INIT, id, strlen(id)));
+    const uint64_t hash = fnv64_add(FNV64_INIT, id, strlen(id));
+    char *end = stpcpy(stpcpy(key, RECORD_PREFIX), service_name_lower(service, lower));
+    *end++ = '/';
+    for (int shift = 60; shift >= 0; shift -= 4) {
+        *end++ = "0123456789abcdef"[hash >> shift & 0xf];
+    }
+    *end = '\0';
     return key;
 }
 
@@ -34,12 +39,15 @@ bool record_is_entry(const struct selkie_kv_entry *entry) {
 struct instance_id record_identity(const struct instance_record *record) {
     char text[RECORD_HOST_MAX + sizeof "[]:1"];
     struct instance_id id = {.has_no_port = record->port == 0};
-    snprintf(id.service, sizeof id.service, "%s", record->service);
-    snprintf(id.given, sizeof id.given, "%s", record->id);
-    snprintf(text, sizeof text, strchr(record->host, ':') != NULL ? "[%s]:1" : "%s:1", record->host);
+    text_copy(id.service, sizeof id.service, record->service);
+    text_copy(id.given, sizeof id.given, record->id);
+    const bool is_ipv6 = strchr(record->host, ':') != NULL;
+    char *host = stpcpy(text, is_ipv6 ? "[" : "");
+    text_copy(host, RECORD_HOST_MAX + 1, record->host);
+    (void)stpcpy(host + strlen(host), is_ipv6 ? "]:1" : ":1");
     if (!selkie_inet_parse(&id.address, text) || selkie_inet_member_validate(&id.address) != NULL) {
         id.address = (struct selkie_inet){0};
-        snprintf(id.host, sizeof id.host, "%s", record->host);
+        text_copy(id.host, sizeof id.host, record->host);
     }
     selkie_inet_set_port(&id.address, record->port);
     return id;

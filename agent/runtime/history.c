@@ -1,5 +1,7 @@
 #include "agent/runtime/history.h"
 
+#include "agent/base/text_copy.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -48,7 +50,7 @@ uint64_t history_add_event(struct history *history, const char *time, const stru
         return number;
     }
     *past = (struct past){.number = number, .event = agent_event_copy(&bare, (char *)(past + 1))};
-    snprintf(past->time, sizeof past->time, "%s", time);
+    text_copy(past->time, sizeof past->time, time);
     past->event.instances = keep_instances(history, event->instances);
     return number;
 }
@@ -61,7 +63,7 @@ uint64_t history_add_line(struct history *history, const char *time, enum selkie
         return number;
     }
     *past = (struct past){.number = number, .is_line = true, .level = level};
-    snprintf(past->time, sizeof past->time, "%s", time);
+    text_copy(past->time, sizeof past->time, time);
     past->message = memcpy(past + 1, message, size);
     return number;
 }

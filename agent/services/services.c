@@ -178,6 +178,7 @@ static bool publish_settings(struct services *services, struct error *error) {
 
 bool services_check_change(struct services *services, const struct agent_options *options, struct error *error) {
     services_commit_results(services);
+    own_table_begin_dry_run(&services->table);
     services->options = options;
     remove_old_settings(services, options);
     const bool good = put_settings(services, options, error);

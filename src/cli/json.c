@@ -101,12 +101,28 @@ static char *escape_del(char *text) {
 }
 
 char *json_line(json_t *object) {
-    char *text = json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(DIGITS));
+    char *text = json_dumps(object, JSON_ENCODE_ANY | JSON_COMPACT | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(DIGITS));
     if (text == NULL) {
         memory_exhausted();
     }
     json_decref(object);
     return escape_del(text);
+}
+
+char *json_quote(const char *text) {
+    const char *end = text;
+    while (*end >= ' ' && *end <= '~' && *end != '"' && *end != '\\') {
+        end++;
+    }
+    if (*end != '\0') {
+        return json_line(json_text(text));
+    }
+    const size_t length = (size_t)(end - text);
+    char *quoted = memory_resize(NULL, length + sizeof "\"\"", 1);
+    quoted[0] = '"';
+    memcpy(quoted + 1, text, length);
+    memcpy(quoted + 1 + length, "\"", sizeof "\"");
+    return quoted;
 }
 
 void json_print(FILE *out, json_t *object) {

@@ -33,6 +33,9 @@ bool json_flag_of(const json_t *object, const char *field);
 /* Serialises the object as one line, without a newline. Frees the object; the caller frees the result. */
 char *json_line(json_t *object);
 
+/* Returns the same as json_line(json_text(text)), at far less cost for plain ASCII. */
+char *json_quote(const char *text);
+
 /* Prints the object and a newline, and frees the object. */
 void json_print(FILE *out, json_t *object);
 

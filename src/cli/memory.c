@@ -116,6 +116,6 @@ void memory_append(char **text, const char *separator, const char *part) {
     size_t length = strlen(*text), more = strlen(separator) + strlen(part) + 1;
     if (*part != '\0') {
         *text = memory_resize(*text, length + more, 1);
-        snprintf(*text + length, more, "%s%s", length > 0 ? separator : "", part);
+        (void)stpcpy(stpcpy(*text + length, length > 0 ? separator : ""), part);
     }
 }

@@ -299,12 +299,32 @@ const char *selkie_inet_validate(const char *text) {
     return parse(&ignored, text);
 }
 
+/* Returns the end of the digits. */
+static char *put_decimal(char *end, unsigned number) {
+    unsigned unit = 1;
+    while (number / unit >= 10) {
+        unit *= 10;
+    }
+    for (; unit > 0; unit /= 10) {
+        *end++ = (char)('0' + number / unit % 10);
+    }
+    return end;
+}
+
+/* An agent formats an address for each event. With inet_ntop and snprintf, that takes ten times as long. */
+static void format_v4(const struct selkie_inet *inet, char *end) {
+    for (size_t i = sizeof v4_prefix; i < sizeof inet->ip; i++) {
+        end = put_decimal(end, inet->ip[i]);
+        *end++ = i + 1 < sizeof inet->ip ? '.' : ':';
+    }
+    *put_decimal(end, selkie_inet_port(inet)) = '\0';
+}
+
 char *selkie_inet_format(const struct selkie_inet *inet, char *text) {
     char host[IP_TEXT_SIZE];
     unsigned port = selkie_inet_port(inet);
     if (selkie_inet_is_v4(inet)) {
-        inet_ntop(AF_INET, inet->ip + sizeof v4_prefix, host, sizeof host);
-        snprintf(text, SELKIE_INET_TEXT_SIZE, "%s:%u", host, port);
+        format_v4(inet, text);
     } else {
         inet_ntop(AF_INET6, inet->ip, host, sizeof host);
         snprintf(text, SELKIE_INET_TEXT_SIZE, "[%s]:%u", host, port);
