@@ -13,6 +13,7 @@ sys.path += [str(ROOT / "tests" / name) for name in ("agent", "common", "consul"
 # Imported by name, because the tests have no type annotations.
 agents: Any = importlib.import_module("_agents")
 bulk: Any = importlib.import_module("_bulk")
+clock: Any = importlib.import_module("_clock")
 credentials: Any = importlib.import_module("_credentials")
 crowd: Any = importlib.import_module("_crowd")
 dns: Any = importlib.import_module("_dns")

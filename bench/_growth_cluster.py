@@ -3,6 +3,7 @@
 import contextlib
 import ctypes
 import json
+import os
 import socket
 import struct
 import time
@@ -84,8 +85,13 @@ def full_members_with_handler(run: Run, count: int) -> None:
     learn_instances(run, count, 240, *BUSY_HANDLER)
 
 
+def full_members_with_handlers(run: Run, count: int) -> None:
+    """A second handler adds only its queue."""
+    learn_instances(run, count, 240, *BUSY_HANDLER, "--on", "service=/bin/sleep 601")
+
+
 def elections(run: Run, count: int) -> None:
-    """Each election has 32 voters, and each member votes in 8."""
+    """Each of 1,024 members votes in 8. An election reads the data of all voters, so their number stays the same."""
 
     def describe(member: int, _: int) -> bytes:
         names = [(8 * member + index) % count for index in range(8)]
@@ -94,7 +100,7 @@ def elections(run: Run, count: int) -> None:
     acting = run.add_main().start()
     others = run.add_crowd(describe=describe, members_per_packet=5)
     with run.measure("learn all", acting):
-        others.update(range(4 * count))
+        others.update(range(1024))
     with run.measure("GET elections and metrics", acting):
         assert b'"e%d"' % (count - 1) in acting.get("elections")
         acting.get("metrics")
@@ -194,3 +200,45 @@ def revocations(run: Run, count: int) -> None:
         assert acting.get("revocations").count(b'"old-') == count
     with run.measure("reload", acting):
         acting.post("reload")
+
+
+def seeds(run: Run, count: int) -> None:
+    """None of them answers."""
+    acting = run.add_main()
+    acting.configure([f"join 127.2.0.{number + 1}:7000" for number in range(count)])
+    with run.measure("start, and try them for 3 s", acting):
+        acting.start()
+        time.sleep(3)
+    acting.configure([f"join 127.3.0.{number + 1}:7000" for number in range(count)])
+    with run.measure("reload with other seeds", acting):
+        acting.post("reload")
+
+
+def events(run: Run, count: int) -> None:
+    """At nearly the highest rate. They wait for a busy handler, and fill the history."""
+    pair = run.add_main().start(), run.add_other("--on", "event=/bin/sleep 600").start()
+    agents.until(lambda: all(len(member.agent.members()) == 2 for member in pair))
+    with run.measure("send", *pair):
+        for number in range(count):
+            pair[0].post("event", name=f"event-{number}", payload="p" * 100)
+            time.sleep(0.007)
+
+
+def history(run: Run, count: int) -> None:
+    acting = run.add_main().start()
+    others = run.add_crowd(describe=lambda member, _: with_section(member, 1, b"\0"))
+    with run.measure("fill it with joins", acting):
+        others.update(range(count))
+    with run.measure("selkie monitor --last", acting):
+        assert acting.command("monitor", "--last", count).count("\n") >= count // 2
+
+
+def stalled_log(run: Run, count: int) -> None:
+    """Each member causes three lines of about 70 bytes, which nobody reads."""
+    reader, writer = os.pipe()
+    for end in reader, writer:
+        run.stack.callback(os.close, end)
+    acting = run.add_main().start(stderr=writer)
+    others = run.add_crowd()
+    with run.measure("learn all", acting):
+        others.update(range(count))

@@ -49,10 +49,10 @@ class Member:
         contents = {"version": 1, "registrations": [], "definitions": entries, "owns_drains": True}
         pathlib.Path(f"{self.snapshot}.registrations").write_text(json.dumps(contents))
 
-    def start(self) -> "Member":
+    def start(self, **streams: int) -> "Member":
         environment = {"LD_PRELOAD": str(METER), "SELKIE_PAUSE_FILE": str(self.pause_file)}
         options = {"name": self.name, "bind": self.bind, "environment": environment, "program": self.run.program}
-        self.agent = self.run.agents.start(*self.flags, **options)
+        self.agent = self.run.agents.start(*self.flags, **options, **streams)
         return self
 
     def stop(self) -> None:

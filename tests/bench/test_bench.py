@@ -1,5 +1,6 @@
 """The benchmarks run, and the check of instruction counts can fail."""
 
+import concurrent.futures
 import json
 import pathlib
 import re
@@ -93,9 +94,12 @@ class Tables(unittest.TestCase):
 
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_no_operation_on_own_instances_grows_faster_than_their_number(self):
-        done = run(SOURCE / "bench/growth", "--own", "--check")
-        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
-        self.assertRegex(done.stdout, r"\| settings: 4096 \| reload with new ports \| other( \| [1-9][\d.]*){5} \|")
+        parts = "settings", "registrations", "expiring-registrations", "checks", "ttl-checks"
+        with concurrent.futures.ThreadPoolExecutor(len(parts)) as pool:  # they mostly wait
+            runs = list(pool.map(lambda part: run(SOURCE / "bench/growth", "--check", part), parts))
+        for done in runs:
+            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        self.assertRegex(runs[0].stdout, r"\| settings: 4096 \| reload with new ports \| other( \| [1-9][\d.]*){5} \|")
 
     def test_every_part_of_the_growth_is_documented(self):
         parts = re.search(r"by default all:(.*?)\n\n", run(SOURCE / "bench/growth", "--help").stdout, re.S)[1]
