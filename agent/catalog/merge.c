@@ -86,7 +86,8 @@ static enum record_status status_in_member_data(const struct selkie_node_instanc
     return listed->health == SELKIE_HEALTH_UNCHECKED ? RECORD_STARTING : RECORD_CRITICAL;
 }
 
-static struct catalog_instance *from_member_data(const struct selkie_node_instance *listed, const char *id) {
+static struct catalog_instance *from_member_data(const struct selkie_node_instance *listed,
+                                                 const struct selkie_inet *endpoint, const char *id) {
     char ip[SELKIE_INET_TEXT_SIZE];
     const char *host = listed->has_own_address ? catalog_format_ip(&listed->address, ip) : "";
     size_t tag_count = listed->tags[0] != '\0';
@@ -105,7 +106,7 @@ static struct catalog_instance *from_member_data(const struct selkie_node_instan
                                                      .is_draining = listed->is_draining,
                                                      .drain_reason = "",
                                                      .tags = tags},
-                                          .endpoint = instance_id_of(listed).address,
+                                          .endpoint = *endpoint,
                                           .is_in_member_data = true,
                                           .is_pending = listed->has_record};
     char *end = set_default_check(&instance->record, tags + tag_count, status_in_member_data(listed)), *rest;
@@ -370,7 +371,7 @@ static void add_listed(struct merge *merge, const struct selkie_node_instance *l
         return;
     }
     if (sorted_find(&merge->plain, order_in_member, &plain) == NULL) {
-        sorted_insert(&merge->plain, order_in_member, &plain, from_member_data(listed, text));
+        sorted_insert(&merge->plain, order_in_member, &plain, from_member_data(listed, &id.address, text));
         merge->listed_count++;
     }
 }

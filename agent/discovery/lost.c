@@ -402,10 +402,10 @@ static void mark_obsolete(struct lost_instances *lost, const char *what, bool by
 }
 
 /* It can also return true for a service whose name only begins like this one. */
-static bool may_have_losses(const struct lost_instances *lost, const char *service) {
-    char prefix[KEY_SIZE];
+static bool may_have_losses(const struct lost_instances *lost, const char *name) {
+    char service[SERVICE_NAME_SIZE], prefix[KEY_SIZE];
     struct selkie_kv_entry entry;
-    (void)stpcpy(stpcpy(prefix, KEY_PREFIX), service);
+    (void)stpcpy(stpcpy(prefix, KEY_PREFIX), service_name_lower(name, service));
     return json_object_get(lost->records, service) != NULL || selkie_node_kv_next(lost->node, prefix, NULL, &entry);
 }
 
@@ -414,9 +414,7 @@ static bool may_have_losses(const struct lost_instances *lost, const char *servi
 static void follow_presence(struct lost_instances *lost, const struct selkie_inet *member, bool is_self,
                             const struct instance_id *id, bool is_passing) {
     char service[SERVICE_NAME_SIZE], key[KEY_SIZE];
-    if (!may_have_losses(lost, service_name_lower(id->service, service))) {
-        return;
-    }
+    service_name_lower(id->service, service);
     const bool by_client = is_self && is_of_client(lost, id);
     if (is_passing) {
         drop_older(lost, service, 0, by_client);
@@ -435,11 +433,13 @@ void lost_follow_event(struct lost_instances *lost, const struct agent_event *ev
         lost->record_losses = 0;
         return;
     }
-    const struct instance_id id = agent_event_instance_id(event);
     const char *state = agent_event_service_state(event);
-    if (strcmp(state, "removed") != 0) {
+    const bool is_removed = strcmp(state, "removed") == 0;
+    if (!is_removed && may_have_losses(lost, event->instance.data.service)) {
+        const struct instance_id id = agent_event_instance_id(event);
         follow_presence(lost, &event->member.address, event->member.is_self, &id, strcmp(state, "passing") == 0);
-    } else if (event->member.status == SELKIE_MEMBER_FAILED) {
+    } else if (is_removed && event->member.status == SELKIE_MEMBER_FAILED) {
+        const struct instance_id id = agent_event_instance_id(event);
         remember_failure(lost, event, &id);
     }
 }

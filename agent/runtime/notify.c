@@ -25,6 +25,9 @@ static void log_change(const struct agent *agent, enum selkie_node_change change
 }
 
 static void log_service(const struct agent *agent, const struct agent_event *event) {
+    if (agent->options.log.level < SELKIE_LOG_INFO) {
+        return;
+    }
     const struct selkie_node_member *member = &event->member;
     const struct instance_id id = agent_event_instance_id(event);
     char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
