@@ -335,7 +335,8 @@ static bool validate_request_options(const struct instance_spec *spec, struct fu
     const struct check_options *options = &spec->check_options;
     const bool sends_request = spec->has_own_check && check_kind_sends_request(spec->own_check);
     if (!check_options_suit(options, sends_request ? spec->own_check : CHECK_TCP) && !further.take_options) {
-        return error_set(error, "check-host and check-status need an HTTP check: add check-path=/PATH");
+        return error_set(error, "options of a request or its status, such as check-host and check-status, need an HTTP "
+                                "check: add check-path=/PATH");
     }
     if (spec->uses_https ? !sends_request : options->verify_tls[0] != '\0' && !further.has_request) {
         return error_set(error, "an HTTPS check needs both check-https and check-path=/PATH, or check=grpc");
