@@ -14,6 +14,14 @@ static struct selkie_config read_config(const struct catalog *catalog) {
     return config;
 }
 
+static uint64_t failed_after_ms(const struct catalog *catalog) {
+    const struct selkie_config config = read_config(catalog);
+    if (config.confirmed_down_after_us != 0) {
+        return config.confirmed_down_after_us / 1000;
+    }
+    return config.suspect_to_down_after_us / 1000;
+}
+
 bool own_probes_follow(struct catalog *catalog) {
     struct own_probes *probes = &catalog->probes;
     struct selkie_stats stats;
@@ -25,19 +33,14 @@ bool own_probes_follow(struct catalog *catalog) {
         probes->answered_ms = catalog->now_ms;
         return false;
     }
-    if (catalog->now_ms - probes->answered_ms < UNANSWERED_PERIODS * read_config(catalog).probe_period_us / 1000) {
+    const uint64_t unanswered_ms = catalog->now_ms - probes->answered_ms;
+    if (unanswered_ms < UNANSWERED_PERIODS * read_config(catalog).probe_period_us / 1000) {
         return false;
     }
     probes->reliable_from_ms = catalog->now_ms + RETURN_MS;
-    return true;
-}
 
-static uint64_t failed_after_ms(const struct catalog *catalog) {
-    const struct selkie_config config = read_config(catalog);
-    if (config.confirmed_down_after_us != 0) {
-        return config.confirmed_down_after_us / 1000;
-    }
-    return config.suspect_to_down_after_us / 1000;
+    /* A few probes in a row can also go to dead members. But a cut makes no member fail in less than failed-after. */
+    return unanswered_ms >= failed_after_ms(catalog);
 }
 
 bool own_probes_confirm_suspicion(const struct catalog *catalog, uint64_t suspected_ms) {
