@@ -187,6 +187,11 @@ static bool matches_digest(uint32_t digest, const struct selkie_node_member *mem
     return announced == 0 || announced == digest;
 }
 
+/* Compares the generation too. */
+static bool is_written_by(const struct known_record *known, const struct selkie_node_member *member) {
+    return memcmp(&member->address, &known->owner, sizeof known->owner) == 0;
+}
+
 /* The digest may lag behind for as long as a member keeps registering, so a withdrawal must not wait for it. `member`
  * is NULL if the node does not list it. */
 static void review_vanished(struct member_records *records, const struct selkie_node_member *member, uint64_t now_ms) {
@@ -195,8 +200,7 @@ static void review_vanished(struct member_records *records, const struct selkie_
         if (known->state == RECORD_STORED || (known->state == RECORD_KEPT && member != NULL)) {
             continue;
         }
-        if (member != NULL && (member->status == SELKIE_MEMBER_FAILED ||
-                               memcmp(&member->address, &known->owner, sizeof known->owner) != 0)) {
+        if (member != NULL && (member->status == SELKIE_MEMBER_FAILED || !is_written_by(known, member))) {
             known->state = RECORD_KEPT;
         } else if (now_ms - known->vanished_ms >= VANISHED_MS) {
             remove_record(records, known);
@@ -215,8 +219,10 @@ static uint64_t lowest_valid_serial(const selkie_node *node, const struct selkie
     return 0;
 }
 
-/* The store checks only what it holds, and a member that has returned decides itself whether its digest ever matches. */
-static void review_rights(const selkie_node *node, struct member_records *records) {
+/* The store checks only what it holds, and a member that has returned decides itself whether its digest ever matches.
+ * `member` is NULL if the node does not list it. */
+static void review_rights(const selkie_node *node, struct member_records *records,
+                          const struct selkie_node_member *member) {
     struct selkie_credential_info credential;
     if (!selkie_node_find_credential(node, &records->address, &credential)) {
         return;
@@ -224,11 +230,16 @@ static void review_rights(const selkie_node *node, struct member_records *record
     uint64_t lowest = UINT64_MAX; /* not looked up yet */
     for (size_t i = records->by_key.count; i > 0; i--) {
         struct known_record *known = records->by_key.items[i - 1];
-        if (known->state == RECORD_KEPT && known->serial != credential.serial) {
-            lowest = lowest != UINT64_MAX ? lowest : lowest_valid_serial(node, &credential);
-            if ((known->serial != 0 && known->serial < lowest) || !records_is_allowed(known, &credential)) {
-                remove_record(records, known);
-            }
+        if (known->state != RECORD_KEPT || known->serial == credential.serial) {
+            continue;
+        }
+        /* A process that gets a new credential signs its records again, which the store does not report. */
+        if (member != NULL && is_written_by(known, member)) {
+            known->serial = credential.serial;
+        }
+        lowest = lowest != UINT64_MAX ? lowest : lowest_valid_serial(node, &credential);
+        if ((known->serial != 0 && known->serial < lowest) || !records_is_allowed(known, &credential)) {
+            remove_record(records, known);
         }
     }
 }
@@ -252,7 +263,7 @@ static bool review_stale(const struct catalog *catalog, struct member_records *r
         remove_stale(records);
     } else if (is_thorough && has_stale(records) && !records_is_owner_hidden(node, &records->address)) {
         review_vanished(records, is_known ? &member : NULL, catalog->now_ms);
-        review_rights(node, records);
+        review_rights(node, records, is_known ? &member : NULL);
     }
     return records->by_key.count != count;
 }

@@ -242,6 +242,26 @@ static void a_kept_record_ends_when_its_signer_is_revoked(void **state) {
     assert_non_null(member_at(1));
 }
 
+static void a_kept_record_outlives_the_credential_that_its_member_has_replaced(void **state) {
+    (void)state;
+    set_up_network();
+    certify(READER, "reader", "all", 1);
+    certify(1, "m1", "service:pay,store-read", 1);
+    start_named(1, "m1");
+    start_reader(NULL);
+    PUBLISH(1, "pay", .id = "p");
+    RUN_UNTIL(service("pay") != NULL, 20)
+    certify(1, "m1", "service:pay,store-read", 5);
+    assert_int_equal(selkie_node_set_credential(node_of(1), network.members[1].credential), 0);
+    run_ms(5000);
+    assert_int_equal(selkie_node_revoke(node_of(READER), authority_revocation(0, "m1", 5)), 0);
+    run_ms(5000);
+    crash(1);
+    RUN_UNTIL(member_at(1)->is_failed, 40)
+    run_ms(5000);
+    assert_int_equal(member_at(1)->instances.count, 1);
+}
+
 /* The reader loses the shared key while member 1 has no credential. */
 static void lose_key_early(void) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
@@ -302,6 +322,7 @@ int main(void) {
         CLUSTER_TEST(an_instance_is_not_in_dns_if_no_dns_name_can_hold_its_service_or_its_host),
         cmocka_unit_test_teardown(a_kept_record_ends_with_the_right_to_its_service, tear_down),
         cmocka_unit_test_teardown(a_kept_record_ends_when_its_signer_is_revoked, tear_down),
+        cmocka_unit_test_teardown(a_kept_record_outlives_the_credential_that_its_member_has_replaced, tear_down),
         cmocka_unit_test_teardown(a_member_stays_listed_if_the_loss_of_the_key_overtakes_its_signed_data, tear_down),
         cmocka_unit_test_teardown(a_member_without_a_credential_fails_2_s_after_the_loss_of_the_key, tear_down),
     };
