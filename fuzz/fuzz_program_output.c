@@ -42,9 +42,10 @@ static void run_programs(const char *command) {
     struct run run = {.handlers = &handlers, .invocation = invocation_make(command, false)};
     const struct program handler = {
         .arguments = run.invocation.words, .input = "", .ended = on_handler_ended, .context = &run};
+    const struct target target = {.kind = CHECK_PROGRAM, .program = command};
     uv_loop_t loop;
     FUZZ_MUST(uv_loop_init(&loop) == 0);
-    (void)attempt_run(&loop, command, environment_make(""), on_check_ended, NULL);
+    (void)attempt_run(&loop, &target, environment_make(""), on_check_ended, NULL);
     (void)program_start(&loop, &handler);
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     uv_walk(&loop, reference_handle, NULL);

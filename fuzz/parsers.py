@@ -213,6 +213,7 @@ EXEMPT = {
     "agent/catalog/records.c": "a key that record.c has accepted",
     "commands/tags.c": "the command's own arguments",
     "commands/demo.c": "names of environment variables",
+    "src/node/members/services.c:read_record_state": "4 bytes of a section that tags.c has found",
     "agent/events/describe.c": "tags that src/node/members/tags.c has accepted",
     "agent/catalog/merge.c": "tags that src/node/members/instance_list.c has accepted, and a formatted address",
     "agent/dns/dns.c": "a name that directory.c has built",
