@@ -67,7 +67,9 @@ uint32_t record_key_digest(const char *key) {
 
 /* P31.57 */
 uint32_t record_state_digest(const struct instance_record *record) {
-    const unsigned char numbers[] = {(uint8_t)(record->port >> 8), (uint8_t)record->port, record->is_draining};
+    const bool is_failing = record_worst_status(record) > RECORD_WARNING;
+    const unsigned char numbers[] = {(uint8_t)(record->port >> 8), (uint8_t)record->port, record->is_draining,
+                                     is_failing};
     uint64_t hash = fnv64_add(FNV64_INIT, numbers, sizeof numbers);
     hash = fnv64_add(hash, record->id, strlen(record->id) + 1);
     hash = fnv64_add(hash, record->host, strlen(record->host) + 1);

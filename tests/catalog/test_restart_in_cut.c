@@ -144,15 +144,17 @@ static void saved_records_are_not_offered_if_their_member_has_announced_others(v
     assert_null(service("web"));
 }
 
-/* The reader is killed before the drain, or after it has stored its snapshot but not yet its catalog. */
+/* The reader is killed before the change, or after it has stored its snapshot but not yet its catalog. */
 /* Rules: P31.57 */
-static void a_drain_that_only_a_record_shows_outdates_the_memory(void **state) {
-    for (unsigned sees_drain = 0; sees_drain <= 1; sees_drain++) {
+static void a_drain_or_failure_that_only_a_record_shows_outdates_the_memory(void **state) {
+    const struct record_check critical = {.id = "c", .name = "c", .type = "", .status = RECORD_CRITICAL};
+    for (unsigned round = 0; round < 4; round++) {
+        const bool sees_change = round % 2 == 1, is_drain = round < 2;
         PUBLISH(6, "web", .id = "a");
         run_ms(15000);
         char *saved = catalog_save(catalog);
-        network.members[READER].paused_until = sees_drain ? 0 : UINT64_MAX;
-        PUBLISH(6, "web", .id = "a", .is_draining = true);
+        network.members[READER].paused_until = sees_change ? 0 : UINT64_MAX;
+        PUBLISH(6, "web", .id = "a", .is_draining = is_drain, .checks = &critical, .check_count = is_drain ? 0 : 1);
         run_ms(15000);
         free(kill_reader());
         network.members[READER].paused_until = 0;
@@ -251,7 +253,7 @@ int main(void) {
         CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
         CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
         CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
-        CLUSTER_TEST(a_drain_that_only_a_record_shows_outdates_the_memory),
+        CLUSTER_TEST(a_drain_or_failure_that_only_a_record_shows_outdates_the_memory),
         CLUSTER_TEST(saved_records_stand_in_for_those_that_do_not_arrive),
         CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes),
         CLUSTER_TEST(failures_just_before_and_after_a_restart_count_as_together),
