@@ -155,20 +155,24 @@ static void evaluate_status(struct connection *connection, unsigned status, cons
     finish(connection);
 }
 
-/* The connection must outlive curl, whose end leads here again. */
 static void evaluate_response(struct connection *connection) {
     const struct check_response *response = &connection->response;
     size_t size;
-    if (connection->curl != NULL) {
-        program_abort(connection->curl);
-        return;
-    }
     const char *body = connection->target.uses_tls ? "" : http_message_body(response->message, &size);
     evaluate_status(connection, http_message_status(response->message), response->location, body);
 }
 
+/* The connection must outlive curl, so then it is the end of curl that evaluates the response. */
+static void stop_reading(struct connection *connection) {
+    if (connection->curl != NULL) {
+        program_abort(connection->curl);
+    } else {
+        evaluate_response(connection);
+    }
+}
+
 static void on_body_timeout(uv_timer_t *timer) {
-    evaluate_response(timer->data);
+    stop_reading(timer->data);
 }
 
 /* The status decides. A short body is still read: it explains a failure, and some servers log errors about clients that
@@ -190,7 +194,7 @@ static void on_response(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
         return;
     }
     if (http_message_status(connection->response.message) != 0) {
-        evaluate_response(connection);
+        stop_reading(connection);
     } else if (progress == HTTP_REFUSED) {
         fail(connection, "the response is not HTTP");
     } else {
