@@ -215,11 +215,11 @@ const struct catalog_instance *merge_take(struct catalog_instances *rest, const 
 
 /* Like merge_take, for the instance that was made from this very record. */
 static const struct catalog_instance *take_of_record(struct catalog_instances *rest, const struct known_record *known) {
-    const struct catalog_instance *found = rest->count > 0 ? rest->items[0] : NULL;
-    if (found != NULL && found->source == known) {
-        return merge_take(rest, found);
+    if (rest->count > 0 && rest->items[0]->source == known) {
+        return merge_take(rest, rest->items[0]);
     }
-    found = merge_take(rest, &(struct catalog_instance){.record = *known->record, .has_record = true});
+    const struct catalog_instance like = {.record = *known->record, .has_record = true};
+    const struct catalog_instance *found = merge_take(rest, &like);
     return found != NULL && found->source == known ? found : NULL;
 }
 
