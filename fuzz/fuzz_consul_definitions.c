@@ -4,6 +4,7 @@
 
 #include "agent/definitions/definition.h"
 #include "agent/definitions/translate.h"
+#include "agent/settings/options.h"
 #include "fuzz/input.h"
 
 static void must_explain(const json_t *result, const struct error *error) {
@@ -18,11 +19,28 @@ static void must_have_one_kind(const json_t *check) {
     FUZZ_MUST(kinds == 1 && json_text_of(check, "id")[0] != '\0');
 }
 
+/* As `consul-config-dir` does. A second file with the same ID is refused, and a reload begins without the files. */
+static void add_to_settings(const struct instance_spec *spec) {
+    static struct agent_options options;
+    struct error error = {0};
+    FUZZ_MUST(service_settings_add_from_file(&options.services, spec, "a.json", &error));
+    FUZZ_MUST(!service_settings_add_from_file(&options.services, spec, "b.json", &error));
+    FUZZ_MUST(service_settings_named_checks(&options, &spec->id) == json_object_get(spec->details, "checks"));
+    service_settings_locate(&options, &spec->id, &error);
+    FUZZ_MUST(strncmp(error.text, "a.json: ", strlen("a.json: ")) == 0);
+    struct service_settings rest = service_settings_copy_without_files(&options.services);
+    FUZZ_MUST(rest.count == 0);
+    service_settings_free(&rest);
+    service_settings_free(&options.services);
+    options.services = (struct service_settings){.count = 0};
+}
+
 /* As `selkie register` and the agent do after the translation. */
 static void validate_definition(json_t *translated) {
     struct definition definition;
     struct error error = {0};
     if (definition_read(&definition, translated, &error)) {
+        add_to_settings(&definition.spec);
         instance_spec_free(&definition.spec);
     } else {
         consul_reword_error(&error);
