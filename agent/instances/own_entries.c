@@ -116,30 +116,25 @@ static bool is_same_entry(const struct selkie_node_instance *a, const struct sel
            a->is_strict == b->is_strict && a->health == b->health && a->has_record == b->has_record;
 }
 
-static int add_drained_entry(const struct own_table *table, const struct own_instance *row,
-                             const struct selkie_node_instance *wanted) {
-    /* The node gossips each step, so the instance must not pass before it is drained. */
-    struct selkie_node_instance starting = *wanted;
-    starting.health = SELKIE_HEALTH_UNCHECKED;
-    int failed = selkie_node_set_instance(table->node, &starting);
-    if (failed != 0) {
-        return failed;
+static void mark_published(const struct own_instance *row, enum entry_scope scope) {
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        each->is_in_node = own_entries_include(scope, each);
     }
-    failed = drain_entry(table, row, true);
-    if (failed != 0) {
-        return failed;
-    }
-    return selkie_node_set_instance(table->node, wanted);
 }
 
-static int add_entry(const struct own_table *table, const struct own_instance *row,
+static int add_entry(const struct own_table *table, const struct own_instance *row, enum entry_scope scope,
                      const struct selkie_node_instance *wanted) {
-    if (wanted->is_draining) {
-        return add_drained_entry(table, row, wanted);
-    }
-    const int failed = selkie_node_set_instance(table->node, wanted);
+    /* The node gossips each step, so an instance must not pass before it is drained. */
+    struct selkie_node_instance first = *wanted;
+    first.health = wanted->is_draining ? SELKIE_HEALTH_UNCHECKED : wanted->health;
+    int failed = selkie_node_set_instance(table->node, &first);
     if (failed != 0) {
         return failed;
+    }
+    mark_published(row, scope); /* if a later step fails, the entry must still be withdrawn */
+    if (wanted->is_draining) {
+        failed = drain_entry(table, row, true);
+        return failed != 0 ? failed : selkie_node_set_instance(table->node, wanted);
     }
 
     /* The node may have applied a drain of the previous run. It shows none for a tag that is not set yet. */
@@ -199,7 +194,7 @@ static int apply_difference(const struct own_table *table, const struct own_inst
     if (is_published(row) && own_table_find_entry(table, own_id(row), &actual)) {
         return change_entry(table, row, &actual, &wanted);
     }
-    return add_entry(table, row, &wanted);
+    return add_entry(table, row, scope, &wanted);
 }
 
 int own_entries_update(const struct own_table *table, const struct own_instance *row, enum entry_scope scope) {
@@ -207,9 +202,7 @@ int own_entries_update(const struct own_table *table, const struct own_instance 
     if (failed != 0) {
         return failed;
     }
-    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
-        each->is_in_node = own_entries_include(scope, each);
-    }
+    mark_published(row, scope);
     return 0;
 }
 
