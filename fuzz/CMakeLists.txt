@@ -16,7 +16,7 @@ if(NOT Python3_FOUND)
     return()
 endif()
 set(seeds ${CMAKE_CURRENT_BINARY_DIR}/seeds)
-file(GLOB seed_sources *.py ../docs/protocol.md ../tests/codec/vectors/*)
+file(GLOB seed_sources *.py ../docs/protocol/engine.md ../tests/codec/vectors/*)
 add_custom_command(OUTPUT seeds.stamp
     COMMAND ${CMAKE_COMMAND} -E rm -rf ${seeds}
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/seeds.py ${seeds}

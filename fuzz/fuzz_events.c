@@ -9,7 +9,7 @@
 enum {
     STEPS_MOST = 100,
     HEARD_MOST = 512,
-    PAYLOAD_EVENTS = 37, /* docs/protocol.md, section 31, has all kinds */
+    PAYLOAD_EVENTS = 37, /* docs/protocol/node.md, section 31, has all kinds */
     PAYLOAD_FIRST = 35,
     PAYLOAD_COUNT = 6,
     QUERY = 2

@@ -29,7 +29,7 @@ static size_t put_clear(unsigned char *datagram, const uint8_t *payload, size_t 
     return prefix + size;
 }
 
-/* As section 31 of docs/protocol.md draws it. */
+/* As section 31 of docs/protocol/node.md draws it. */
 static size_t put_sealed(struct world *world, unsigned char form, unsigned char *datagram, const uint8_t *payload,
                          size_t size) {
     static const char purpose[] = "selkie key hint 1", cluster[] = "selkie";

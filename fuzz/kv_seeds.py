@@ -11,7 +11,7 @@ from kv_legacy_records import identity, number, word
 
 Seeds = Iterator[tuple[str, bytes]]
 
-# ---- Records: docs/protocol.md, section 39 ----
+# ---- Records: docs/protocol/store.md, section 39 ----
 
 CLOSE = 3
 OPEN, ACCEPT, UPDATE, SUMS, LIST, LISTS_END, CHECKED, SYNCED, MARK, CLUSTER, CERTIFICATE, HORIZON = range(18, 30)

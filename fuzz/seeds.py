@@ -27,7 +27,7 @@ Seeds = Iterator[tuple[str, bytes]]  # names, and what is in the files
 Update = tuple[int, int, int]  # who, incarnation, bits
 
 FUZZ = pathlib.Path(__file__).resolve().parent
-VECTORS = FUZZ.parent / "docs" / "protocol.md"
+VECTORS = FUZZ.parent / "docs" / "protocol" / "engine.md"
 
 # ---- packed: the test vectors of the protocol's page, after a byte for the identities' size ----
 
@@ -794,7 +794,7 @@ ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO, NAMED_ELECTION = 1, 2, 4, 8, 16
 TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE = range(9)
 SECOND = 16  # added to an action: the second node does it
 GREETING, SEGMENT, KV_CONFIRMATION = 34, 41, 49
-FIRST_PAYLOAD, LAST_PAYLOAD = 32, 55  # docs/protocol.md, section 31, with some kinds to spare
+FIRST_PAYLOAD, LAST_PAYLOAD = 32, 55  # docs/protocol/node.md, section 31, with some kinds to spare
 
 
 def payloads() -> Seeds:

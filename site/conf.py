@@ -136,6 +136,6 @@ def link_names(app: Any, document: Any, page: str) -> None:
 def setup(app: Any) -> None:
     targets.update(json.loads(pathlib.Path(app.srcdir, "targets.json").read_text()))
     app.add_domain(Names)
-    app.add_lexer("vectors", TextLexer)  # the test vectors of protocol.md
+    app.add_lexer("vectors", TextLexer)  # the test vectors of protocol/engine.md
     app.add_directive("entry", Entry)
     app.connect("doctree-resolved", link_names)

@@ -1,6 +1,6 @@
 /* Instance records: the description of an instance for which member data is not enough. A record is an ephemeral entry
  * of the store, under selkie/services/NAME/HASH. NAME is in lower case, and HASH is that of the ID. A record does not
- * name its member: it belongs to the owner of the entry. docs/protocol.md has the format.
+ * name its member: it belongs to the owner of the entry. docs/protocol/node.md has the format.
  *
  * If the instance is also in member data, set selkie_node_instance.has_record there. Publish the record first, and
  * withdraw it last. */

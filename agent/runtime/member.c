@@ -82,7 +82,7 @@ static bool merge(struct tag_list *tags, const struct tag_list *before, const st
     return good;
 }
 
-/* Section 31 of docs/protocol.md has the format. */
+/* Section 31 of docs/protocol/node.md has the format. */
 static bool check_size(const struct agent *agent, const struct tag_list *tags, struct error *error) {
     struct selkie_node_member self = own_member(agent->member.node);
     size_t tags_size = tag_list_size(tags) + 1;

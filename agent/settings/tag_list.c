@@ -76,7 +76,7 @@ void tag_list_remove(struct tag_list *list, const char *key) {
     drop(list, key, strcspn(key, "="));
 }
 
-/* The rule is P35.3 of docs/protocol.md. */
+/* The rule is P35.3 of docs/protocol/messages.md. */
 bool tag_list_check_weight(const char *tag, struct error *warning) {
     enum { WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
     static const char key[] = "weight=";

@@ -78,7 +78,7 @@ SELKIE_API bool selkie_message_has_number(int message);
 
 /* Fills *codec with the packed codec, the normal choice: identities unchanged, little-endian integers, and a version
  * byte. An update takes identity_size + 3 bytes. identity_size is 1 to SELKIE_IDENTITY_MAX; selkie_new refuses a codec
- * with any other. docs/protocol.md shows the format byte by byte. */
+ * with any other. docs/protocol/engine.md shows the format byte by byte. */
 #define selkie_codec_packed(codec, identity_size) selkie_codec_packed_((codec), sizeof *(codec), (identity_size))
 SELKIE_API void selkie_codec_packed_(struct selkie_codec *codec, size_t struct_size, size_t identity_size);
 

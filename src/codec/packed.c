@@ -1,4 +1,5 @@
-/* The packed codec: identities unchanged, little-endian integers of fixed size. docs/protocol.md draws it byte by byte.
+/* The packed codec: identities unchanged, little-endian integers of fixed size. docs/protocol/engine.md draws it byte
+ * by byte.
  *
  * Every header and member that it decodes, it encodes to the same bytes. It refuses to encode what it would not
  * decode. */

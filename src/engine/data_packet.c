@@ -1,4 +1,4 @@
-/* The fields of MemberData messages: docs/protocol.md, P18.4 and P18.5. */
+/* The fields of MemberData messages: docs/protocol/engine.md, P18.4 and P18.5. */
 #include "engine/data.h"
 
 #include "base/cursor.h"

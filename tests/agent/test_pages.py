@@ -10,7 +10,6 @@ from _agents import _selkie
 
 COMMANDS = re.findall(r"^  ([a-z-]+)  ", _selkie.run("help")[1].partition("Topics")[0], re.M)
 MANUAL = [_selkie.SOURCE / "README.md", *sorted(_selkie.SOURCE.glob("docs/*.md"))]
-MANUAL.remove(_selkie.SOURCE / "docs/protocol.md")  # its strings only look like commands
 
 
 class Pages(unittest.TestCase):

@@ -1,6 +1,6 @@
-/* Holds docs/protocol.md and the packed codec together: reads the test vectors out of the page and demands that the
- * codec writes and reads exactly those bytes. Run from the root of the source tree, or with SELKIE_SOURCE_DIR pointing
- * there. */
+/* Holds docs/protocol/engine.md and the packed codec together: reads the test vectors out of the page and demands that
+ * the codec writes and reads exactly those bytes. Run from the root of the source tree, or with SELKIE_SOURCE_DIR
+ * pointing there. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -90,7 +90,7 @@ static bool identity_of(const struct vector *vector, const char *name, unsigned 
 static FILE *open_page(void) {
     const char *root = getenv("SELKIE_SOURCE_DIR");
     char path[LINE];
-    (void)snprintf(path, sizeof path, "%s/docs/protocol.md", root ? root : ".");
+    (void)snprintf(path, sizeof path, "%s/docs/protocol/engine.md", root ? root : ".");
     FILE *page = fopen(path, "r");
     if (!page) {
         fail_msg("%s: %s", path, strerror(errno));
@@ -131,13 +131,13 @@ static struct selkie_codec packed(void) {
 
 static void demand_bytes(const struct vector *vector, const unsigned char *bytes, size_t size) {
     if (size != vector->size || memcmp(bytes, vector->bytes, size) != 0) {
-        fail_msg("docs/protocol.md:%zu: the codec writes other bytes", vector->number);
+        fail_msg("docs/protocol/engine.md:%zu: the codec writes other bytes", vector->number);
     }
 }
 
 static void demand(const struct vector *vector, bool holds, const char *what) {
     if (!holds) {
-        fail_msg("docs/protocol.md:%zu: %s differs", vector->number, what);
+        fail_msg("docs/protocol/engine.md:%zu: %s differs", vector->number, what);
     }
 }
 

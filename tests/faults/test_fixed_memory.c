@@ -592,7 +592,7 @@ static void the_stated_number_of_timers_can_be_reached(void **state) {
     finish(&box);
 }
 
-/* What the header and docs/protocol.md say of it. */
+/* What the header and docs/protocol/engine.md say of it. */
 /* Rules: P7.22 */
 static void a_tracked_suspicion_takes_so_many_bytes(void **state) {
     (void)state;

@@ -1,4 +1,4 @@
-/* One key of the store while a revocation spreads: P43.8 to P43.11 of docs/protocol.md.
+/* One key of the store while a revocation spreads: P43.8 to P43.11 of docs/protocol/credentials.md.
  *
  * The certificates X and Y are revoked at some moment, and each member learns of that at its own time. Both go on
  * signing, with a right clock or one that is far ahead. Any record that was ever signed can reach any member at any

@@ -1,5 +1,6 @@
 /* What the tests of leader election share: a cluster of voters in which every notification is checked, and the payloads of
- * section 36 of docs/protocol.md, read and written without the node's own code. The network is not encrypted. */
+ * section 36 of docs/protocol/elections.md, read and written without the node's own code. The network is not
+ * encrypted. */
 #ifndef ELECTION_H
 #define ELECTION_H
 

@@ -4,9 +4,9 @@
  *   event-once       No process gets an event twice.
  *   event-delivered  An event of a sender that stays alive reaches the sender itself, and each process that stays
  *                    connected: the two list each other as live when the event is sent, and neither is told that the
- *                    other failed, left or restarted before the event has arrived. As section 32 of docs/protocol.md
- *                    requires, neither is paused or cut off for more than 10 of the next 20 s. Its signer
- *                    stays valid. */
+ *                    other failed, left or restarted before the event has arrived. As section 32 of
+ *                    docs/protocol/node.md requires, neither is paused or cut off for more than 10 of the next 20 s.
+ *                    Its signer stays valid. */
 #ifndef NODE_SWARM_CHECK_EVENTS_H
 #define NODE_SWARM_CHECK_EVENTS_H
 

@@ -12,8 +12,8 @@
 
 #include "selkie/deprecated_node.h"
 
-/* The limits that section 36 of docs/protocol.md assumes: monotonic clocks run within 3 % of real time, and wall clocks
- * count as right if they are within 3 s of each other. */
+/* The limits that section 36 of docs/protocol/elections.md assumes: monotonic clocks run within 3 % of real time, and
+ * wall clocks count as right if they are within 3 s of each other. */
 enum { CLOCK_RATE_MIN = 970000, CLOCK_RATE_MAX = 1030000, WALL_CLOCK_TOLERANCE_MS = 1500 };
 
 #define HOUR_MS UINT64_C(3600000)

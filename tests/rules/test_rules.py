@@ -1,6 +1,6 @@
-"""Holds docs/protocol.md and the tests together.
+"""Holds the pages of docs/protocol and the tests together.
 
-Each rule of docs/protocol.md must be named by at least one test, in a comment `/* Rules: P6.1, P6.14 */`, and each rule
+Each rule of the protocol must be named by at least one test, in a comment `/* Rules: P6.1, P6.14 */`, and each rule
 that a test or the code in src names must exist. A retired number is never used again.
 """
 
@@ -24,8 +24,9 @@ def name(rule):
     return "P%d.%d" % rule
 
 
-def numbering_faults(text, rules):
+def numbering_faults(page, rules):
     """Rules must be numbered 1, 2, 3 ... inside the section whose number they bear."""
+    text, where = page.read_text(encoding="utf-8"), page.relative_to(ROOT)
     section, last = 0, 0
     for line in text.splitlines():
         if heading := SECTION.match(line):
@@ -34,10 +35,10 @@ def numbering_faults(text, rules):
             while (section, last + 1) in RETIRED:
                 last += 1
             if rule != (section, last + 1):
-                yield f"docs/protocol.md: {name(rule)} stands where {name((section, last + 1))} should"
+                yield f"{where}: {name(rule)} stands where {name((section, last + 1))} should"
             last = rule[1]
     for rule in sorted(set(numbers(RULE, text)) - set(rules)):
-        yield f"docs/protocol.md: refers to {name(rule)}, which does not exist"
+        yield f"{where}: refers to {name(rule)}, which does not exist"
 
 
 def tags_of_tests():
@@ -64,13 +65,15 @@ def citation_faults(rules):
 
 
 def main():
-    text = (ROOT / "docs" / "protocol.md").read_text(encoding="utf-8")
-    rules = numbers(DEFINITION, text)
+    pages = sorted((ROOT / "docs" / "protocol").glob("*.md"))
+    rules = [rule for page in pages for rule in numbers(DEFINITION, page.read_text(encoding="utf-8"))]
     if len(rules) < 100:
-        print(f"docs/protocol.md: only {len(rules)} rules found: has its form changed?")
+        print(f"docs/protocol: only {len(rules)} rules found: has its form changed?")
         return 1
     named = tags_of_tests()
-    faults = [*numbering_faults(text, rules), *tag_faults(rules, named), *citation_faults(rules)]
+    faults = [fault for page in pages for fault in numbering_faults(page, rules)]
+    faults += [f"{name(rule)} is defined twice" for rule in sorted(set(rules)) if rules.count(rule) > 1]
+    faults += [*tag_faults(rules, named), *citation_faults(rules)]
     for fault in faults:
         print(fault)
     print(f"{len(rules)} rules, {len(set(rules) & set(named))} of them with a test, {len(faults)} faults")

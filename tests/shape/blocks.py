@@ -14,7 +14,6 @@ NOT_RUN = [
     ("docs/platforms.md", "skopeo copy", "needs a registry; tests/static/test_podman.py runs the second line"),
     ("docs/from-serf.md", "serf agent", "Serf's command, with a placeholder for its key"),
     ("docs/interop.md", "udp_agent", "needs foca's agent, a Rust program"),
-    ("docs/protocol.md", "", "diagrams, formulas, and the vectors that the tests of the codecs read"),
     ("lab/docs/sim.md", "selkie sim: 10,000", "an error that depends on the free memory; see test_memory.c"),
     ("lab/docs/simulator.md", "renew: the result", "errors about faulty types; see test_conform.c"),
     ("lab/docs/tuning.md", "q = ", "a formula"),

@@ -42,7 +42,8 @@ MISTAKES = [
 ]
 
 # Pages with long lines of code, the widths of a phone and of common screens, and the blocks that a page cuts off.
-WITH_CODE = ["index", "docs/engine", "docs/discovery", "docs/protocol", "reference/commands/selkie-agent"]
+WITH_CODE = ["index", "docs/engine", "docs/discovery", "reference/commands/selkie-agent"]
+WITH_CODE += [f"docs/protocol/{page}" for page in ("engine", "node", "messages", "elections", "store", "credentials")]
 WIDTHS = [390, 1024, 1280, 1366, 1920]
 CUT_OFF = """[...document.querySelectorAll('article pre, article .Bd')]
     .filter(block => block.scrollWidth > block.clientWidth + 1 || block.getBoundingClientRect().right > innerWidth)

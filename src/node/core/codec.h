@@ -1,5 +1,5 @@
-/* The node's codec for the engine's packets, in which an IPv4 identity takes 12 bytes. Section 31 of docs/protocol.md
- * has the format. */
+/* The node's codec for the engine's packets, in which an IPv4 identity takes 12 bytes. Section 31 of
+ * docs/protocol/node.md has the format. */
 #ifndef SELKIE_NODE_CORE_CODEC_H
 #define SELKIE_NODE_CORE_CODEC_H
 

@@ -1,4 +1,4 @@
-/* The header of an event. Section 32 of docs/protocol.md has the format. */
+/* The header of an event. Section 32 of docs/protocol/node.md has the format. */
 #ifndef SELKIE_NODE_EVENTS_HEAD_H
 #define SELKIE_NODE_EVENTS_HEAD_H
 

@@ -1,4 +1,4 @@
-/* Measures propagation latency: selkie/propagation.h. Section 32 of docs/protocol.md has the rules.
+/* Measures propagation latency: selkie/propagation.h. Section 32 of docs/protocol/node.md has the rules.
  *
  * A marker is gossiped like an event, but stays out of the log, the Lamport clock and the snapshot. Otherwise an idle
  * cluster would run repair half of the time, write to its disks every minute, and evict real events for markers. */

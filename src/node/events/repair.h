@@ -6,7 +6,7 @@
  *     |<-------- Want --------|   the hashes that B lacks
  *     |------- Events ------->|
  *
- * Section 32 of docs/protocol.md has the payloads. */
+ * Section 32 of docs/protocol/node.md has the payloads. */
 #ifndef SELKIE_NODE_EVENTS_REPAIR_H
 #define SELKIE_NODE_EVENTS_REPAIR_H
 

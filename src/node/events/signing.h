@@ -1,4 +1,5 @@
-/* Signatures and rights of events, queries and markers. Section 42 of docs/protocol.md has the format and the rules. */
+/* Signatures and rights of events, queries and markers. Section 42 of docs/protocol/credentials.md has the format and
+ * the rules. */
 #ifndef SELKIE_NODE_EVENTS_SIGNING_H
 #define SELKIE_NODE_EVENTS_SIGNING_H
 

@@ -1,4 +1,4 @@
-/* The state that programs see: selkie/life_cycle.h. Section 37 of docs/protocol.md has the rules. */
+/* The state that programs see: selkie/life_cycle.h. Section 37 of docs/protocol/node.md has the rules. */
 #ifndef SELKIE_NODE_JOIN_LIFE_CYCLE_H
 #define SELKIE_NODE_JOIN_LIFE_CYCLE_H
 

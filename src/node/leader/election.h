@@ -1,5 +1,5 @@
-/* The role of this node in an election, and its transitions. Section 36 of docs/protocol.md has the rules and the
- * safety argument, and tests/leader_model checks them exhaustively. ../README.md has a diagram of the roles.
+/* The role of this node in an election, and its transitions. Section 36 of docs/protocol/elections.md has the rules and
+ * the safety argument, and tests/leader_model checks them exhaustively. ../README.md has a diagram of the roles.
  *
  * A *campaign* is one attempt to lead, from CANDIDATE until the node is a FOLLOWER again. It has a random number and
  * one term, and never resumes. The pre-vote, as in section 9.6 of the Raft dissertation, keeps a member that cannot win

@@ -1,4 +1,4 @@
-/* Signed member data: section 41 of docs/protocol.md. Its last section is: version 4, flags 1, certificate,
+/* Signed member data: section 41 of docs/protocol/credentials.md. Its last section is: version 4, flags 1, certificate,
  * signature 64. The signature covers the member's identity and all bytes before it. tags.c writes the section.
  *
  * The engine passes all data to this file before it holds any. So held data with a trusted certificate is verified.

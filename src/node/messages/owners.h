@@ -1,4 +1,5 @@
-/* Which member owns a key, by rendezvous hashing: selkie/owners.h. Section 35 of docs/protocol.md has the rules. */
+/* Which member owns a key, by rendezvous hashing: selkie/owners.h. Section 35 of docs/protocol/messages.md has the
+ * rules. */
 #ifndef SELKIE_NODE_MESSAGES_OWNERS_H
 #define SELKIE_NODE_MESSAGES_OWNERS_H
 

@@ -1,4 +1,4 @@
-/* The wire format of segments, acks and messages. Section 34 of docs/protocol.md has diagrams.
+/* The wire format of segments, acks and messages. Section 34 of docs/protocol/messages.md has diagrams.
  *
  * All messages to one receiver form a byte stream, a channel. It is cut into numbered segments, and a retransmitted
  * segment has the same bytes. Each segment carries a hash of the stream before it, so both sides notice if their

@@ -2,7 +2,7 @@
  *
  * An answer is kept until the asker has it or the query times out. It normally travels in the channel for answers. If
  * the asker does not announce that channel in its member data, or that data has not arrived yet, the answer is sent as
- * a datagram and retransmitted until a receipt arrives. Sections 31 and 34 of docs/protocol.md have the formats.
+ * a datagram and retransmitted until a receipt arrives. Sections 31 and 34 of docs/protocol/ have the formats.
  *
  * A query reaches all members within milliseconds. In a large cluster their answers would overflow the asker's socket
  * buffer, and so would their retransmissions, whose timers all started together. So each answer waits for a random

@@ -1,7 +1,7 @@
 /* Queries: events with answers.
  *
  * A query is gossiped like an event, and selects its targets by name or tag. Each target sends its answer directly to
- * the asker (answers.h). Section 32 of docs/protocol.md has the format. */
+ * the asker (answers.h). Section 32 of docs/protocol/node.md has the format. */
 #ifndef SELKIE_NODE_QUERIES_QUERIES_H
 #define SELKIE_NODE_QUERIES_QUERIES_H
 

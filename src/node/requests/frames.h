@@ -1,4 +1,4 @@
-/* The frames of requests, cancellations and responses. Section 38 of docs/protocol.md has diagrams. */
+/* The frames of requests, cancellations and responses. Section 38 of docs/protocol/messages.md has diagrams. */
 #ifndef SELKIE_NODE_REQUESTS_FRAMES_H
 #define SELKIE_NODE_REQUESTS_FRAMES_H
 

@@ -1,5 +1,5 @@
 /* What happens to a new revocation: the host stores it, and the node spreads it. credentials/trust.h holds and applies
- * revocations. Section 42 of docs/protocol.md has the payloads and the rules.
+ * revocations. Section 42 of docs/protocol/credentials.md has the payloads and the rules.
  *
  *     gossip (spread.c)      a member passes what is new to five others; selkie_node_revoke also to every address
  *     repair (compare.c)     A                          B

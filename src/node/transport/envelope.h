@@ -1,5 +1,5 @@
 /* The one interface of all transports: plaintext, the shared key, and pairwise sessions (pairwise/pairwise.h). Sections
- * 31 and 40 of docs/protocol.md have the formats. */
+ * 31 and 40 of docs/protocol/ have the formats. */
 #ifndef SELKIE_NODE_TRANSPORT_ENVELOPE_H
 #define SELKIE_NODE_TRANSPORT_ENVELOPE_H
 

@@ -41,7 +41,7 @@ static void check(const char *key, const char *among, const char *expected) {
     }
 }
 
-/* These never change: docs/protocol.md has them, too. */
+/* These never change: docs/protocol/messages.md has them, too. */
 /* Rules: P35.1, P35.2, P35.3 */
 static void keys_have_the_owners_of_the_protocol(void **state) {
     (void)state;

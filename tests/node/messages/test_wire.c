@@ -1,4 +1,4 @@
-/* The payloads that carry messages, as docs/protocol.md has them. These bytes never change. */
+/* The payloads that carry messages, as docs/protocol/messages.md has them. These bytes never change. */
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
 

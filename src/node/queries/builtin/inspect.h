@@ -29,7 +29,7 @@ size_t version_query_answer(char *answer, size_t capacity);
 size_t service_query_answer(const selkie_node *node, char *answer, size_t capacity);
 
 /* What a member trusts, for `selkie revoke` and `selkie credentials --check`. The payload is empty, or asks about a
- * revocation: "FINGERPRINT NAME BEFORE". Section 42 of docs/protocol.md has the lines of the answer. */
+ * revocation: "FINGERPRINT NAME BEFORE". Section 42 of docs/protocol/credentials.md has the lines of the answer. */
 #define CREDENTIAL_QUERY "selkie:credentials"
 size_t credential_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                                size_t capacity);

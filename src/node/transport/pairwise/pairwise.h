@@ -1,4 +1,5 @@
-/* Pairwise sessions: the transport of members with a certificate. Section 40 of docs/protocol.md has the rules.
+/* Pairwise sessions: the transport of members with a certificate. Section 40 of docs/protocol/credentials.md has the
+ * rules.
  *
  *     A (initiator.h)                    B (responder.h)
  *     |---- Hello: e, s, certificate --->|  proves nothing. A's payloads wait
