@@ -47,6 +47,15 @@ static void drop_oldest(struct line_queue *queue, size_t kept_size) {
     }
 }
 
+/* The ring has room for them. */
+static void append_lines(struct line_queue *queue, const char *lines, size_t size) {
+    const size_t tail = wrap_index(queue, queue->head + queue->size);
+    const size_t size_before_wrap = min_size(size, queue->capacity - tail);
+    memcpy(queue->ring + tail, lines, size_before_wrap);
+    memcpy(queue->ring, lines + size_before_wrap, size - size_before_wrap);
+    queue->size += size;
+}
+
 static bool is_drained(const struct line_queue *queue) {
     return queue->size == 0 && !queue->is_writing;
 }
@@ -174,9 +183,7 @@ void line_queue_add(struct line_queue *queue, const char *lines) {
     uv_mutex_lock(&queue->mutex);
     const bool keeps_up = is_drained(queue);
     drop_oldest(queue, queue->capacity - size);
-    for (size_t i = 0; i < size; i++) {
-        queue->ring[wrap_index(queue, queue->head + queue->size++)] = lines[i];
-    }
+    append_lines(queue, lines, size);
     const bool has_waited = keeps_up && wait_within_budget(queue);
     if (!has_waited && queue->is_asleep) {
         uv_cond_broadcast(&queue->changed);

@@ -117,12 +117,19 @@ static void mark_vanished(struct member_records *records, struct known_record *k
     }
 }
 
-/* The record is in by_id: it was just added, or is about to be removed. */
-static void mark_unmerged(struct member_records *records, const struct known_record *known) {
+/* The record is in by_id: it was just added, or is about to be removed or replaced. Returns its index there. */
+static size_t mark_unmerged(struct member_records *records, const struct known_record *known) {
     const struct sorted *all = &records->by_id;
     const size_t index = sorted_search(all->items, all->count, order_by_id, known->record, SORTED_AT);
     records->merged.head = min_size(records->merged.head, index);
     records->merged.tail = min_size(records->merged.tail, all->count - 1 - index);
+    return index;
+}
+
+static void count_as_stored(struct member_records *records, const struct known_record *known) {
+    records->stored_count++;
+    records->cost += known->cost;
+    records->digest += record_key_digest(known->key);
 }
 
 static void remove_record(struct member_records *records, struct known_record *known) {
@@ -130,7 +137,7 @@ static void remove_record(struct member_records *records, struct known_record *k
     records->cost -= known->cost;
     sorted_remove(&records->by_key, order_by_key, known->key, known);
     if (known->record != NULL) {
-        mark_unmerged(records, known);
+        (void)mark_unmerged(records, known);
         sorted_remove(&records->by_id, order_by_id, known->record, known);
         sorted_remove(&records->by_endpoint, order_by_endpoint_and_id, known, known);
     }
@@ -155,9 +162,35 @@ static bool has_room(const struct member_records *records, const struct known_re
     return records->by_key.count < MEMBER_RECORDS_MAX && records->cost + known->cost <= MEMBER_RECORD_BYTES_MAX;
 }
 
+/* Both have the same key, and so the same service and ID. */
+static bool can_take_place(const struct member_records *records, const struct known_record *previous,
+                           const struct known_record *known) {
+    if (previous->record == NULL || known->record == NULL || order_by_endpoint_and_id(previous, known) != 0) {
+        return false;
+    }
+    return records->cost - previous->cost + known->cost <= MEMBER_RECORD_BYTES_MAX;
+}
+
+/* Most changes are of the state alone. A removal and an insertion would each move half of all three arrays. */
+static void take_place(struct member_records *records, struct known_record *previous, struct known_record *known) {
+    const size_t index = mark_unmerged(records, previous);
+    SELKIE_ASSERT(records->by_id.items[index] == previous);
+    records->by_id.items[index] = known;
+    sorted_exchange(&records->by_key, order_by_key, previous->key, previous, known);
+    sorted_exchange(&records->by_endpoint, order_by_endpoint_and_id, previous, previous, known);
+    mark_vanished(records, previous, 0);
+    records->cost -= previous->cost;
+    records_release(previous);
+    count_as_stored(records, known);
+}
+
 /* Takes ownership of the record. Returns false if there is no room for it. */
 static bool put_record(struct member_records *records, struct known_record *known) {
     struct known_record *previous = sorted_find(&records->by_key, order_by_key, known->key);
+    if (previous != NULL && can_take_place(records, previous, known)) {
+        take_place(records, previous, known);
+        return true;
+    }
     if (previous != NULL) {
         remove_record(records, previous);
     }
@@ -172,11 +205,9 @@ static bool put_record(struct member_records *records, struct known_record *know
     if (known->record != NULL) {
         sorted_insert(&records->by_id, order_by_id, known->record, known);
         sorted_insert(&records->by_endpoint, order_by_endpoint_and_id, known, known);
-        mark_unmerged(records, known);
+        (void)mark_unmerged(records, known);
     }
-    records->stored_count++;
-    records->cost += known->cost;
-    records->digest += record_key_digest(known->key);
+    count_as_stored(records, known);
     return true;
 }
 
@@ -359,11 +390,13 @@ void records_keep(struct catalog *catalog, const struct selkie_kv_entry *entry) 
 
 void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry *entry) {
     struct member_records *records = begin_change(catalog, &entry->member);
-    struct known_record *known = sorted_find(&records->by_key, order_by_key, entry->key);
     if (entry->value != NULL) {
         (void)put_record(records, decode_entry(catalog->options.node, entry));
-    } else if (known != NULL && memcmp(&known->owner, &entry->member, sizeof known->owner) == 0) {
-        mark_vanished(records, known, catalog->now_ms);
+    } else {
+        struct known_record *known = sorted_find(&records->by_key, order_by_key, entry->key);
+        if (known != NULL && memcmp(&known->owner, &entry->member, sizeof known->owner) == 0) {
+            mark_vanished(records, known, catalog->now_ms);
+        }
     }
     (void)review_stale(catalog, records, false);
     finish_change(catalog, records);

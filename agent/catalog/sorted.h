@@ -44,15 +44,27 @@ static inline void sorted_insert(struct sorted *array, sorted_order *order, cons
     array->items[index] = (void *)item;
 }
 
-/* Several items may have the key. */
-static inline void sorted_remove(struct sorted *array, sorted_order *order, const void *key, const void *item) {
+/* Returns the index of an item that is in the array. Several items may have the key. */
+static inline size_t sorted_index_of(const struct sorted *array, sorted_order *order, const void *key,
+                                     const void *item) {
     size_t index = sorted_search(array->items, array->count, order, key, SORTED_AT);
     while (index < array->count && array->items[index] != item) {
         SELKIE_ASSERT(order(array->items[index], key) == 0);
         index++;
     }
     SELKIE_ASSERT(index < array->count);
+    return index;
+}
+
+static inline void sorted_remove(struct sorted *array, sorted_order *order, const void *key, const void *item) {
+    const size_t index = sorted_index_of(array, order, key, item);
     memmove(array->items + index, array->items + index + 1, (--array->count - index) * sizeof item);
+}
+
+/* Both items have the key. */
+static inline void sorted_exchange(struct sorted *array, sorted_order *order, const void *key, const void *item,
+                                   void *successor) {
+    array->items[sorted_index_of(array, order, key, item)] = successor;
 }
 
 static inline void sorted_reserve(struct sorted *array, size_t count) {

@@ -26,11 +26,14 @@ static bool write_key(char key[DNS_NAME_SIZE], const char *name, const char *suf
 }
 
 void names_by_address(const struct selkie_inet *address, char key[DNS_NAME_SIZE]) {
-    char digits[2 * sizeof address->ip + 1];
-    size_t first = selkie_inet_is_v4(address) ? IPV4_AT : 0;
+    static const char hex[] = "0123456789abcdef";
+    char digits[2 * sizeof address->ip + 1], *end = digits;
+    const size_t first = selkie_inet_is_v4(address) ? IPV4_AT : 0;
     for (size_t i = first; i < sizeof address->ip; i++) {
-        snprintf(digits + 2 * (i - first), 3, "%02x", address->ip[i]);
+        *end++ = hex[address->ip[i] >> 4];
+        *end++ = hex[address->ip[i] & 15];
     }
+    *end = '\0';
     (void)write_key(key, digits, ".addr");
 }
 

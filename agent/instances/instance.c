@@ -74,7 +74,7 @@ bool instance_spec_add_tag(struct instance_spec *spec, const char *tag, struct e
 }
 
 static bool add_tags(struct instance_spec *spec, const char *tags, struct error *error) {
-    const bool is_list = tags[strspn(tags, LABEL_CHARACTERS ",")] == '\0';
+    const bool is_list = tags[label_span(tags, ",")] == '\0';
     bool good = is_list || instance_spec_add_tag(spec, tags, error);
     for (bool has_more = is_list; good && has_more;) {
         const size_t length = strcspn(tags, ",");
@@ -93,7 +93,7 @@ static bool add_tags(struct instance_spec *spec, const char *tags, struct error 
 
 /* The value is not quoted in an error: it may be long, or a secret. */
 bool instance_spec_add_meta(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
-    if (*key == '\0' || strlen(key) > META_KEY_MAX || key[strspn(key, LABEL_CHARACTERS "_./")] != '\0') {
+    if (*key == '\0' || strlen(key) > META_KEY_MAX || key[label_span(key, "_./")] != '\0') {
         return error_set(error, "a key of 1 to %d letters, digits and the characters -_./ is expected", META_KEY_MAX);
     }
     if (!instance_text_is_valid(value)) {

@@ -17,6 +17,9 @@ enum {
     CHECK_PATH_SIZE = 512
 };
 
+/* Returns how many of the first characters are LABEL_CHARACTERS or among `others`. */
+size_t label_span(const char *text, const char *others);
+
 /* Returns true for a DNS label, which names and tags must be in member data. */
 bool service_name_is_valid(const char *name);
 

@@ -9,14 +9,31 @@
 #include <string.h>
 #include <strings.h>
 
-#define NAME_CHARACTERS LABEL_CHARACTERS "_."
 #define NO_PORT "none"
 
 /* ---- Names ---- */
 
+static bool is_letter_or_digit(char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+/* strspn would build a table of all these characters for each call. */
+size_t label_span(const char *text, const char *others) {
+    size_t length = 0;
+    for (; text[length] != '\0'; length++) {
+        const char c = text[length];
+        if (!is_letter_or_digit(c) && c != '-' && strchr(others, c) == NULL) {
+            break;
+        }
+    }
+    return length;
+}
+
 static bool is_name(const char *text, size_t length, size_t size) {
-    return length > 0 && length < size && strspn(text, NAME_CHARACTERS) >= length && strchr("-.", text[0]) == NULL &&
-           text[length - 1] != '-';
+    if (length == 0 || length >= size || label_span(text, "_.") < length) {
+        return false;
+    }
+    return text[0] != '-' && text[0] != '.' && text[length - 1] != '-';
 }
 
 bool service_name_is_valid(const char *name) {
@@ -129,18 +146,23 @@ bool instance_id_suits_node(const struct instance_id *id) {
 /* Each operation formats an ID several times. With printf, that took a quarter of its time. These functions return the
  * end of the text. */
 static char *put_number(char *end, unsigned number) {
-    char digits[sizeof "65535"] = "", *first = digits + sizeof digits - 1;
+    for (unsigned rest = number / 10; rest > 0; rest /= 10) {
+        end++;
+    }
+    char *digit = ++end;
     do {
-        *--first = (char)('0' + number % 10);
+        *--digit = (char)('0' + number % 10);
         number /= 10;
     } while (number > 0);
-    return stpcpy(end, first);
+    *end = '\0';
+    return end;
 }
 
 static char *put_ipv4(char *end, const struct selkie_inet *address) {
     end = put_number(end, address->ip[12]);
     for (size_t i = 13; i < sizeof address->ip; i++) {
-        end = put_number(stpcpy(end, "."), address->ip[i]);
+        *end++ = '.';
+        end = put_number(end, address->ip[i]);
     }
     return end;
 }

@@ -200,7 +200,9 @@ static int validate_record(const struct own_records *own, const struct encoded_r
     return 0;
 }
 
-static int write_entry(const struct own_table *table, const struct encoded_record *encoded, struct error *error) {
+/* `before` is the published record with this key, or NULL. */
+static int write_entry(const struct own_table *table, const struct encoded_record *encoded,
+                       const struct own_record *before, struct error *error) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = encoded->key,
                                           .value = encoded->bytes,
@@ -208,7 +210,11 @@ static int write_entry(const struct own_table *table, const struct encoded_recor
                                           .is_ephemeral = true,
                                           .may_be_reserved = true,
                                           .may_exceed_limit = table->is_starting};
-    const int failed = is_stored(table->node, &entry) ? 0 : selkie_node_kv_set(table->node, &entry);
+    const bool has_new_state = before != NULL && before->state != encoded->state;
+    if (!has_new_state && is_stored(table->node, &entry)) {
+        return 0;
+    }
+    const int failed = selkie_node_kv_set(table->node, &entry);
     char text[SELKIE_ERRMSG_SIZE];
     const char *why = failed == SELKIE_NODE_E_KV_FULL ? selkie_node_kv_validate(table->node, &entry, text) : NULL;
     if (failed != 0) {
@@ -237,7 +243,7 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     if (failed != 0) {
         return failed;
     }
-    failed = write_entry(table, &encoded, error);
+    failed = write_entry(table, &encoded, record, error);
     if (failed != 0) {
         return failed;
     }

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_CHARACTERS LABEL_CHARACTERS "_."
-
 enum { RECORD_VERSION = 1 };
 enum { IS_STRICT = 1, HAS_TAG_OVERRIDE = 2, IS_DRAINING = 4, IS_STRICT_IMPLIED = 8 };
 
@@ -212,19 +210,19 @@ static void get_fields(struct selkie_reader *reader, struct instance_record *rec
     record->drain_reason = get_text(reader);
 }
 
-static bool consists_of(const char *text, const char *characters, size_t max_size) {
-    return strlen(text) <= max_size && text[strspn(text, characters)] == '\0';
+static bool is_label_with(const char *text, const char *others, size_t max_size) {
+    return strlen(text) <= max_size && text[label_span(text, others)] == '\0';
 }
 
 bool record_is_service_name(const char *name) {
-    return name[0] != '\0' && consists_of(name, NAME_CHARACTERS, SERVICE_NAME_SIZE - 1);
+    return name[0] != '\0' && is_label_with(name, "_.", SERVICE_NAME_SIZE - 1);
 }
 
 /* The right to write a key is that to the service in the key, so the record must have the same service. */
 static bool is_valid_record(const struct instance_record *record, const char *key) {
     char expected[RECORD_KEY_SIZE];
     return record->id[0] != '\0' && strlen(record->id) <= RECORD_ID_MAX && utf8_is_text(record->id) &&
-           record_is_service_name(record->service) && consists_of(record->host, NAME_CHARACTERS ":", RECORD_HOST_MAX) &&
+           record_is_service_name(record->service) && is_label_with(record->host, "_.:", RECORD_HOST_MAX) &&
            strcmp(record_key(record->service, record->id, expected), key) == 0;
 }
 

@@ -36,6 +36,9 @@ static int escape(char *to, const char *from, uint32_t character, size_t length)
 
 char *printable_copy(const char *text) {
     char *copy = memory_resize(NULL, strlen(text) * ESCAPE_MAX + 1, 1), *end = copy;
+    while (*text >= ' ' && *text <= '~') { /* usually the whole text */
+        *end++ = *text++;
+    }
     for (size_t length; *text != '\0'; text += length) {
         uint32_t character = utf8_decode(text, &length);
         int escaped = escape(end, text, character, length);
