@@ -69,6 +69,7 @@ struct guest_process {
     unsigned char announced[ADDRESSES_MAX + 1][ENDPOINT_COUNT]; /* the health in the last event, plus 1; 0: none */
     uint64_t read_hashes[SERVICE_COUNT];                        /* of each service when the readers last read it */
     uint64_t wrong_since_us[MACHINES_MAX]; /* about each machine, beside a breakage; 0: it is right */
+    uint64_t seeds_silent_us;              /* when it last could not know of the cluster; 0: never */
     struct watcher watcher;
 
     struct answer answers[SERVICE_COUNT];
