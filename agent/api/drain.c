@@ -3,6 +3,9 @@
 #include "agent/api/requests.h"
 #include "agent/kv/waits.h"
 #include "agent/registry/registry.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
 
 /* Client sockets leave most of the slots for waiting requests to the operator. */
 enum { CLIENT_WAITS_MAX = 64 };
@@ -33,6 +36,19 @@ static void on_drain_with_records_stored(void *request, const char *problem) {
     respond_when_stored(request, object, problem);
 }
 
+struct drain_change {
+    struct registry_file *file;
+    struct http_request *request;
+    bool has_records;
+};
+
+static void on_drain_published(void *context) {
+    struct drain_change *change = context;
+    writer_done *done = change->has_records ? on_drain_with_records_stored : on_drain_stored;
+    registry_file_wait_for_drains(change->file, done, change->request);
+    free(change);
+}
+
 static void change_drain(struct agent *agent, struct http_request *request, const char *instances, bool is_draining) {
     struct instance_id selector;
     struct error error;
@@ -42,9 +58,9 @@ static void change_drain(struct agent *agent, struct http_request *request, cons
         return;
     }
     clients_record_change(agent, requester_of(request), instances);
-    const bool has_records = services_have_record(&agent->services, &selector);
-    registry_file_wait_for_drains(agent->registry->file, has_records ? on_drain_with_records_stored : on_drain_stored,
-                                  request);
+    struct drain_change *change = memory_zeroed(1, sizeof *change);
+    *change = (struct drain_change){agent->registry->file, request, services_have_record(&agent->services, &selector)};
+    services_wait_for_steps(&agent->services, on_drain_published, change);
 }
 
 static void drain(struct agent *agent, struct http_request *request, bool is_draining) {

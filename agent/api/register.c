@@ -110,6 +110,22 @@ static void explain_unregistered(const struct agent *agent, const struct instanc
     json_decref(lost);
 }
 
+struct deregistration {
+    struct agent *agent;
+    struct pending_response response;
+    bool was_stored;
+};
+
+static void on_withdrawn(void *context) {
+    struct deregistration *done = context;
+    if (done->was_stored) {
+        respond_when_stored(done->agent, done->response.request, done->response.object);
+    } else {
+        respond(done->response.request, 200, done->response.object);
+    }
+    free(done);
+}
+
 static void deregister(struct agent *agent, struct http_request *request, const struct instance_id *id) {
     struct error error;
     char text[INSTANCE_ID_SIZE];
@@ -132,11 +148,11 @@ static void deregister(struct agent *agent, struct http_request *request, const 
             explain_unregistered(agent, id, &error);
         }
         respond_error(request, may_forget ? 404 : 403, error.text);
-    } else if (was_stored) {
-        respond_when_stored(agent, request, object);
-    } else {
-        respond(request, 200, object);
+        return;
     }
+    struct deregistration *deregistration = memory_zeroed(1, sizeof *deregistration);
+    *deregistration = (struct deregistration){agent, {request, object}, was_stored};
+    services_wait_for_steps(&agent->services, on_withdrawn, deregistration);
 }
 
 void post_deregister(struct agent *agent, struct http_request *request) {

@@ -48,7 +48,7 @@ const char *log_time(char text[LOG_TIME_SIZE]) {
 /* systemd takes the priority of a line from its beginning: see sd-daemon(3). */
 const char *log_priority(enum selkie_log_level level) {
     static const char *const priorities[] = {"<3>", "<4>", "<6>"}; /* in the order of enum selkie_log_level */
-    static _Thread_local bool has_looked, is_journal; /* looking takes a system call */
+    static _Thread_local bool has_looked, is_journal;              /* looking takes a system call */
     if (!has_looked) {
         is_journal = systemd_reads_log();
         has_looked = true;

@@ -235,7 +235,9 @@ static void end_change(struct own_table *table) {
         SELKIE_ASSERT(!own_instance_is_offered(row) || row->is_in_node || row->has_record || row->is_pending);
         SELKIE_ASSERT(!row->is_dormant || (!row->is_in_node && !row->has_record));
         row->is_new = false;
-        if (row->fate == OWN_KEPT) {
+        if (row->is_stale && own_instance_is_offered(row)) {
+            SELKIE_ASSERT(table->has_backlog);
+        } else if (row->fate == OWN_KEPT) {
             row->is_stale = false;
             list_remove(&table->changed, &row->changed_link);
         } else if (row->is_in_node || row->written != NULL) {
@@ -282,8 +284,8 @@ void own_table_end_dry_run(struct own_table *table) {
     drop_changes(table, false);
 }
 
-static enum service_result commit_rows(struct own_table *table, struct error *error) {
-    const enum service_result result = own_table_publish(table, error);
+static enum service_result commit_rows(struct own_table *table, size_t records_max, struct error *error) {
+    const enum service_result result = own_table_publish_up_to(table, records_max, error);
     if (result != SERVICE_OK) {
         own_table_abort(table);
         return result;
@@ -345,13 +347,21 @@ static bool follow_tags(struct own_table *table) {
     return row != NULL || needs_row;
 }
 
-enum service_result own_table_commit(struct own_table *table, struct error *error) {
+static enum service_result commit_up_to(struct own_table *table, size_t records_max, struct error *error) {
     struct error ignored; /* the next commit tries again */
-    const enum service_result result = commit_rows(table, error);
+    const enum service_result result = commit_rows(table, records_max, error);
     if (follow_tags(table)) {
-        (void)commit_rows(table, &ignored);
+        (void)commit_rows(table, records_max, &ignored);
     }
     return result;
+}
+
+enum service_result own_table_commit(struct own_table *table, struct error *error) {
+    return commit_up_to(table, SIZE_MAX, error);
+}
+
+enum service_result own_table_commit_step(struct own_table *table, struct error *error) {
+    return commit_up_to(table, OWN_STEP_MAX, error);
 }
 
 bool own_table_is_published(const struct own_table *table) {
@@ -360,13 +370,18 @@ bool own_table_is_published(const struct own_table *table) {
            selkie_node_record_digest(&self) == table->records.digest;
 }
 
-bool own_table_retry(struct own_table *table, bool includes_all) {
+void own_table_mark_all_stale(struct own_table *table) {
+    OWN_INSTANCES_EACH (each, table) {
+        own_index_mark_stale(table, each);
+    }
+}
+
+void own_table_retry(struct own_table *table) {
     struct error ignored;
     OWN_INSTANCES_EACH (each, table) {
-        if (includes_all || each->is_pending) {
+        if (each->is_pending) {
             own_index_mark_stale(table, each);
         }
     }
     (void)own_table_commit(table, &ignored);
-    return !own_table_is_published(table);
 }

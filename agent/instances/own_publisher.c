@@ -6,6 +6,8 @@
  *     3. What replaced rows have left behind goes, so an instance that moves is never missing.
  *     4. Member data gets the digest of the records.
  *
+ * own_table_commit_step leaves some rows stale for the next call: see is_in_this_step.
+ *
  * Only the node knows whether an entry fits. If it does not, the entry stands for fewer instances, and the others have
  * only their records: see fit_entry. Functions that return an int return an error of the node. */
 #include "agent/base/own_member.h"
@@ -24,9 +26,24 @@ enum { MISFITS_MAX = 32 };
 struct publication {
     struct own_table *table;
     unsigned misfits;
+    size_t records_left; /* see is_in_this_step */
     int failed;          /* the latest error */
     struct error *error; /* its description */
 };
+
+/* Call it once before publishing a stale row. Member data is never behind, and only the node can refuse a new row, so
+ * neither waits for a later step. */
+static bool is_in_this_step(struct publication *publication, const struct own_instance *row) {
+    if (row->is_new || row->is_in_node || row->written == NULL) {
+        return true;
+    }
+    if (publication->records_left == 0) {
+        publication->table->has_backlog = true;
+        return false;
+    }
+    publication->records_left--;
+    return true;
+}
 
 /* ---- Records ---- */
 
@@ -235,9 +252,10 @@ static void withdraw_endpoint(struct own_table *table, const struct own_instance
     }
 }
 
-static void withdraw_rows(struct own_table *table, bool includes_replaced) {
+static void withdraw_rows(struct publication *publication, bool includes_replaced) {
+    struct own_table *table = publication->table;
     OWN_CHANGED_EACH (row, table) {
-        if (must_withdraw(table, row, includes_replaced)) {
+        if (must_withdraw(table, row, includes_replaced) && is_in_this_step(publication, row)) {
             withdraw_endpoint(table, row, includes_replaced);
         }
     }
@@ -302,18 +320,23 @@ void own_table_fill_node(struct own_table *table) {
 /* ---- The table ---- */
 
 enum service_result own_table_publish(struct own_table *table, struct error *error) {
-    struct publication publication = {.table = table, .error = error};
+    return own_table_publish_up_to(table, SIZE_MAX, error);
+}
+
+enum service_result own_table_publish_up_to(struct own_table *table, size_t records_max, struct error *error) {
+    struct publication publication = {.table = table, .records_left = records_max, .error = error};
     table->refused = NULL;
-    withdraw_rows(table, false);
+    table->has_backlog = false;
+    withdraw_rows(&publication, false);
     OWN_CHANGED_EACH (row, table) {
-        if (row->is_stale && own_instance_is_offered(row)) {
+        if (row->is_stale && own_instance_is_offered(row) && is_in_this_step(&publication, row)) {
             publish_endpoint(&publication, row);
         }
         if (table->refused != NULL) {
             return service_result_of(publication.failed);
         }
     }
-    withdraw_rows(table, true);
+    withdraw_rows(&publication, true);
     announce_records(table);
     return service_result_of(publication.failed);
 }

@@ -99,6 +99,7 @@ struct own_table {
     bool is_starting; /* until the owner clears it: a full store postpones a record, and does not refuse it */
     bool is_dry_run;  /* new rows take no state of the previous run */
     bool is_unsaved;  /* the contents of the file have changed. Whoever writes the file clears it */
+    bool has_backlog; /* own_table_commit_step has left records for the next commit */
 
     const struct own_instance *refused; /* the new row for which own_table_publish has just failed, or NULL */
 
@@ -235,6 +236,11 @@ enum { OWN_SPACE_FULL = 1, OWN_SHARE_FULL };
  * drains and results of checks stay, as pending. Also call it when the member's tags have changed. */
 enum service_result own_table_commit(struct own_table *table, struct error *error);
 
+/* The same, but of the committed instances that are only in records, it publishes at most OWN_STEP_MAX. The changes of
+ * the others are committed too, and the next commit publishes them. */
+enum { OWN_STEP_MAX = 512 };
+enum service_result own_table_commit_step(struct own_table *table, struct error *error);
+
 /* Drops the tentative changes. */
 void own_table_abort(struct own_table *table);
 
@@ -248,13 +254,18 @@ enum service_result own_table_publish(struct own_table *table, struct error *err
 /* Returns false while own_table_retry has something to do. */
 bool own_table_is_published(const struct own_table *table);
 
-/* Publishes the pending instances again, or all: records may have been lost with a credential. Returns true if some
- * are still pending. */
-bool own_table_retry(struct own_table *table, bool includes_all);
+/* Publishes the pending instances again. */
+void own_table_retry(struct own_table *table);
+
+/* Makes the next commit publish all instances again: records may have been lost with a credential. */
+void own_table_mark_all_stale(struct own_table *table);
 
 /* If instances no longer fit into member data, leaves out one more, so that a tag or an election can have its room.
  * Returns false if it has not. */
 bool own_table_make_room(struct own_table *table);
+
+/* For own_table_commit_step: own_table_publish with a limit. */
+enum service_result own_table_publish_up_to(struct own_table *table, size_t records_max, struct error *error);
 
 /* For own_table_commit: moves such instances into member data, as far as there is room. */
 void own_table_fill_node(struct own_table *table);

@@ -273,7 +273,9 @@ json_t *registry_remove(struct registry *registry, const struct instance_id *id,
     const enum own_index index = choose_index(table_of(registry), id);
     json_t *removed = json_array();
     char text[INSTANCE_ID_SIZE];
+    struct error ignored; /* the table refuses no removal */
     *was_stored = false;
+    services_flush(registry->services); /* so that the removal of a few instances is published at once */
     OWN_ROWS_LIKE (each, table_of(registry), index, id) {
         if (!own_instance_is_registered(each) || (index == OWN_BY_ID && !instance_id_equal(own_id(each), id))) {
             continue;
@@ -284,7 +286,7 @@ json_t *registry_remove(struct registry *registry, const struct instance_id *id,
         }
         remove_registration(registry, each, NULL, "");
     }
-    commit_removals(registry);
+    (void)services_commit_in_steps(registry->services, &ignored);
     return removed;
 }
 

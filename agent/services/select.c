@@ -147,6 +147,7 @@ bool services_have_record(const struct services *services, const struct instance
 
 enum service_result services_drain_selected(struct services *services, const struct instance_id *selector,
                                             const char *reason, struct error *error) {
+    services_flush(services); /* so that the drain of a few instances is published at once */
     const struct selection selection = select_instances(services, selector);
     if (reason != NULL && (strlen(reason) > DRAIN_REASON_MAX || !instance_text_is_valid(reason))) {
         error_set(error, "a reason of up to %d bytes of UTF-8 without control characters is expected",
@@ -170,7 +171,7 @@ enum service_result services_drain_selected(struct services *services, const str
         }
         own_table_drain(&services->table, each, reason);
     }
-    return services_commit(services, error) == SERVICE_OK ? SERVICE_OK : SERVICE_INVALID;
+    return services_commit_in_steps(services, error) == SERVICE_OK ? SERVICE_OK : SERVICE_INVALID;
 }
 
 void services_recheck_all(struct services *services) {
@@ -214,7 +215,7 @@ enum service_result services_report(struct services *services, const struct inst
             count += report_to(each, report, has_changed);
         }
     }
-    services_commit_results(services); /* the client may read the new status at once */
+    services_flush(services); /* the client may read the new status at once */
     if (count == 0) {
         error_set(error, "%s has no TTL check%s%s", instance_id_format(selector, text),
                   report->check_id != NULL ? " with the ID " : "", report->check_id != NULL ? report->check_id : "");
@@ -235,7 +236,7 @@ enum service_result services_report_check(struct services *services, const struc
     if (!check_report(check, report->state, report->output, error)) {
         return SERVICE_INVALID;
     }
-    services_commit_results(services); /* the client may read the new status at once */
+    services_flush(services); /* the client may read the new status at once */
     return SERVICE_OK;
 }
 

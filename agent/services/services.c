@@ -4,13 +4,22 @@
 #include "agent/checks/curl.h"
 #include "agent/instances/own_rules.h"
 #include "agent/services/own_checks.h"
+#include "cli/memory.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 enum {
     RETRY_MS = 2000,
-    RESULTS_EVERY_MS = 20 /* a result after a quiet time does not wait */
+    RESULTS_EVERY_MS = 20, /* a result after a quiet time does not wait */
+    STEP_EVERY_MS = 1      /* libuv runs a timer that is due already before it polls the sockets */
+};
+
+struct steps_wait {
+    struct list_link link;
+    void (*done)(void *context);
+    void *context;
 };
 
 /* ---- The table ---- */
@@ -46,33 +55,49 @@ void services_init(struct services *services, const struct agent_context *contex
         .node = context->member->node, .host = {services, has_election, on_removed, on_postponed}, .is_starting = true};
     (void)uv_timer_init(context->loop, &services->retry);
     services->retry.data = services;
-    (void)uv_timer_init(context->loop, &services->results);
-    services->results.data = services;
+    (void)uv_timer_init(context->loop, &services->next_commit);
+    services->next_commit.data = services;
     own_checks_init_host(services);
 }
 
+static void end_waits(struct services *services) {
+    for (struct steps_wait *wait; (wait = LIST_FRONT(&services->waits, struct steps_wait, link)) != NULL;) {
+        list_remove(&services->waits, &wait->link);
+        wait->done(wait->context);
+        free(wait);
+    }
+}
+
 void services_stop(struct services *services) {
+    end_waits(services); /* the member has left, so nobody has its records any more */
     OWN_INSTANCES_EACH (each, &services->table) {
         own_checks_stop(each);
     }
     uv_close((uv_handle_t *)&services->retry, NULL);
-    uv_close((uv_handle_t *)&services->results, NULL);
+    uv_close((uv_handle_t *)&services->next_commit, NULL);
 }
 
 static void on_retry(uv_timer_t *timer);
+static void on_commit_due(uv_timer_t *timer);
 
 static void follow_commit(struct services *services) {
-    (void)uv_timer_stop(&services->results);
-    if (!own_table_is_published(&services->table) && !services->context->is_leaving &&
-        !uv_is_active((uv_handle_t *)&services->retry)) {
+    (void)uv_timer_stop(&services->next_commit);
+    services->listener.committed(services->listener.context);
+    if (services->table.has_backlog) {
+        uv_update_time(services->context->loop);
+        (void)uv_timer_start(&services->next_commit, on_commit_due, STEP_EVERY_MS, 0);
+        return;
+    }
+    const bool needs_retry = !own_table_is_published(&services->table) && !services->context->is_leaving;
+    if (needs_retry && !uv_is_active((uv_handle_t *)&services->retry)) {
         (void)uv_timer_start(&services->retry, on_retry, RETRY_MS, 0);
     }
-    services->listener.committed(services->listener.context);
+    end_waits(services);
 }
 
 static void on_retry(uv_timer_t *timer) {
     struct services *services = timer->data;
-    (void)own_table_retry(&services->table, false);
+    own_table_retry(&services->table);
     follow_commit(services);
 }
 
@@ -82,24 +107,40 @@ enum service_result services_commit(struct services *services, struct error *err
     return result;
 }
 
-static void on_results_due(uv_timer_t *timer) {
+enum service_result services_commit_in_steps(struct services *services, struct error *error) {
+    const enum service_result result = own_table_commit_step(&services->table, error);
+    follow_commit(services);
+    return result;
+}
+
+void services_wait_for_steps(struct services *services, void (*done)(void *context), void *context) {
+    if (!services->table.has_backlog || services->context->has_left) {
+        done(context);
+        return;
+    }
+    struct steps_wait *wait = memory_zeroed(1, sizeof *wait);
+    *wait = (struct steps_wait){.done = done, .context = context};
+    list_append(&services->waits, &wait->link);
+}
+
+static void on_commit_due(uv_timer_t *timer) {
     struct services *services = timer->data;
     struct error ignored; /* it is logged and retried */
     services->results_due_ms = uv_now(timer->loop) + RESULTS_EVERY_MS;
-    (void)services_commit(services, &ignored);
+    (void)services_commit_in_steps(services, &ignored);
 }
 
 void services_commit_soon(struct services *services) {
     const uint64_t now_ms = uv_now(services->context->loop);
     const uint64_t delay_ms = services->results_due_ms > now_ms ? services->results_due_ms - now_ms : 0;
-    if (!uv_is_active((uv_handle_t *)&services->results)) {
-        (void)uv_timer_start(&services->results, on_results_due, delay_ms, 0);
+    if (!uv_is_active((uv_handle_t *)&services->next_commit)) {
+        (void)uv_timer_start(&services->next_commit, on_commit_due, delay_ms, 0);
     }
 }
 
-void services_commit_results(struct services *services) {
+void services_flush(struct services *services) {
     struct error ignored; /* it is logged and retried */
-    if (uv_is_active((uv_handle_t *)&services->results)) {
+    if (uv_is_active((uv_handle_t *)&services->next_commit)) {
         (void)services_commit(services, &ignored);
     }
 }
@@ -177,7 +218,7 @@ static bool publish_settings(struct services *services, struct error *error) {
 }
 
 bool services_check_change(struct services *services, const struct agent_options *options, struct error *error) {
-    services_commit_results(services);
+    services_flush(services);
     own_table_begin_dry_run(&services->table);
     services->options = options;
     remove_old_settings(services, options);
@@ -216,8 +257,8 @@ void services_use_settings(struct services *services) {
     OWN_INSTANCES_EACH (each, table) {
         own_checks_start(services, each, own_checks_next_delay(&spread));
     }
-    (void)own_table_retry(table, true);
-    follow_commit(services);
+    own_table_mark_all_stale(table);
+    (void)services_commit_in_steps(services, &ignored);
 }
 
 static const char *tag_value(const struct tag_list *tags, const char *key) {
@@ -261,7 +302,7 @@ enum service_result services_register(struct services *services, const struct de
     if (!admit_checks(services, definition, error)) {
         return SERVICE_INVALID;
     }
-    services_commit_results(services); /* their errors must not refuse the registration */
+    services_flush(services); /* their errors must not refuse the registration */
     enum service_result result = own_checks_put_instance(services, definition, false, error);
     if (result != SERVICE_OK) {
         own_table_abort(table);

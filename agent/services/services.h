@@ -14,8 +14,9 @@ struct services {
     struct own_table table;
     struct check_host check_host;
     uv_timer_t retry;
-    uv_timer_t results;      /* runs while results of checks wait for their commit */
-    uint64_t results_due_ms; /* the earliest time for that commit */
+    uv_timer_t next_commit;  /* runs while results of checks, or the table's backlog, wait for a commit */
+    uint64_t results_due_ms; /* the earliest time to commit results */
+    struct list waits;       /* for the end of the backlog */
     /* Callbacks of the registry, which depends on this module: */
     struct services_listener {
         void *context;
@@ -34,11 +35,17 @@ void services_stop(struct services *services);
 /* own_table_commit, and what follows from it. */
 enum service_result services_commit(struct services *services, struct error *error);
 
+/* Publishes thousands of changes in several turns of the loop, between which the agent does its other work. */
+enum service_result services_commit_in_steps(struct services *services, struct error *error);
+
+/* Calls `done` once, now or after the last of those steps. */
+void services_wait_for_steps(struct services *services, void (*done)(void *context), void *context);
+
 /* Commits from a timer, so that the results of many checks share one commit. */
 void services_commit_soon(struct services *services);
 
-/* Makes that commit now, if it is due. */
-void services_commit_results(struct services *services);
+/* Commits now whatever waits for a timer: results of checks, and further steps. */
+void services_flush(struct services *services);
 
 /* ---- The settings. They evict conflicting instances of client sockets, and leave other registrations alone ---- */
 

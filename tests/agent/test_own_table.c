@@ -266,6 +266,73 @@ static void thousands_of_records_can_change_their_service_at_once(void **state) 
     assert_true(own_table_look_up(&table, "i0")->is_in_node);
 }
 
+static unsigned commit_in_steps(void) {
+    unsigned steps = 0;
+    do {
+        assert_int_equal(own_table_commit_step(&table, &error), SERVICE_OK);
+        steps++;
+    } while (table.has_backlog);
+    return steps;
+}
+
+static void drain_all(const char *reason) {
+    OWN_INSTANCES_EACH (each, &table) {
+        own_table_drain(&table, each, reason);
+    }
+}
+
+static void steps_publish_the_same_drain_as_one_commit(void **state) {
+    (void)state;
+    put_all_records("web");
+    assert_int_equal(commit_in_steps(), 1); /* new rows do not wait */
+    const uint32_t passing = table.records.state;
+    drain_all("");
+    commit();
+    const uint32_t draining = table.records.state;
+    drain_all(NULL);
+    assert_int_equal(commit_in_steps(), MEMBER_RECORDS_MAX / OWN_STEP_MAX);
+    assert_int_equal(table.records.state, passing);
+
+    drain_all("");
+    assert_int_equal(own_table_commit_step(&table, &error), SERVICE_OK);
+    assert_false(own_table_is_published(&table));
+    commit();
+    assert_int_equal(table.records.state, draining);
+    assert_true(own_table_is_published(&table));
+}
+
+static void an_abort_between_steps_revives_no_removed_instance(void **state) {
+    (void)state;
+    put_all_records("web");
+    commit();
+    OWN_INSTANCES_EACH (each, &table) {
+        own_table_remove(&table, each);
+    }
+    assert_int_equal(own_table_commit_step(&table, &error), SERVICE_OK);
+    assert_true(table.has_backlog);
+    assert_true(table.records.count > 0);
+    assert_null(own_table_look_up(&table, "i4000"));
+    put("web:80 id=new");
+    own_table_abort(&table);
+    assert_string_equal(published(), "");
+    assert_true(list_is_empty(&table.rows));
+}
+
+static void an_instance_can_return_before_its_step(void **state) {
+    (void)state;
+    put_all_records("web");
+    commit();
+    OWN_INSTANCES_EACH (each, &table) {
+        own_table_remove(&table, each);
+    }
+    assert_int_equal(own_table_commit_step(&table, &error), SERVICE_OK);
+    put("web:5000 id=i4000");
+    (void)commit_in_steps();
+    assert_int_equal(table.records.count, 1);
+    assert_non_null(own_table_look_up(&table, "i4000")->written);
+    assert_true(own_table_is_published(&table));
+}
+
 #define TABLE_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void) {
@@ -280,6 +347,9 @@ int main(void) {
         TABLE_TEST(a_refusal_names_the_row_among_many),
         TABLE_TEST(one_change_cannot_add_both_forms_of_an_endpoint),
         cmocka_unit_test_setup_teardown(thousands_of_records_can_change_their_service_at_once, start_with_room, stop),
+        cmocka_unit_test_setup_teardown(steps_publish_the_same_drain_as_one_commit, start_with_room, stop),
+        cmocka_unit_test_setup_teardown(an_abort_between_steps_revives_no_removed_instance, start_with_room, stop),
+        cmocka_unit_test_setup_teardown(an_instance_can_return_before_its_step, start_with_room, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

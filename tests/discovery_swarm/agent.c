@@ -241,7 +241,10 @@ void agent_run_timers(struct process *process) {
     struct guest_process *agent = process->guest;
     const uint64_t now_us = process->world->now_us;
     if (now_us >= agent->retried_us + RETRY_EVERY_US && !site_of(process)->lies) {
-        (void)own_table_retry(&agent->table, process->reloaded_us >= agent->retried_us);
+        if (process->reloaded_us >= agent->retried_us) {
+            own_table_mark_all_stale(&agent->table);
+        }
+        own_table_retry(&agent->table);
         agent->retried_us = now_us;
     }
     const uint64_t version = catalog_update(agent->catalog)->version;
