@@ -20,13 +20,15 @@ enum {
     RIGHTS_MIN = 3,               /* "all" */
     RIGHTS_MAX = 400,
     QUERY_ATTEMPTS = 3,
-    ABSENT_NOTES_MAX = 20
+    ABSENT_NOTES_MAX = 20,
+    JOB_LINES_MAX = 20
 };
 
 struct migration {
     const char *authority; /* the fingerprint of the new authority; "": the agent trusts none yet */
     json_t *answers;       /* to CREDENTIAL_QUERY, by address */
     json_t *refused; /* by each address that a member has refused in the last minute: is it a member that is down? */
+    json_t *jobs;    /* the response to GET /v1/jobs; NULL: the agent has no store */
     unsigned pass;   /* the next one */
     bool is_complete;
     json_t *blockers, *notes;
@@ -247,6 +249,26 @@ static void check_records(struct migration *migration, const json_t *view) {
     }
 }
 
+static void check_jobs(const struct migration *migration, json_t *lines) {
+    size_t i, count = 0;
+    const json_t *job;
+    struct error line;
+    json_array_foreach(json_object_get(migration->jobs, "jobs"), i, job) {
+        const char *name = json_text_of(job, "name");
+        if (json_is_false(json_object_get(job, "allowed")) && count++ < JOB_LINES_MAX) {
+            error_set(&line,
+                      "no live member may run the job %s: add the right job:%s to the credentials of its machines, or "
+                      "remove the job with `selkie jobs forget`",
+                      name, name);
+            json_append(lines, json_text(line.text));
+        }
+    }
+    if (count > JOB_LINES_MAX) {
+        error_set(&line, "no live member may run %zu more jobs", count - JOB_LINES_MAX);
+        json_append(lines, json_text(line.text));
+    }
+}
+
 /* These may be gone for good, or belong to another cluster, so they do not keep a migration from being complete. */
 static void note_absent_machines(struct migration *migration, const json_t *view) {
     size_t i, count = 0;
@@ -321,8 +343,19 @@ static void check_cluster(struct migration *migration, const json_t *view) {
         check_unlisted_members(migration);
         check_records(migration, view);
         migration->is_complete = have_all_finished && json_array_size(migration->blockers) == 0;
+        check_jobs(migration, migration->is_complete ? migration->notes : migration->blockers);
         note_absent_machines(migration, view);
     }
+}
+
+static bool collect_jobs(struct migration *migration, const struct client_options *options, const json_t *view,
+                         int *code, struct error *error) {
+    const bool has_store = !json_is_null(json_object_get(view, "unendorsed_records"));
+    if (!has_store) {
+        return true;
+    }
+    migration->jobs = client_request(options, "GET", "/v1/jobs", NULL, code, error);
+    return migration->jobs != NULL;
 }
 
 /* The new authority is the last one in the agent's file, because `selkie credential install` appends. */
@@ -339,7 +372,7 @@ int credentials_check(const struct client_options *options, const json_t *view, 
     if (!credential_view_check_joined(options, &isolation)) {
         json_append(migration.blockers, json_text(isolation.text));
     }
-    if (collect_answers(&migration, options, &code, error)) {
+    if (collect_answers(&migration, options, &code, error) && collect_jobs(&migration, options, view, &code, error)) {
         check_cluster(&migration, view);
         if (options->json) {
             json_print(stdout, describe_report(&migration));
@@ -350,6 +383,7 @@ int credentials_check(const struct client_options *options, const json_t *view, 
     }
     json_decref(migration.answers);
     json_decref(migration.refused);
+    json_decref(migration.jobs);
     json_decref(migration.blockers);
     json_decref(migration.notes);
     return code;

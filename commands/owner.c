@@ -35,25 +35,34 @@ static void print_owners(const json_t *owners) {
     table_end(&table, stdout);
 }
 
+static void explain_no_owner(const struct owner_request *request, const char *key, const json_t *answer,
+                             struct error *error) {
+    if (client_has_seen_revocation()) {
+        error_set(error, REVOKED_TEXT);
+    } else {
+        owner_request_explain_none(request, key, answer, error);
+    }
+    error_prefix(error, "no member is eligible: ");
+}
+
 static int find_owner(void *values, const struct arguments *arguments, struct error *error) {
     const struct owner_options *options = values;
+    const char *key = arguments->words[0].text;
     int code;
-    json_t *answer = owner_request_send(&options->request, arguments->words[0].text, &options->common, &code, error);
+    json_t *answer = owner_request_send(&options->request, key, &options->common, &code, error);
     if (answer == NULL) {
         return code;
     }
     const json_t *owners = json_object_get(answer, "owners");
-    bool found = json_array_size(owners) > 0;
+    const bool found = json_array_size(owners) > 0;
     if (options->common.json) {
-        json_print(stdout, answer);
-    } else {
+        json_print(stdout, json_incref(answer));
+    } else if (found) {
         print_owners(owners);
-        json_decref(answer);
+    } else {
+        explain_no_owner(&options->request, key, answer, error);
     }
-    if (!found && !options->common.json) {
-        error_set(error, "no member is eligible: %s",
-                  client_has_seen_revocation() ? REVOKED_TEXT : owner_request_explain_none(&options->request));
-    }
+    json_decref(answer);
     return found ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 

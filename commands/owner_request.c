@@ -37,7 +37,7 @@ json_t *owner_request_send(const struct owner_request *request, const char *key,
     return answer;
 }
 
-const char *owner_request_explain_none(const struct owner_request *request) {
+static const char *describe_filter(const struct owner_request *request) {
     if (request->service[0] != '\0') {
         return "the service is passing on no live member, or only on members with weight=0: see `selkie services`. "
                "Owners see only member data, which lacks instances without a port, at a host name, with _ or . in "
@@ -47,4 +47,18 @@ const char *owner_request_explain_none(const struct owner_request *request) {
         return "all live members lack the tag, are in maintenance or have weight=0: see `selkie members`";
     }
     return "all live members are in maintenance or have weight=0: see `selkie members`";
+}
+
+void owner_request_explain_none(const struct owner_request *request, const char *key, const json_t *answer,
+                                struct error *error) {
+    const json_t *allowed = json_object_get(answer, "allowed");
+    const char *right = request->is_job ? "job:" : "owner";
+    const char *job = request->is_job ? key : "";
+    if (json_is_false(allowed)) {
+        error_set(error, "no live member has the right %s%s: see `selkie credentials`", right, job);
+    } else if (json_is_true(allowed)) {
+        error_set(error, "among the members with the right %s%s, %s", right, job, describe_filter(request));
+    } else {
+        error_set(error, "%s", describe_filter(request));
+    }
 }

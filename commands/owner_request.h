@@ -18,7 +18,8 @@ struct owner_request {
 json_t *owner_request_send(const struct owner_request *request, const char *key, const struct client_options *options,
                            int *code, struct error *error);
 
-/* Returns why a request may have found no owner, as a static string. */
-const char *owner_request_explain_none(const struct owner_request *request);
+/* Sets the error to the reason why an answer has no owner. */
+void owner_request_explain_none(const struct owner_request *request, const char *key, const json_t *answer,
+                                struct error *error);
 
 #endif

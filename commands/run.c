@@ -112,18 +112,22 @@ static void warn_if_isolated(const struct run_options *options, const json_t *an
 /* Returns true if the job runs here. Otherwise *code becomes the exit code. */
 static bool runs_here(const struct run_options *options, const json_t *answer, int *code, struct error *error) {
     const json_t *owner = json_array_get(json_object_get(answer, "owners"), 0);
-    bool is_self = owns_job(answer);
-    bool is_possible = owner != NULL || error_set(error, "no machine can run %s: %s", options->job.name,
-                                                  owner_request_explain_none(&options->request));
-    if (is_possible && is_self) {
-        is_possible = check_quorum(options, answer, error);
+    *code = EXIT_FAILURE;
+    if (owner == NULL) {
+        owner_request_explain_none(&options->request, options->job.name, answer, error);
+        error_prefix(error, "no machine can run %s: ", options->job.name);
+        return false;
+    }
+    if (owns_job(answer)) {
         warn_if_isolated(options, answer);
-    } else if (is_possible && options->verbose) {
+        return check_quorum(options, answer, error);
+    }
+    if (options->verbose) {
         error_set(error, "%s runs on %s %s", options->job.name, json_text_of(owner, "name"),
                   json_text_of(owner, "address"));
     }
-    *code = is_possible ? EXIT_SUCCESS : EXIT_FAILURE;
-    return is_self && is_possible;
+    *code = EXIT_SUCCESS;
+    return false;
 }
 
 /* ---- The command ---- */

@@ -65,6 +65,7 @@ paths:
                   joining: {type: boolean}
                   alive: {type: integer}
                   answering: {type: [integer, 'null']}
+                  allowed: {type: [boolean, 'null']}
                   isolated: {type: boolean}
         default: {$ref: '#/components/responses/Error'}
   /v1/join:
@@ -937,6 +938,7 @@ components:
         state: {type: string}
         failing: {type: boolean}
         overdue: {type: boolean}
+        allowed: {type: boolean}
         interval_s: {type: [integer, 'null']}
         first_seen: {$ref: '#/components/schemas/Time'}
         last: {oneOf: [{$ref: '#/components/schemas/Run'}, {type: 'null'}]}

@@ -2,6 +2,7 @@
 #include "agent/api/requests.h"
 #include "agent/base/rights.h"
 #include "agent/http/slices.h"
+#include "agent/jobs/job_rights.h"
 #include "agent/jobs/job_store.h"
 #include "agent/jobs/runs.h"
 #include "agent/kv/waits.h"
@@ -29,13 +30,14 @@ static json_t *describe_running(const struct agent *agent, const struct job *job
     return list;
 }
 
-static json_t *describe_job(const struct agent *agent, const struct job *job) {
+static json_t *describe_job(const struct agent *agent, const struct job *job, const struct job_rights *rights) {
     char time[LOG_TIME_SIZE];
     json_t *object = json_object();
     json_put(object, "name", json_text(job->name));
     json_put(object, "state", json_text(job_state_names[job_get_state(job)]));
     json_put(object, "failing", json_boolean(job_is_failing(job)));
     json_put(object, "overdue", json_boolean(job_is_overdue(job, job_clock_ms())));
+    json_put(object, "allowed", json_boolean(job_rights_allow(rights, job->name)));
     json_put(object, "interval_s", job->interval_s != 0 ? json_count(job->interval_s) : json_null());
     json_put(object, "first_seen", json_text(log_time_at(time, job->first_seen_ms)));
     json_put(object, "last", job_run_describe(&job->last));
@@ -49,6 +51,7 @@ struct job_listing {
     struct agent *agent;
     struct http_request *request;
     struct job_list list;
+    struct job_rights rights;
     size_t next;
     bool was_synced; /* before the first job was read */
 };
@@ -65,13 +68,14 @@ static bool describe_next_job(void *context, json_t *jobs) {
     if (listing->next == listing->list.count) {
         return false;
     }
-    json_append(jobs, describe_job(listing->agent, &listing->list.jobs[listing->next++]));
+    json_append(jobs, describe_job(listing->agent, &listing->list.jobs[listing->next++], &listing->rights));
     return true;
 }
 
 static void free_job_listing(void *context) {
     struct job_listing *listing = context;
     job_list_free(&listing->list);
+    job_rights_free(&listing->rights);
     free(listing);
 }
 
@@ -90,6 +94,7 @@ void get_jobs(struct agent *agent, struct http_request *request) {
     listing->agent = agent;
     listing->request = request;
     listing->was_synced = selkie_node_kv_is_synced(agent->member.node);
+    listing->rights = job_rights_read(agent->member.node);
     const struct http_producer producer = {
         .step = read_next_jobs, .release = free_job_listing, .context = listing, .respond = respond_with_jobs};
     http_respond_in_slices(request, "application/json", producer);
@@ -189,13 +194,24 @@ void post_jobs_finish(struct agent *agent, struct http_request *request) {
 
 static const char *const forget_fields[] = {"name", "stale", NULL};
 
+/* The store also lets a member with `store:*` delete the records. Otherwise nobody could forget a job that nobody may
+ * run. Returns false after an error response. */
+static bool require_right_to_forget(const struct agent *agent, struct http_request *request, const char *name) {
+    char prefix[JOB_KEY_SIZE];
+    struct error ignored;
+    if (own_rights_require(agent->member.node, "store:", job_key(prefix, name, ""), &ignored)) {
+        return true;
+    }
+    return require_job(agent, request, name);
+}
+
 static void forget(void *context, struct http_request *request) {
     struct agent *agent = context;
     struct job_definition definition;
     struct job job;
     struct error error;
     json_t *body = read_job(agent, request, forget_fields, &definition);
-    if (body == NULL || !require_job(agent, request, definition.name)) {
+    if (body == NULL || !require_right_to_forget(agent, request, definition.name)) {
         json_decref(body);
         return;
     }

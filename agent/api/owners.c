@@ -4,6 +4,7 @@
 #include "agent/base/rights.h"
 #include "agent/events/instance_views.h"
 #include "agent/http/target.h"
+#include "agent/jobs/job_rights.h"
 #include "agent/jobs/quorum.h"
 #include "cli/memory.h"
 #include "cli/suggestion.h"
@@ -75,22 +76,61 @@ static bool is_isolated(const selkie_node *node) {
     return false;
 }
 
+static bool is_job_allowed(const selkie_node *node, const char *name) {
+    struct job_rights rights = job_rights_read(node);
+    const bool is_allowed = job_rights_allow(&rights, name);
+    job_rights_free(&rights);
+    return is_allowed;
+}
+
+static bool may_own_keys(const selkie_node *node, const struct selkie_node_member *member) {
+    struct selkie_credential_info info;
+    if (member->status != SELKIE_MEMBER_ALIVE && member->status != SELKIE_MEMBER_SUSPECT) {
+        return false;
+    }
+    const bool has_certificate = selkie_node_find_credential(node, &member->address, &info) && info.name[0] != '\0';
+    return !has_certificate || (!info.is_revoked && selkie_rights_allow(info.rights, "owner"));
+}
+
+static bool is_ownership_allowed(const selkie_node *node) {
+    struct selkie_node_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &member);) {
+        if (may_own_keys(node, &member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Says whether any live member has the right to own the key; null if this agent knows no rights. */
+static json_t *describe_allowed(const selkie_node *node, const struct asked *asked, size_t owner_count) {
+    struct selkie_credential_info own;
+    if (!selkie_node_find_credential(node, NULL, &own)) {
+        return json_null();
+    }
+    if (owner_count > 0) {
+        return json_true();
+    }
+    return json_boolean(asked->is_job ? is_job_allowed(node, asked->key) : is_ownership_allowed(node));
+}
+
 static json_t *find_owners(const struct agent *agent, const struct asked *asked) {
     const selkie_node *node = agent->member.node;
     struct selkie_inet owners[SELKIE_NODE_OWNERS_MAX];
     const char *key = asked->key;
-    size_t size = strlen(key), alive;
+    size_t size = strlen(key), count, alive;
     json_t *object = json_object();
     if (asked->is_job) {
-        size_t count = selkie_node_job_owners(node, key, size, asked->among, owners, asked->count, &alive);
+        count = selkie_node_job_owners(node, key, size, asked->among, owners, asked->count, &alive);
         json_put(object, "owners", list(agent, owners, count));
         json_put(object, "alive", json_count(alive));
         json_put(object, "answering", json_null());
         json_put(object, "isolated", json_boolean(is_isolated(node)));
     } else {
-        size_t count = selkie_node_owners(node, key, size, asked->among, owners, asked->count);
+        count = selkie_node_owners(node, key, size, asked->among, owners, asked->count);
         json_put(object, "owners", list(agent, owners, count));
     }
+    json_put(object, "allowed", describe_allowed(node, asked, count));
     json_put(object, "joining", json_boolean(selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING));
     return object;
 }

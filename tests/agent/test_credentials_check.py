@@ -62,6 +62,39 @@ class Check(CertifiedCase):
             self.remove_key(agent)
         self.expect(ops, 0, "^the migration is complete")
 
+    def test_a_recorded_job_that_nobody_may_run_blocks_the_last_pass(self):
+        self.key_file()
+        ops = self.start_with_key("ops-1")
+        db = self.start_with_key("db-1", join=ops)
+        until_joined(ops, db)
+        for job in ("backup", "obsolete"):
+            self.succeed(ops.run("run", "--one", job, "true"))
+        for agent in (ops, db):
+            self.trust_authority(agent)
+        self.succeed(install(ops, self.authority.text("ops-1", "store:*")))
+        self.succeed(ops.run("kv", "endorse"))
+        self.expect(ops, 1, "pass 3.*\n  db-1 has no credential.*\n  note")  # so it still runs every job
+        self.succeed(install(db, self.authority.text("db-1", "job:back")))
+        self.expect(ops, 1, "pass 3.*\n.* may run the job backup: add the right job:backup .*\n.* the job obsolete: ")
+        self.succeed(install(db, self.authority.text("db-1", "service:db,job:backup,job:other")))
+        self.succeed(db.run("tags", "set", "weight=0"))
+        self.expect(ops, 1, "pass 3.*\n.* may run the job obsolete: .*\n  note")
+        self.succeed(ops.run("jobs", "forget", "obsolete"))
+        self.expect(ops, 0, "\nready for pass 3")
+        for agent in (ops, db):
+            self.remove_key(agent)
+        self.expect(ops, 0, "^the migration is complete.*\n$")
+        db.signal(signal.SIGTERM)
+        self.expect(ops, 0, "^the migration is complete.*\n  note: no live member may run the job backup")
+
+    def test_a_search_for_an_owner_names_the_right_that_is_missing(self):
+        db = self.start("db-1", "job:backup")
+        self.refuse(db.run("owner", "--job", "reports"), "no live member has the right job:reports: ")
+        self.refuse(db.run("owner", "user:42"), "no live member has the right owner: ")
+        self.succeed(db.run("tags", "set", "weight=0"))
+        for words in (("owner", "--job", "backup"), ("run", "--one", "backup", "true")):
+            self.refuse(db.run(*words), "among the members with the right job:backup, all live members are in")
+
     def test_it_follows_the_replacement_of_an_authority(self):
         ops, new = self.start("ops-1"), Authority(self.folder, "new")
         self.succeed(ops.run("kv", "set", "flag", "on"))
