@@ -14,7 +14,7 @@
 
 struct keys_options {
     struct client_options common;
-    bool force;
+    bool force, ignore_failed;
 };
 
 /* ---- Members and their keys ----
@@ -148,6 +148,38 @@ static void add_all_away(json_t *members) {
     }
 }
 
+static bool is_live_name(const json_t *members, const char *name) {
+    size_t i;
+    const json_t *member;
+    json_array_foreach(members, i, member) {
+        if (!key_member_is_away(member) && strcmp(json_text_of(member, "name"), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A witness that joined after a member had left may lack its name, and so cannot tell that the member is back at
+ * another address. The local agent may know the name. */
+static void remove_returned(json_t *members, const struct client_options *options) {
+    struct error ignored;
+    int code;
+    json_t *listed = NULL;
+    for (size_t i = json_array_size(members); i-- > 0;) {
+        const json_t *member = json_array_get(members, i);
+        if (!key_member_is_away(member) || *json_text_of(member, "name") != '\0') {
+            continue;
+        }
+        if (listed == NULL) {
+            listed = member_list_get(options, &code, &ignored);
+        }
+        if (is_live_name(members, member_name_at(listed, json_text_of(member, "address")))) {
+            (void)json_array_remove(members, i);
+        }
+    }
+    json_decref(listed);
+}
+
 /* ---- Members and their keys: asking ---- */
 
 /* Sends an action to all members: "list", "install", "use" or "remove"; `key` may be NULL. Returns a list, which the
@@ -166,6 +198,7 @@ static json_t *key_members_query(const struct client_options *options, const cha
     free(text);
     if (client_request_lines(options, "POST", "/v1/query", body, on_reply, members, code, error)) {
         add_all_away(members);
+        remove_returned(members, options);
         return members;
     }
     json_decref(members);
@@ -343,24 +376,6 @@ static int install(const struct keys_options *options, const char *path, struct 
     return code;
 }
 
-/* A failed member does not get the change, and may return. */
-static bool none_failed(const struct keys_options *options, int *code, struct error *error) {
-    size_t i;
-    const json_t *member;
-    json_t *members = member_list_get(&options->common, code, error);
-    bool good = members != NULL;
-    json_array_foreach(members, i, member) {
-        if (good && strcmp(json_text_of(member, "status"), "failed") == 0) {
-            good = error_set(error,
-                             "%s failed, and could be locked out when it rejoins: wait for it, or run `selkie "
-                             "force-leave %s` if it is gone for good",
-                             key_member_name(member), key_member_name(member));
-        }
-    }
-    json_decref(members);
-    return good;
-}
-
 /* Find the key that begins with these digits. */
 static const char *find_key(const json_t *members, const char *digits, char fingerprint[SELKIE_FINGERPRINT_SIZE],
                             struct error *error) {
@@ -385,29 +400,86 @@ static const char *find_key(const json_t *members, const char *digits, char fing
     return count == 1 ? fingerprint : NULL;
 }
 
-/* Explains what to do about a member that would be locked out when it rejoins. */
-static bool refuse_for_away(const json_t *member, const char *reason, struct error *error) {
-    char text[HUMAN_TEXT_SIZE];
-    return error_set(error,
-                     "%s left %s ago, and %s: wait until it is back, copy the key file of another member to it and use "
-                     "--force, or use --force if it is gone for good",
-                     key_member_name(member), absence(member, text), reason);
+/* ---- Obstacles to a change ---- */
+
+enum obstacle {
+    NO_OBSTACLE,
+    LACKS_KEY,
+    ENCRYPTS_WITH_KEY,
+    NEEDS_KEY,
+    LEFT_WITHOUT_KEY,
+    LEFT_ENCRYPTING_WITH_KEY,
+    LEFT_NEEDING_KEY,
+    HAS_FAILED,
+    OBSTACLE_COUNT
+};
+
+#define AWAY_ADVICE                                                                                                    \
+    "wait until it is back, copy the key file of another member to it and use --force, or use --force if it is gone "  \
+    "for good"
+
+/* Each follows the names of the members. */
+static const struct {
+    const char *of_one, *of_several, *advice;
+} obstacle_texts[OBSTACLE_COUNT] = {
+    [LACKS_KEY] = {"does not have this key", "do not have this key", "run `selkie keys install FILE` first"},
+    [ENCRYPTS_WITH_KEY] = {"encrypts with this key", "encrypt with this key",
+                           "switch to another key with `selkie keys use` first"},
+    [NEEDS_KEY] = {"needs this key", "need this key", "first install the key that the other members encrypt with"},
+    [LEFT_WITHOUT_KEY] = {"left, and does not have this key", "left, and each lacks this key", AWAY_ADVICE},
+    [LEFT_ENCRYPTING_WITH_KEY] = {"left, and encrypts with this key", "left, and each encrypts with this key",
+                                  AWAY_ADVICE},
+    [LEFT_NEEDING_KEY] = {"left, and needs this key", "left, and each needs this key", AWAY_ADVICE},
+    [HAS_FAILED] = {"failed, and could be locked out when it rejoins",
+                    "failed, and could be locked out when they rejoin",
+                    "wait, run `selkie force-leave` for a member that is gone for good, or use --ignore-failed"}};
+
+struct obstacles {
+    struct {
+        char *names; /* separated by commas; NULL: none */
+        size_t count;
+    } members[OBSTACLE_COUNT];
+};
+
+typedef enum obstacle find_obstacle(const json_t *members, const json_t *member, const char *key);
+
+static void add_obstacle(struct obstacles *obstacles, enum obstacle obstacle, const json_t *member) {
+    if (obstacle == NO_OBSTACLE) {
+        return;
+    }
+    if (obstacles->members[obstacle].count == 0) {
+        obstacles->members[obstacle].names = memory_copy("");
+    }
+    memory_append(&obstacles->members[obstacle].names, ", ", key_member_name(member));
+    obstacles->members[obstacle].count++;
+}
+
+/* Prints a line for each kind, since a struct error cannot hold all names, and frees them. Returns true if it has
+ * printed any. */
+static bool report_obstacles(struct obstacles *obstacles) {
+    bool has_any = false;
+    for (size_t i = NO_OBSTACLE + 1; i < OBSTACLE_COUNT; i++) {
+        const size_t count = obstacles->members[i].count;
+        if (count == 0) {
+            continue;
+        }
+        char *names = printable_copy(obstacles->members[i].names);
+        fprintf(stderr, "selkie keys: %s %s: %s\n", names,
+                count == 1 ? obstacle_texts[i].of_one : obstacle_texts[i].of_several, obstacle_texts[i].advice);
+        free(names);
+        free(obstacles->members[i].names);
+        has_any = true;
+    }
+    return has_any;
 }
 
 /* Every member must have a key before any member encrypts with it. */
-static bool may_use(const json_t *members, const char *key, struct error *error) {
-    size_t i;
-    const json_t *member;
-    json_array_foreach(members, i, member) {
-        if (key_member_index(member, key) >= 0) {
-            continue;
-        }
-        return key_member_is_away(member)
-                   ? refuse_for_away(member, "does not have this key", error)
-                   : error_set(error, "%s does not have this key: run `selkie keys install FILE` first",
-                               key_member_name(member));
+static enum obstacle find_obstacle_to_use(const json_t *members, const json_t *member, const char *key) {
+    (void)members;
+    if (key_member_index(member, key) >= 0) {
+        return NO_OBSTACLE;
     }
-    return true;
+    return key_member_is_away(member) ? LEFT_WITHOUT_KEY : LACKS_KEY;
 }
 
 /* Returns a member that encrypts with a key that this member does not have, or NULL. */
@@ -424,49 +496,90 @@ static const json_t *find_undecryptable(const json_t *members, const json_t *mem
 }
 
 /* No member may still encrypt with the key, and every member must still be able to decrypt all others. */
-static bool may_remove(const json_t *members, const char *key, struct error *error) {
+static enum obstacle find_obstacle_to_remove(const json_t *members, const json_t *member, const char *key) {
+    if (key_member_index(member, key) == 0) {
+        return key_member_is_away(member) ? LEFT_ENCRYPTING_WITH_KEY : ENCRYPTS_WITH_KEY;
+    }
+    if (find_undecryptable(members, member) != NULL) {
+        return key_member_is_away(member) ? LEFT_NEEDING_KEY : NEEDS_KEY;
+    }
+    return NO_OBSTACLE;
+}
+
+/* A failed member does not get the change, and may return. */
+static bool add_failed_members(struct obstacles *obstacles, const struct keys_options *options, int *code,
+                               struct error *error) {
     size_t i;
     const json_t *member;
+    json_t *members = member_list_get(&options->common, code, error);
+    if (members == NULL) {
+        return false;
+    }
     json_array_foreach(members, i, member) {
-        bool is_used = key_member_index(member, key) == 0;
-        const json_t *undecryptable = find_undecryptable(members, member);
-        if (key_member_is_away(member) && (is_used || undecryptable != NULL)) {
-            return refuse_for_away(member, is_used ? "encrypts with this key" : "needs this key", error);
-        }
-        if (is_used) {
-            return error_set(error, "%s encrypts with this key: switch to another key with `selkie keys use` first",
-                             key_member_name(member));
-        }
-        if (undecryptable != NULL) {
-            return error_set(error, "%s needs this key: it does not have the key that %s encrypts with",
-                             key_member_name(member), key_member_name(undecryptable));
+        if (strcmp(json_text_of(member, "status"), "failed") == 0) {
+            add_obstacle(obstacles, HAS_FAILED, member);
         }
     }
+    json_decref(members);
     return true;
 }
 
-static int change_if(const struct keys_options *options, const char *what, const char *digits,
-                     bool (*may)(const json_t *members, const char *key, struct error *error), struct error *error) {
+static void report_unknown_keys(const json_t *member) {
+    struct error line;
+    error_set(&line, "%s: %s", key_member_name(member), json_text_of(member, "error"));
+    fprintf(stderr, "selkie keys: %s\n", line.text);
+}
+
+/* Names every member that the change could lock out. Returns the exit status. */
+static int check_change(const struct keys_options *options, const json_t *members, const char *key,
+                        find_obstacle *find_in_member, struct error *error) {
+    struct obstacles obstacles = {0};
+    int code;
+    if (!options->ignore_failed && !add_failed_members(&obstacles, options, &code, error)) {
+        return code;
+    }
+    size_t i;
+    const json_t *member;
+    bool are_keys_known = true;
+    json_array_foreach(members, i, member) {
+        if (json_object_get(member, "error") != NULL) {
+            report_unknown_keys(member);
+            are_keys_known = false;
+        } else {
+            add_obstacle(&obstacles, find_in_member(members, member, key), member);
+        }
+    }
+    const bool has_obstacles = report_obstacles(&obstacles);
+    return are_keys_known && !has_obstacles ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+/* ---- Changes that are checked first ---- */
+
+static int change_if_safe(const struct keys_options *options, const char *what, const char *digits,
+                          find_obstacle *find_in_member, struct error *error) {
     char fingerprint[SELKIE_FINGERPRINT_SIZE];
     int code;
     json_t *members = key_members_query(&options->common, "list", NULL, &code, error);
     if (members == NULL) {
         return code;
     }
-    code = EXIT_FAILURE;
-    bool good = find_key(members, digits, fingerprint, error) != NULL &&
-                (options->force || (all_answered(members, error) && may(members, fingerprint, error) &&
-                                    none_failed(options, &code, error)));
+    if (find_key(members, digits, fingerprint, error) == NULL) {
+        code = EXIT_FAILURE;
+    } else if (options->force) {
+        code = EXIT_SUCCESS;
+    } else {
+        code = check_change(options, members, fingerprint, find_in_member, error);
+    }
     json_decref(members);
-    return good ? change(options, what, fingerprint, error) : code;
+    return code == EXIT_SUCCESS ? change(options, what, fingerprint, error) : code;
 }
 
 static int use(const struct keys_options *options, const char *digits, struct error *error) {
-    return change_if(options, "use", digits, may_use, error);
+    return change_if_safe(options, "use", digits, find_obstacle_to_use, error);
 }
 
 static int remove_key(const struct keys_options *options, const char *digits, struct error *error) {
-    return change_if(options, "remove", digits, may_remove, error);
+    return change_if_safe(options, "remove", digits, find_obstacle_to_remove, error);
 }
 
 /* ---- The command ---- */
@@ -498,11 +611,14 @@ static int run(void *options, const struct arguments *arguments, struct error *e
     return EXIT_USAGE;
 }
 
-static const struct setting changes[] = {{"force", NULL,
-                                          "change keys even if a member has left, has failed, does not answer or needs "
-                                          "the key; that member may be locked out",
-                                          SETTING_FIELD(struct keys_options, force, SETTING_SWITCH, 0, 1)},
-                                         SETTING_END};
+static const struct setting changes[] = {
+    {"ignore-failed", NULL, "change keys although members have failed, which may lock them out; all other checks apply",
+     SETTING_FIELD(struct keys_options, ignore_failed, SETTING_SWITCH, 0, 1)},
+    {"force", NULL,
+     "change keys even if a member has left, has failed, does not answer or needs "
+     "the key; that member may be locked out",
+     SETTING_FIELD(struct keys_options, force, SETTING_SWITCH, 0, 1)},
+    SETTING_END};
 
 const struct command keys_command = {
     .name = "keys",

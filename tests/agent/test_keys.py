@@ -61,12 +61,12 @@ class Keys(unittest.TestCase):
         ((old,),) = {tuple(keys) for keys in self.fingerprints().values()}
         self.assertEqual(self.keys()[1].splitlines()[1].split(), [old, "3", "of", "3", "3"])
         new_file = self.new_key("new.key")
-        self.refused("encrypts with this key: switch to another key with `selkie keys use` first", "remove", old)
+        self.refused("encrypt with this key: switch to another key with `selkie keys use` first", "remove", old)
         self.assertEqual(self.keys("install", new_file)[0], 0)
         self.assertEqual(self.keys("install", new_file)[0], 0)  # again does no harm
         (keys,) = {tuple(keys) for keys in self.fingerprints().values()}
         self.assertEqual((len(keys), keys[0]), (2, old))
-        self.refused("encrypts with this key", "remove", old[:6])
+        self.refused("encrypt with this key", "remove", old[:6])
         self.assertEqual(self.keys("use", keys[1][:8])[0], 0)
         self.assertEqual(self.keys("remove", old)[0], 0)
         self.assertEqual(set(map(tuple, self.fingerprints().values())), {(keys[1],)})
@@ -94,6 +94,27 @@ class Keys(unittest.TestCase):
         self.assertEqual(self.keys("use", new)[0], 0)
         self.assertEqual(self.keys("remove", old)[0], 0)
         until(self.agree, *self.all)
+
+    def test_a_refusal_names_all_members_and_ignore_failed_skips_only_the_failed(self):
+        old, new = self.change()
+        for name in ("d", "e"):  # with only the old key
+            self.start(name)
+        until(self.agree, *self.all)
+        for agent in self.all[1:3]:
+            agent.signal(signal.SIGKILL)
+        del self.all[1:3]
+        until(lambda: list(self.all[0].members().values()).count("failed") == 2 and self.agree(), *self.all)
+        code, _, err = self.keys("use", new)
+        self.assertEqual(code, 1)
+        self.assertRegex(err, r"^selkie keys: [de], [de] do not have .*\nselkie keys: [bc], [bc] failed, .*\n$")
+        self.refused("do not have this key", "use", "--ignore-failed", new)
+        self.assertEqual(self.fingerprints()["a"], [old, new])
+        self.assertEqual(self.keys("install", self.agents.folder / "new.key")[0], 0)
+        self.refused("encrypt with this key", "remove", "--ignore-failed", old)
+        self.assertEqual(self.keys("use", "--ignore-failed", new)[0], 0)
+        self.refused("failed, and could be locked out when they rejoin", "remove", old)
+        self.assertEqual(self.keys("remove", "--ignore-failed", old)[0], 0)
+        self.assertEqual(self.fingerprints(), {name: [new] for name in "ade"})
 
     def change(self):
         """Install a new key. Returns the fingerprints of the old one and of the new one."""
