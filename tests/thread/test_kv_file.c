@@ -275,6 +275,27 @@ static void a_file_whose_last_block_is_damaged_is_kept_aside(void **state) {
     stop(thread);
 }
 
+static void zeros_at_the_start_of_the_file_are_damage(void **state) {
+    (void)state;
+    const struct content whole = make_file();
+    const struct {
+        size_t first_zero, zero_count, size;
+    } cases[] = {{0, 12, whole.size}, {0, 64, whole.size}, {0, whole.size, whole.size}, {4, 60, whole.size}, {0, 3, 3}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct content content = whole;
+        memset(content.bytes + cases[i].first_zero, 0, cases[i].zero_count);
+        content.size = cases[i].size;
+        write_file(&content);
+        selkie_thread *thread = start_store(NULL, path);
+        await_log(thread, beside(".damaged"));
+        store(thread, "fourth", "4");
+        stop(thread);
+        assert_file_is(beside(".damaged"), &content);
+        assert_stored("fourth", "4");
+        assert_int_equal(unlink(beside(".damaged")), 0);
+    }
+}
+
 static void a_file_that_is_not_ours_stays_as_it_is(void **state) {
     (void)state;
     static const struct content foreign = {35, "root:x:0:0:root:/root:/usr/bin/bash"};
@@ -543,6 +564,7 @@ int main(void) {
         WITH_DIRECTORY(writes_after_a_torn_end_are_not_lost),
         WITH_DIRECTORY(each_damaged_file_is_kept_aside),
         WITH_DIRECTORY(a_file_whose_last_block_is_damaged_is_kept_aside),
+        WITH_DIRECTORY(zeros_at_the_start_of_the_file_are_damage),
         WITH_DIRECTORY(a_file_that_is_not_ours_stays_as_it_is),
         WITH_DIRECTORY(a_file_of_a_later_version_stays_as_it_is),
         WITH_DIRECTORY(unusable_paths_are_refused),

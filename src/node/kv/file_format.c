@@ -28,18 +28,29 @@ void kv_file_header_write(struct selkie_writer *out, uint64_t salt) {
     selkie_put_u64(out, file_header_checksum(header));
 }
 
+/* A power failure or a bad sector leaves zeros in place of the magic, or of a part of it. */
+static bool is_magic_or_zeros(const unsigned char *bytes, size_t size) {
+    for (size_t i = 0; i < size; i++) {
+        if (bytes[i] != 0 && bytes[i] != (unsigned char)KV_MAGIC[i]) {
+            return false;
+        }
+    }
+    return true;
+}
+
 enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt, bool *is_legacy) {
     const unsigned char *header = in->next;
-    const bool has_magic = memcmp(header, KV_MAGIC, min_size(in->left, KV_MAGIC_SIZE)) == 0;
+    const bool may_be_ours = is_magic_or_zeros(header, min_size(in->left, KV_MAGIC_SIZE));
     uint64_t magic, checksum;
     uint32_t version;
     if (!selkie_get_u64(in, &magic) || !selkie_get_u32(in, &version) || !selkie_get_u64(in, salt) ||
         !selkie_get_u64(in, &checksum)) {
-        return has_magic ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_FOREIGN;
+        return may_be_ours ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_FOREIGN;
     }
+    const bool has_magic = memcmp(header, KV_MAGIC, KV_MAGIC_SIZE) == 0;
     const bool has_checksum = checksum == file_header_checksum(header);
     if (!has_magic || !has_checksum) {
-        return has_magic || has_checksum ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_FOREIGN;
+        return may_be_ours || has_checksum ? SELKIE_KV_FILE_DAMAGED : SELKIE_KV_FILE_FOREIGN;
     }
     *is_legacy = version == KV_LEGACY_FILE_VERSION;
     return version == KV_FILE_VERSION || *is_legacy ? SELKIE_KV_FILE_INTACT : SELKIE_KV_FILE_NEWER;
