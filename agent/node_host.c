@@ -154,5 +154,5 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .kv_changed = on_kv_changed,
                                        .kv_synced = on_kv_synced,
                                        .kv_waited = on_kv_waited,
-                                       .revoked = revocations_store,
+                                       .revoked = revocations_notice,
                                        .wants_moves = true};

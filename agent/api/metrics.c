@@ -404,7 +404,7 @@ static void print_agent(FILE *out, const struct agent *agent) {
                  "health checks that failed or timed out");
     print_number(out, "snapshot_errors_total", "counter",
                  selkie_uv_snapshot_errors(&agent->member) + agent->snapshots_dropped, "failed writes of the snapshot");
-    print_number(out, "revocations_file_failing", "gauge", selkie_uv_revocations_status(&agent->member) != 0,
+    print_number(out, "revocations_file_failing", "gauge", !revocations_are_stored(agent),
                  "1 while the file of the revocations cannot be written");
     print_dns(out, agent->dns);
     print_consul(out, agent);

@@ -167,14 +167,6 @@ void writer_wait(struct writer *writer, writer_done *done, void *context) {
     list_prepend(&writer->waiters, &waiter->link);
 }
 
-bool writer_is_current(const struct writer *writer) {
-    return writer->state == WRITER_CURRENT;
-}
-
-const char *writer_unwritten_text(const struct writer *writer) {
-    return writer->text == NULL && writer->state == WRITER_WRITING ? writer->job.text : writer->text;
-}
-
 void writer_close(struct writer *writer) {
     writer->is_closing = true;
     if (writer->state == WRITER_FAILED) {

@@ -27,12 +27,6 @@ void writer_supersede(struct writer *writer, const char *path);
  * once. */
 void writer_wait(struct writer *writer, writer_done *done, void *context);
 
-/* Returns true if the latest contents are on disk. */
-bool writer_is_current(const struct writer *writer);
-
-/* Returns the latest contents, or NULL if they are on disk. They are valid until the loop runs, or they change. */
-const char *writer_unwritten_text(const struct writer *writer);
-
 /* Makes a last attempt to write what is missing, and then frees the writer. The loop runs until then. */
 void writer_close(struct writer *writer);
 

@@ -172,6 +172,7 @@ static void roll_back(struct agent *agent, const struct previous *previous) {
     struct tag_list tags;
     struct error ignored;
     (void)change_credential(agent, &agent->options, &previous->secrets.credential, &ignored);
+    revocations_apply_file(agent); /* the refused credential may have lacked an authority */
     member_get_tags(agent, &tags);
     services_abort_change(&agent->services);
     (void)member_set_tags(agent, &tags, &previous->tags, &ignored);

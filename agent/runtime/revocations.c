@@ -4,7 +4,6 @@
 #include "agent/base/rights.h"
 #include "agent/runtime/agent_state.h"
 #include "cli/memory.h"
-#include "cli/text_file.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -45,39 +44,23 @@ void revocations_choose_path(struct agent *agent, const struct agent_options *op
     }
     if (revocations->path[0] == '\0' && base[0] != '\0') {
         snprintf(revocations->path, sizeof revocations->path, "%s" REVOCATIONS_SUFFIX, base);
-        revocations->is_written_by_agent = agent->member.node != NULL;
     }
     if (options->credential[0] != '\0') {
         warn_unless_writable(revocations->path, &options->log);
     }
 }
 
-/* Returns what the file has, or will have when the disk has caught up. NULL: there is no file. */
-static char *read_lines(const struct revocations *revocations) {
-    const char *unwritten = revocations->writer != NULL ? writer_unwritten_text(revocations->writer) : NULL;
-    struct error ignored;
-    return unwritten != NULL ? memory_copy(unwritten) : text_file_read(revocations->path, &ignored);
-}
-
-/* The node sends each line that it is given to all members, so the known ones are left out. Line by line, because a
- * damaged line fails the whole call. */
 void revocations_apply_file(struct agent *agent) {
-    struct selkie_revocation revocation;
-    char *text = read_lines(&agent->revocations), *rest;
-    if (text == NULL) {
+    const char *path = agent->revocations.path;
+    if (path[0] == '\0') {
         return;
     }
-    json_t *held = json_object();
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(agent->member.node, &cursor, &revocation);) {
-        revocation.line[strcspn(revocation.line, "\n")] = '\0';
-        json_put(held, revocation.line, json_true());
+    const int uv_error = selkie_uv_revocations_load(&agent->member, path);
+    if (uv_error != 0) {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "cannot read the revocations in %s: %s. They are missing until another member sends them", path,
+                  uv_strerror(uv_error));
     }
-    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-        const int failed = json_flag_of(held, line) ? 0 : selkie_node_revoke(agent->member.node, line);
-        (void)failed; /* the line is damaged, or its authority is not trusted */
-    }
-    json_decref(held);
-    free(text);
 }
 
 void revocations_log_self(struct agent *agent) {
@@ -90,8 +73,7 @@ void revocations_log_self(struct agent *agent) {
 }
 
 bool revocations_are_stored(const struct agent *agent) {
-    const struct writer *writer = agent->revocations.writer;
-    return (writer == NULL || writer_is_current(writer)) && selkie_uv_revocations_poll(&agent->member) == 0;
+    return selkie_uv_revocations_poll(&agent->member) == 0;
 }
 
 static void free_wait(uv_handle_t *timer) {
@@ -117,10 +99,6 @@ static void poll_file(uv_timer_t *timer) {
 }
 
 void revocations_wait_until_stored(struct agent *agent, writer_done *done, void *context) {
-    if (agent->revocations.writer != NULL) {
-        writer_wait(agent->revocations.writer, done, context);
-        return;
-    }
     struct revocation_wait *wait = memory_zeroed(1, sizeof *wait);
     *wait = (struct revocation_wait){
         .agent = agent, .deadline_ms = uv_now(&agent->loop) + WRITER_WAIT_MS, .done = done, .context = context};
@@ -130,53 +108,18 @@ void revocations_wait_until_stored(struct agent *agent, writer_done *done, void 
     (void)uv_timer_start(&wait->timer, poll_file, 0, POLL_MS);
 }
 
-static void write_all(struct agent *agent) {
-    struct revocations *revocations = &agent->revocations;
-    struct selkie_revocation held;
-    char *text = NULL;
-    size_t size = 0, count = 0, capacity = 0;
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(agent->member.node, &cursor, &held);) {
-        text = memory_for_one_more(text, count++, &capacity, sizeof held.line);
-        size = (size_t)(stpcpy(text + size, held.line) - text);
-    }
-    if (revocations->writer == NULL) {
-        revocations->writer = writer_new(&agent->loop, revocations->path, &agent->options.log);
-    }
-    writer_set(revocations->writer, text != NULL ? text : memory_copy(""));
-    revocations->has_new_lines = false;
-}
-
-/* The node repeats the lines until they are on disk. */
-bool revocations_store(void *ctx, const struct selkie_revocation *revocation) {
-    struct agent *agent = ((selkie_uv *)ctx)->data;
-    struct revocations *revocations = &agent->revocations;
-    revocations_log_self(agent);
-    revocations->has_new_lines |= !revocation->is_repeat;
-    if (!revocations->is_written_by_agent || revocation->has_more) {
-        return true;
-    }
-    if (revocations->has_new_lines || revocations->writer == NULL) {
-        write_all(agent);
-    }
-    return writer_is_current(revocations->writer);
+bool revocations_notice(void *ctx, const struct selkie_revocation *revocation) {
+    (void)revocation;
+    revocations_log_self(((selkie_uv *)ctx)->data);
+    return true;
 }
 
 void revocations_restore(struct agent *agent) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_revocation first;
-    (void)selkie_uv_revocations_poll(&agent->member); /* restores the file of the libuv host */
-    if (agent->revocations.is_written_by_agent && selkie_node_next_revocation(agent->member.node, &cursor, &first)) {
-        write_all(agent);
-    }
+    (void)selkie_uv_revocations_poll(&agent->member);
 }
 
 void revocations_stop(struct agent *agent) {
-    revocations_restore(agent);
     LIST_EACH_SAFE (wait, &agent->revocations.waits, struct revocation_wait, link) {
         finish_wait(wait, UV_ECANCELED);
-    }
-    if (agent->revocations.writer != NULL) {
-        writer_close(agent->revocations.writer);
-        agent->revocations.writer = NULL;
     }
 }

@@ -1,5 +1,5 @@
 /* Where the agent keeps revocations: in --revocations-file, or SNAPSHOT.revocations, or CREDENTIAL.revocations. The
- * libuv host writes the file, unless the agent had none of these settings when it started. */
+ * libuv host writes the file. */
 #ifndef SELKIE_AGENT_RUNTIME_REVOCATIONS_H
 #define SELKIE_AGENT_RUNTIME_REVOCATIONS_H
 
@@ -13,11 +13,8 @@
 /* All zeros at the start. */
 struct revocations {
     char path[PATH_SIZE + sizeof REVOCATIONS_SUFFIX]; /* "": none yet. Once chosen, it stays until the agent exits */
-    bool is_written_by_agent;
-    struct writer *writer; /* NULL until the agent's first write */
-    struct list waits;     /* for the libuv host */
-    bool has_new_lines;    /* which the writer lacks */
-    bool has_logged_self;  /* that this member is revoked */
+    struct list waits;                                /* for the disk */
+    bool has_logged_self;                             /* that this member is revoked */
 };
 
 struct agent;
@@ -34,16 +31,16 @@ void revocations_log_self(struct agent *agent);
 /* Returns true if all revocations that the node holds are on disk. */
 bool revocations_are_stored(const struct agent *agent);
 
-/* As writer_wait, whoever writes the file. */
+/* Calls `done` as writer_wait does. */
 void revocations_wait_until_stored(struct agent *agent, writer_done *done, void *context);
 
 /* Writes the revocations again, in case somebody has deleted or replaced the file. */
 void revocations_restore(struct agent *agent);
 
-/* The same for the last time. */
+/* Ends the waits. */
 void revocations_stop(struct agent *agent);
 
-/* Implements host.revoked. */
-bool revocations_store(void *ctx, const struct selkie_revocation *revocation);
+/* Implements host.revoked. The libuv host has stored the revocation already. */
+bool revocations_notice(void *ctx, const struct selkie_revocation *revocation);
 
 #endif

@@ -146,6 +146,12 @@ SELKIE_API int selkie_uv_revocations_status(const selkie_uv *handle);
 /* The same, but waits at most 50 ms for the disk. UV_EBUSY: the file is still being written. */
 SELKIE_API int selkie_uv_revocations_poll(const selkie_uv *handle);
 
+/* A node keeps no revocations of an authority while it does not trust it, so call this after
+ * selkie_node_set_credential. It reads the file on the calling thread, and applies the revocations that the node lacks,
+ * including those that are not written yet. If the handle has no revocations_path, `path` becomes it. Returns 0 or a
+ * libuv error. UV_EINVAL: the handle is not started or has another path, or `path` is not a regular file. */
+SELKIE_API int selkie_uv_revocations_load(selkie_uv *handle, const char *path) SELKIE_CHECK;
+
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
  * file stays locked until the child has ended, too. */
 SELKIE_API int selkie_uv_kv_lock_fd(const selkie_uv *handle);

@@ -25,6 +25,7 @@ void inner_finish_close(struct selkie_uv_inner *inner) {
     free(inner->poll);
     free(inner->key_file);
     free(inner->revocations.path);
+    free(inner->revocations.pending.text);
     free(inner->snapshot.path);
     free(inner->snapshot.next.bytes);
     kv_disk_close(&inner->kv.disk);

@@ -17,8 +17,9 @@ enum { CHECK_INTERVAL_MS = 5000 };
 /* Belongs to its thread until is_done. */
 struct revocation_job {
     const char *path;
-    char *lines;  /* NULL: it only checks the file */
-    bool has_all; /* these are all revocations, of which the file may have some */
+    char *lines;         /* NULL: it only checks the file */
+    size_t pending_size; /* how many bytes of the pending lines these include */
+    bool has_all;        /* these are all revocations, of which the file may have some */
     struct file_info complete;
     bool needs_all; /* the file has changed, so nothing was written */
     int error;
@@ -210,29 +211,61 @@ static void record_result(struct selkie_uv_inner *inner, int error) {
     }
 }
 
-static bool add_revocation_line(struct revocation_lines *lines, const char *line) {
-    const size_t size = strlen(line), needed = lines->size + size + 1;
+static bool add_revocation_lines(struct revocation_lines *lines, const char *text) {
+    const size_t size = strlen(text), needed = lines->size + size + 1;
     if (needed > lines->capacity) {
-        char *text = realloc(lines->text, 2 * needed);
-        if (text == NULL) {
+        char *grown = realloc(lines->text, 2 * needed);
+        if (grown == NULL) {
             return false;
         }
-        lines->text = text;
+        lines->text = grown;
         lines->capacity = 2 * needed;
     }
-    memcpy(lines->text + lines->size, line, size + 1);
+    memcpy(lines->text + lines->size, text, size + 1);
     lines->size += size;
     return true;
 }
 
+static void remove_first_lines(struct revocation_lines *lines, size_t size) {
+    if (size == lines->size) {
+        free(lines->text);
+        *lines = (struct revocation_lines){0};
+        return;
+    }
+    lines->size -= size;
+    memmove(lines->text, lines->text + size, lines->size + 1);
+}
+
 static bool list_revocations(struct revocation_lines *lines, const selkie_node *node) {
     struct selkie_revocation held;
-    bool good = true;
-    lines->size = 0;
-    for (struct selkie_cursor cursor = {0}; good && selkie_node_next_revocation(node, &cursor, &held);) {
-        good = add_revocation_line(lines, held.line);
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(node, &cursor, &held);) {
+        if (!add_revocation_lines(lines, held.line)) {
+            return false;
+        }
     }
+    return true;
+}
+
+/* Removes the lines that `other` has. Returns false if memory is short. */
+static bool subtract_lines(struct revocation_lines *lines, const struct revocation_lines *other) {
+    if (lines->text == NULL || other->text == NULL) {
+        return true;
+    }
+    const bool good = keep_missing(lines->text, other->text);
+    lines->size = strlen(lines->text);
     return good;
+}
+
+/* Lists the pending lines, and with `has_all` also the others that the node holds. Returns false if memory is short. */
+static bool list_job_lines(const struct selkie_uv_inner *inner, bool has_all, struct revocation_lines *lines) {
+    const struct revocation_lines *pending = &inner->revocations.pending;
+    if (has_all && !list_revocations(lines, inner->handle->node)) {
+        return false;
+    }
+    if (pending->text == NULL) {
+        return true;
+    }
+    return subtract_lines(lines, pending) && add_revocation_lines(lines, pending->text);
 }
 
 static struct revocation_job *new_revocation_job(void) {
@@ -250,18 +283,18 @@ static struct revocation_job *new_revocation_job(void) {
 static void start_revocation_job(struct selkie_uv_inner *inner) {
     struct revocation_file *state = &inner->revocations;
     const bool has_all = state->must_compare || state->error != 0;
-    const bool has_lines = !has_all || list_revocations(&state->pending, inner->handle->node);
-    struct revocation_job *job = state->job = has_lines ? new_revocation_job() : NULL;
-    char *lines = state->pending.text;
-    state->pending = (struct revocation_lines){0};
+    struct revocation_lines lines = {0};
+    struct revocation_job *job = list_job_lines(inner, has_all, &lines) ? new_revocation_job() : NULL;
+    state->job = job;
     state->must_compare = false;
     if (job == NULL) {
-        free(lines);
+        free(lines.text);
         record_result(inner, UV_ENOMEM);
         return;
     }
     job->path = state->path;
-    job->lines = lines;
+    job->lines = lines.text;
+    job->pending_size = state->pending.size;
     job->has_all = has_all;
     job->complete = state->complete;
     job->has_thread = background_thread_start(&job->thread, run_revocation_job, job) == 0;
@@ -293,6 +326,9 @@ static bool finish_revocation_job(struct selkie_uv_inner *inner, uint64_t deadli
     state->job = NULL;
     state->complete = job->complete;
     state->must_compare = state->must_compare || job->needs_all;
+    if (job->error == 0 && !job->needs_all) {
+        remove_first_lines(&state->pending, job->pending_size);
+    }
     record_result(inner, job->error);
     uv_cond_destroy(&job->done);
     uv_mutex_destroy(&job->mutex);
@@ -307,10 +343,15 @@ static bool has_unwritten_lines(const struct revocation_file *state) {
     return state->pending.text != NULL || state->must_compare || (state->job != NULL && state->job->lines != NULL);
 }
 
+/* A failed write is retried only by the next check, because it would fail again at once. */
+static bool is_write_due(const struct revocation_file *state) {
+    return state->error == 0 && has_unwritten_lines(state);
+}
+
 /* `checks`: also looks at the file if nothing is known to be missing. A job that was slow is not waited for again. */
 static void update_revocation_file(struct selkie_uv_inner *inner, bool checks, uint64_t deadline_ns) {
     bool is_idle = finish_revocation_job(inner, 0);
-    for (; is_idle && (checks || has_unwritten_lines(&inner->revocations)); checks = false) {
+    for (; is_idle && (checks || is_write_due(&inner->revocations)); checks = false) {
         start_revocation_job(inner);
         is_idle = finish_revocation_job(inner, deadline_ns);
     }
@@ -319,8 +360,10 @@ static void update_revocation_file(struct selkie_uv_inner *inner, bool checks, u
 static bool needs_revocation_file(const struct selkie_uv_inner *inner) {
     struct selkie_cursor cursor = {0};
     struct selkie_revocation first;
-    return inner->revocations.path != NULL && inner->handle->node != NULL &&
-           selkie_node_next_revocation(inner->handle->node, &cursor, &first);
+    if (inner->revocations.path == NULL || inner->handle->node == NULL) {
+        return false;
+    }
+    return inner->revocations.pending.text != NULL || selkie_node_next_revocation(inner->handle->node, &cursor, &first);
 }
 
 int revocation_file_status(struct selkie_uv_inner *inner) {
@@ -328,7 +371,7 @@ int revocation_file_status(struct selkie_uv_inner *inner) {
     if (!state->is_in_batch) {
         update_revocation_file(inner, needs_revocation_file(inner), uv_hrtime() + WAIT_NS);
     }
-    return state->error == 0 && has_unwritten_lines(state) ? UV_EBUSY : state->error;
+    return is_write_due(state) ? UV_EBUSY : state->error;
 }
 
 int revocation_file_flush(struct selkie_uv_inner *inner) {
@@ -347,16 +390,85 @@ void revocation_file_poll(struct selkie_uv_inner *inner) {
     }
 }
 
-/* A repeated line is on disk, or a job has it, or an error makes the next job compare. */
+/* A repeated line is on disk or pending, or the next job compares. */
 bool revocation_file_store(struct selkie_uv_inner *inner, const struct selkie_revocation *revocation) {
     struct revocation_file *state = &inner->revocations;
-    if (!revocation->is_repeat && !add_revocation_line(&state->pending, revocation->line)) {
+    const bool is_new = !revocation->is_repeat && !state->is_applying;
+    if (is_new && !add_revocation_lines(&state->pending, revocation->line)) {
         state->must_compare = true;
     }
     state->is_in_batch = revocation->has_more;
     if (revocation->has_more) {
         return true;
     }
-    update_revocation_file(inner, state->error != 0, uv_hrtime() + WAIT_NS);
+    if (!state->is_applying) {
+        update_revocation_file(inner, state->error != 0, uv_hrtime() + WAIT_NS);
+    }
     return state->error == 0 && !has_unwritten_lines(state);
+}
+
+/* ---- Applying the file to a running node ---- */
+
+/* Line by line, because a damaged line fails the whole call. A callback may close the handle. */
+static int apply_lines(struct selkie_uv_inner *inner, char *text) {
+    for (char *end; !inner->closing && (end = strchr(text, '\n')) != NULL; text = end + 1) {
+        *end = '\0';
+        /* Other errors mean that the line is damaged, or that its authority is not trusted. */
+        if (selkie_node_revoke(inner->handle->node, text) == SELKIE_NODE_E_NO_MEMORY) {
+            return UV_ENOMEM;
+        }
+    }
+    return 0;
+}
+
+/* Lists the lines of the file's text, and the pending ones. Returns false if memory is short. */
+static bool list_kept_lines(const struct revocation_file *state, const char *text, struct revocation_lines *lines) {
+    if (text != NULL && !add_revocation_lines(lines, text)) {
+        return false;
+    }
+    if (!add_revocation_lines(lines, "\n")) { /* the last line may lack it */
+        return false;
+    }
+    return state->pending.text == NULL || add_revocation_lines(lines, state->pending.text);
+}
+
+/* The node sends each line that it is given to all members, so those that it holds are left out. */
+static int apply_missing_lines(struct selkie_uv_inner *inner, const char *text) {
+    struct revocation_file *state = &inner->revocations;
+    struct revocation_lines kept = {0}, held = {0};
+    int error = UV_ENOMEM;
+    if (list_kept_lines(state, text, &kept) && list_revocations(&held, inner->handle->node) &&
+        subtract_lines(&kept, &held)) {
+        state->is_applying = true;
+        error = apply_lines(inner, kept.text);
+        state->is_applying = false;
+    }
+    free(kept.text);
+    free(held.text);
+    return error;
+}
+
+static int adopt_path(struct revocation_file *state, const char *path) {
+    if (state->path != NULL) {
+        return strcmp(state->path, path) == 0 ? 0 : UV_EINVAL;
+    }
+    state->path = strdup(path);
+    return state->path != NULL ? 0 : UV_ENOMEM;
+}
+
+int revocation_file_apply(struct selkie_uv_inner *inner, const char *path) {
+    struct revocation_file *state = &inner->revocations;
+    int error = adopt_path(state, path);
+    if (error != 0) {
+        return error;
+    }
+    char *text;
+    const int read_error = revocation_file_load(path, &text);
+    error = apply_missing_lines(inner, text); /* also without the file, for the pending lines */
+    free(text);
+    if (needs_revocation_file(inner)) {
+        state->must_compare = true; /* the node may hold lines from before it had the file */
+        update_revocation_file(inner, true, uv_hrtime() + WAIT_NS);
+    }
+    return error != 0 ? error : read_error;
 }

@@ -20,7 +20,8 @@ struct revocation_file {
     char *path;                      /* NULL: there is no file */
     int error;                       /* the libuv error of the last job, or 0 */
     bool is_in_batch;                /* a batch is the lines up to one without has_more */
-    struct revocation_lines pending; /* for the next job */
+    struct revocation_lines pending; /* not on disk yet. The node forgets them if it stops trusting their authority */
+    bool is_applying;                /* the node is being given lines that the file has, or that are pending */
     bool must_compare;               /* the file may lack other lines too, so the next job gets all of them */
     struct revocation_job *job;      /* NULL: none is running */
     struct file_info complete;       /* the file when it last had all revocations */
@@ -30,6 +31,9 @@ struct revocation_file {
 /* Sets *text to the lines, which the caller frees, or to NULL if the file does not exist. Returns 0 or a libuv
  * error. */
 int revocation_file_load(const char *path, char **text);
+
+/* Implements selkie_uv_revocations_load. */
+int revocation_file_apply(struct selkie_uv_inner *inner, const char *path);
 
 /* Logs the file and the remedy if the node has found damaged lines at its start. */
 void revocation_file_report_damage(const struct selkie_uv_inner *inner);

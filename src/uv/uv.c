@@ -62,6 +62,13 @@ int selkie_uv_revocations_poll(const selkie_uv *handle) {
     return handle->inner != NULL ? revocation_file_status(handle->inner) : 0;
 }
 
+int selkie_uv_revocations_load(selkie_uv *handle, const char *path) {
+    if (handle->node == NULL || path == NULL || path[0] == '\0') {
+        return UV_EINVAL;
+    }
+    return revocation_file_apply(handle->inner, path);
+}
+
 int selkie_uv_kv_lock_fd(const selkie_uv *handle) {
     return handle->inner != NULL && handle->inner->kv.disk.path != NULL ? handle->inner->kv.disk.lock : -1;
 }

@@ -8,11 +8,11 @@ import pathlib
 import re
 import socket
 import subprocess
-import tempfile
 import time
 import unittest
 
 import _dns
+import _stalled_disk
 from _agents import DEADLINE, Connection, _selkie, request, until
 from _certified import CertifiedCase
 from _credentials import write_secret
@@ -23,9 +23,7 @@ LARGE = "x" * 16000
 
 def setUpModule():
     global STALLED_DISK
-    STALLED_DISK = unittest.enterModuleContext(tempfile.TemporaryDirectory()) + "/stalled_disk.so"
-    source = pathlib.Path(__file__).resolve().parents[1] / "common/stalled_disk.c"
-    subprocess.run([os.environ.get("SELKIE_CC", "cc"), "-shared", "-fPIC", "-o", STALLED_DISK, source], check=True)
+    STALLED_DISK = _stalled_disk.build()
 
 
 class Case(CertifiedCase):
@@ -35,9 +33,7 @@ class Case(CertifiedCase):
 
     def launch_on_disk(self, file, *flags):
         self.file = self.folder.resolve() / file
-        sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-        variables = {"LD_PRELOAD": STALLED_DISK, "STALLED_PATH": str(self.file), "ASAN_OPTIONS": sanitizer}
-        self.launch(*flags, environment=variables)
+        self.launch(*flags, environment=_stalled_disk.environment(STALLED_DISK, self.file))
 
     def stall_disk(self, trigger, expected):
         gate = pathlib.Path(f"{self.file}.gate")
