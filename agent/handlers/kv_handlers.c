@@ -175,7 +175,8 @@ static void retire_kv_handlers(struct list *list) {
 
 /* ---- Runs ---- */
 
-/* The program's output is not logged, because it may quote values. */
+#define OUTPUT_WITHHELD ". Its output is withheld, since it may quote values of the store: redirect it to a file"
+
 static void record_result(struct kv_handler *handler, const struct program_end *end) {
     if (end->error == 0 && end->exit_code == 0 && end->signal == 0 && !end->was_stopped) {
         handler->has_all_entries = true;
@@ -186,7 +187,8 @@ static void record_result(struct kv_handler *handler, const struct program_end *
     uint64_t retry_ms = handler->retry_ms > 0 ? 2 * handler->retry_ms : RETRY_MIN_MS;
     handler->retry_ms = min_u64(retry_ms, RETRY_MAX_MS);
     handler->handlers->counts.failed++;
-    run_log_end(handler->handlers->context->log, &handler->run.invocation, end);
+    const char *suffix = end->output->last_size > 0 ? OUTPUT_WITHHELD : "";
+    run_log_end(handler->handlers->context->log, &handler->run.invocation, end, suffix);
 }
 
 /* Removes what the run has delivered. An entry that has changed again since the start of the run stays. */

@@ -33,17 +33,19 @@ static void log_output(const struct log *log, const struct invocation *invocatio
     free(printed);
 }
 
-void run_log_end(const struct log *log, const struct invocation *invocation, const struct program_end *end) {
+void run_log_end(const struct log *log, const struct invocation *invocation, const struct program_end *end,
+                 const char *suffix) {
     const char *name = invocation->name;
     if (end->error != 0) {
         log_write(log, SELKIE_LOG_ERROR, "cannot run the handler %s: %s", name,
                   invocation_error(invocation, end->error));
     } else if (end->was_stopped) {
-        log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: it timed out", name);
+        log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: it timed out%s", name, suffix);
     } else if (end->signal != 0) {
-        log_write(log, SELKIE_LOG_WARNING, "the handler %s was killed by signal %d", name, end->signal);
+        log_write(log, SELKIE_LOG_WARNING, "the handler %s was killed by signal %d%s", name, end->signal, suffix);
     } else {
-        log_write(log, SELKIE_LOG_WARNING, "the handler %s failed with exit code %" PRId64, name, end->exit_code);
+        log_write(log, SELKIE_LOG_WARNING, "the handler %s failed with exit code %" PRId64 "%s", name, end->exit_code,
+                  suffix);
     }
 }
 
@@ -52,7 +54,7 @@ void run_log_failure(const struct run *run, const struct program_end *end) {
     if (run->is_aborted && end->error == 0) {
         log_write(log, SELKIE_LOG_WARNING, "stopped the handler %s: this member no longer leads", run->invocation.name);
     } else {
-        run_log_end(log, &run->invocation, end);
+        run_log_end(log, &run->invocation, end, "");
     }
     log_output(log, &run->invocation, end->output);
 }

@@ -32,8 +32,9 @@ void run_start(struct run *run, const char *text, uint64_t timeout_ms,
                void (*ended)(struct run *run, const struct program_end *end));
 void run_free(struct run *run);
 
-/* Logs why the program of a handler failed. */
-void run_log_end(const struct log *log, const struct invocation *invocation, const struct program_end *end);
+/* Logs why the program of a handler failed. If the program did run, the line ends with `suffix`. */
+void run_log_end(const struct log *log, const struct invocation *invocation, const struct program_end *end,
+                 const char *suffix);
 
 /* The same for a run, with the last lines of its output. */
 void run_log_failure(const struct run *run, const struct program_end *end);

@@ -161,7 +161,7 @@ class Handlers(unittest.TestCase):
         self.handler.fail.unlink()
         put(self.agent, "fail/b", "2")
         until(lambda: self.handler.changes(-1) == ("no", [("fail/a", None), ("fail/b", "2")]), self.agent)
-        self.assertIn("failed with exit code 1", self.agent.text())
+        self.assertIn("failed with exit code 1. Its output is withheld", self.agent.text())
         self.assertNotIn("hunter2", self.agent.text() + self.agent.run("monitor", "--last", "2000")[1])
         self.assertRegex(_kv.open_stream(self.agent, "/v1/metrics").read(), rb"\nselkie_handlers_failed_total [1-9]")
 
