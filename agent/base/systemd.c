@@ -26,6 +26,22 @@ bool systemd_path(char *path, size_t size, const char *directory_variable, const
     return true;
 }
 
+/* Asking systemctl would cost a process for each attempt of a command that waits for the agent. */
+bool systemd_has_unit(void) {
+    static const char *const paths[] = {"/etc/systemd/system/selkie.service", "/run/systemd/system/selkie.service",
+                                        "/usr/local/lib/systemd/system/selkie.service",
+                                        "/usr/lib/systemd/system/selkie.service", "/lib/systemd/system/selkie.service"};
+    if (access("/run/systemd/system", F_OK) != 0) { /* see sd_booted(3) */
+        return false;
+    }
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+        if (access(paths[i], F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An agent that a handler starts inherits the directory: the link must keep pointing to the service's agent. */
 void systemd_link_socket(const char *path) {
     char usual[PATH_MAX];

@@ -11,6 +11,9 @@
  * see systemd.exec(5). Returns false and changes nothing if there is no such directory, or if the path is too long. */
 bool systemd_path(char *path, size_t size, const char *directory_variable, const char *file);
 
+/* Returns true if systemd runs this machine, and selkie.service is installed. */
+bool systemd_has_unit(void);
+
 /* Links the agent's socket into RUNTIME_DIRECTORY, where the other commands look for it, unless it is already there. */
 void systemd_link_socket(const char *path);
 

@@ -223,6 +223,25 @@ static const char *group_of(const char *path) {
     return group != NULL ? group->gr_name : SOCKET_GROUP;
 }
 
+#define UNIT_ADVICE "see `systemctl status selkie`, and start the agent with `systemctl start selkie`"
+
+/* An agent that is started by hand would take the port and the socket of the unit, and keep the unit from starting. */
+static void explain_no_agent(const char *path, struct error *error) {
+    static const char system_directory[] = PLATFORM_RUN_DIRECTORY "/";
+    const bool is_default = path[0] == '\0';
+    const bool is_of_system = is_default || strncmp(path, system_directory, strlen(system_directory)) == 0;
+    if (is_of_system && systemd_has_unit()) {
+        error_set(error, "no agent is running %s%s: " UNIT_ADVICE, is_default ? "on this machine" : "at ", path);
+    } else if (is_default) {
+        error_set(error, "no agent is running on this machine: start one with `selkie agent`");
+    } else {
+        error_set(error,
+                  "no agent is running at %s: if this is a client socket, ask the operator; otherwise "
+                  "start one with `selkie agent --socket %s`",
+                  path, path);
+    }
+}
+
 int control_socket_connect(const char *path, bool *no_agent, struct error *error) {
     struct sockaddr_un address;
     *no_agent = false;
@@ -237,13 +256,8 @@ int control_socket_connect(const char *path, bool *no_agent, struct error *error
     *no_agent = is_no_agent_error(why);
     if (why == ECONNREFUSED && !is_socket(address.sun_path)) {
         error_set(error, "%s is not the socket of an agent", address.sun_path);
-    } else if (*no_agent && path[0] == '\0') {
-        error_set(error, "no agent is running on this machine: start one with `selkie agent`");
     } else if (*no_agent) {
-        error_set(error,
-                  "no agent is running at %s: if this is a client socket, ask the operator; otherwise "
-                  "start one with `selkie agent --socket %s`",
-                  path, path);
+        explain_no_agent(path, error);
     } else if (why == EAGAIN) {
         error_set(error, "the agent at %s does not respond: is it stopped?", address.sun_path);
     } else if (why == EACCES) {

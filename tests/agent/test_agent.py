@@ -1,8 +1,10 @@
 """Agents join, know each other, and leave."""
 
+import os
 import signal
 import socket
 import stat
+import subprocess
 import unittest
 
 import _agents
@@ -98,6 +100,23 @@ class Refusals(unittest.TestCase):
             self.assertEqual((code, out), (4, ""))
             self.assertIn("start one with `selkie agent --socket /nonexistent/a.sock`", err)
         self.assertIn("/etc/passwd is not the socket of an agent", _selkie.run("info", "--socket", "/etc/passwd")[2])
+
+    def test_on_a_machine_with_the_unit_commands_advise_to_start_the_unit(self):
+        if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
+            self.skipTest("needs a mount namespace")
+        unit = "mkdir -p /run/systemd/system && touch /run/systemd/system/selkie.service"
+        environment = {name: value for name, value in os.environ.items() if name != "SELKIE_SOCKET"}
+        for setup, flags, advice in (
+            ("true", (), "`selkie agent`"),
+            (unit, (), "`systemctl start selkie`"),
+            (unit, ("--socket", "/run/selkie/agent.sock"), "`systemctl start selkie`"),
+            (unit, ("--socket", "/nonexistent/a.sock"), "`selkie agent --socket /nonexistent/a.sock`"),
+        ):
+            script = f'mount -t tmpfs tmpfs /run && {setup} && exec "$@"'
+            command = ["unshare", "--mount", "sh", "-c", script, "sh", _selkie.SELKIE, "members", *flags]
+            done = subprocess.run(command, env=environment, capture_output=True, text=True)
+            self.assertEqual(done.returncode, 4, done.stderr)
+            self.assertTrue(done.stderr.endswith(f" with {advice}\n"), done.stderr)
 
 
 if __name__ == "__main__":
