@@ -1,4 +1,5 @@
 /* Leader election: who leads, handovers, raising the term, and the requests of supervisors. */
+#include "agent/api/audit.h"
 #include "agent/api/election_cursor.h"
 #include "agent/api/requests.h"
 #include "agent/base/rights.h"
@@ -101,6 +102,7 @@ void get_elections(struct agent *agent, struct http_request *request) {
 /* A request about one election. */
 struct change {
     struct agent *agent;
+    const struct http_request *request;
     json_t *body, *answer;
     struct selkie_node_election state;
     struct error error;
@@ -109,7 +111,7 @@ struct change {
 /* `apply` returns the status of the response. */
 static void handle_change(struct agent *agent, struct http_request *request, const char *const *fields,
                           unsigned (*apply)(struct change *change)) {
-    struct change change = {.agent = agent, .body = read_object(request, fields)};
+    struct change change = {.agent = agent, .request = request, .body = read_object(request, fields)};
     if (change.body == NULL) {
         return;
     }
@@ -253,7 +255,12 @@ static unsigned supervise(struct change *change) {
                   state->name, state->name[0] != '\0' ? state->name : "NAME");
         return 409;
     }
+    const bool is_renewal =
+        report.supervisor == election->supervision.supervisor && !report.is_exiting && failed_term == 0;
     bool is_accepted = supervision_receive(&election->supervision, &report, now);
+    if (is_accepted && !is_renewal) {
+        audit_log(change->agent, requester_of(change->request), state->name);
+    }
     bool is_granted = is_accepted && failed_term == 0 && (election->is_supervised || report.term != 0) &&
                       supervision_grant(&election->supervision, &report, state, now);
     json_put(change->answer, "term", json_count(is_granted ? state->term : 0));

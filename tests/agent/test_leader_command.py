@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import re
 import signal
 import socketserver
 import threading
@@ -95,6 +96,22 @@ class OneMember(unittest.TestCase):
         self.assertEqual(first.wait(_agents.DEADLINE), 0)
         until(lambda: "start second" in self.election.actions(), self.agent)
         self.assertEqual(self.election.actions()[-2:], ["stop m1", "start second"])
+
+    def test_only_the_start_and_the_end_of_a_supervisor_are_logged(self):
+        agent = self.agents.start("--election", "db quorum=1 supervised", name="audited")
+
+        def report(supervisor, **fields):
+            body = {"election": "db", "supervisor": supervisor, **fields}
+            self.assertEqual(_agents.request(agent, "POST", "supervise", body)[0], 200)
+
+        for _ in range(5):
+            report(1)
+            report(2)  # on standby
+        report(1, exiting=True)
+        agent.signal(signal.SIGTERM)  # which logs the number of repeats
+        agent.exit_code()
+        lines = re.findall(r"info +(?:(\d+) more from )?uid .*: POST /v1/supervise(.*)", agent.text())
+        self.assertEqual(lines, [("", " db"), ("1", " db")])
 
 
 class BlockedErrors(unittest.TestCase):
