@@ -13,7 +13,10 @@ import _agents
 from _agents import _selkie, until
 from _loopback import free_address
 
-NO_ANSWER = "no answer from the seed {}: does a member run there, with the same key and cluster name?"
+NO_ANSWER = (
+    "no answer from the seed {}: does a member run there, with the same key and cluster name? "
+    "Do the firewalls let UDP pass in both directions?"
+)
 
 
 class Troubles(unittest.TestCase):
