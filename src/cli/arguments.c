@@ -87,8 +87,11 @@ static bool take_flag(struct arguments *arguments, const struct setting_groups *
         flag.value = take_value(groups, equals, argc, argv, at);
     }
     if (expected != NULL && flag.value == NULL && expected[0] != '[') {
-        return error_set(error, "--%s needs a value: %s%s%s", flag.found.setting->name, expected,
-                         *at + 1 < argc ? ", not " : "", *at + 1 < argc ? argv[*at + 1] : "");
+        if (*at + 1 < argc) {
+            return error_set(error, "--%s needs a value: %s, not %s", flag.found.setting->name, expected,
+                             argv[*at + 1]);
+        }
+        return error_set(error, "--%s needs a value: %s", flag.found.setting->name, expected);
     }
     if (flag.value != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset shell variable */
         return error_set(error, "--%s needs a value: %s, not an empty string", flag.found.setting->name, expected);
@@ -105,6 +108,14 @@ static void take_word(struct arguments *arguments, const char *text, const char 
     arguments->words[arguments->word_count++] = (struct argument_word){text, value_before};
 }
 
+/* A dash alone is a word: it stands for standard input. */
+static bool looks_like_flag(const char *argument) {
+    if (dashes_of(argument) > 0) {
+        return true;
+    }
+    return argument[0] == '-' && argument[1] != '\0';
+}
+
 static bool parse(struct arguments *arguments, const struct setting_groups *groups, int argc, char **argv,
                   bool word_ends_flags, struct error *error) {
     const char *value_before = NULL;
@@ -116,9 +127,11 @@ static bool parse(struct arguments *arguments, const struct setting_groups *grou
             arguments->has_literals = true;
             arguments->literal_count = (size_t)(argc - at - 1);
             value_before = NULL;
-        } else if (!has_more_flags || (dashes_of(argv[at]) == 0 && (argv[at][0] != '-' || argv[at][1] == '\0'))) {
+        } else if (!has_more_flags || !looks_like_flag(argv[at])) {
             take_word(arguments, argv[at], value_before);
-            has_more_flags = has_more_flags && !word_ends_flags;
+            if (word_ends_flags) {
+                has_more_flags = false;
+            }
         } else if (!take_flag(arguments, groups, argc, argv, &at, error)) {
             return false;
         } else {

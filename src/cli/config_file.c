@@ -56,8 +56,14 @@ static const char *skip_sign(const char *after_name) {
     const char *text = after_name + plain_blanks(after_name);
     size_t length;
     char plain = plain_at(text, &length);
-    bool is_sign = plain == '=' || (plain == ':' && (text == after_name || plain_blanks(text + length) > 0));
-    return is_sign ? text + length : after_name;
+    if (plain == '=') {
+        return text + length;
+    }
+    /* After a blank, a colon can begin the value, as in `bind :7946`. */
+    if (plain == ':' && (text == after_name || plain_blanks(text + length) > 0)) {
+        return text + length;
+    }
+    return after_name;
 }
 
 /* Returns the length of the text, excluding a trailing comment and the spaces before it. `before` is the character that

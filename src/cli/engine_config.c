@@ -213,10 +213,12 @@ void engine_config_help(FILE *out) {
     fprintf(out, "The settings of the SWIM protocol. Write NAME=VALUE after --set.\n\n");
     for (const struct setting *setting = engine_settings; setting->name != NULL; setting++) {
         char text[200], min[VALUE_TEXT_SIZE], max[VALUE_TEXT_SIZE];
-        bool is_switch = setting->kind == SETTING_SWITCH;
-        snprintf(text, sizeof text, "%s; %s%s%s", setting->text,
-                 is_switch ? "yes" : setting_format(min, setting, setting->least), is_switch ? " or " : " to ",
-                 is_switch ? "no" : setting_format(max, setting, setting->most));
+        if (setting->kind == SETTING_SWITCH) {
+            snprintf(text, sizeof text, "%s; yes or no", setting->text);
+        } else {
+            snprintf(text, sizeof text, "%s; %s to %s", setting->text, setting_format(min, setting, setting->least),
+                     setting_format(max, setting, setting->most));
+        }
         help_print_item(out, setting->name, text);
     }
     fprintf(out,

@@ -38,9 +38,9 @@ static void store_message(struct error *error, const char *text) {
 static void mask_control_characters(char *text) {
     for (size_t length; *text != '\0'; text += length) {
         uint32_t character = utf8_decode(text, &length);
-        bool is_shown =
-            character >= 0x20 && (character < 0x7f || character >= 0xa0) && (character != UTF8_INVALID || length > 1);
-        if (!is_shown) {
+        const bool is_control = character < 0x20 || (character >= 0x7f && character < 0xa0);
+        const bool is_invalid_byte = character == UTF8_INVALID && length <= 1;
+        if (is_control || is_invalid_byte) {
             memset(text, '?', length);
         }
     }

@@ -40,8 +40,11 @@ static void print_group(FILE *out, const struct setting_group *group, const char
     fprintf(out, "\n%s\n", group->title);
     for (const struct setting *setting = group->settings; setting->name != NULL; setting++) {
         char name[80];
-        snprintf(name, sizeof name, "%s%s%s%s", dashes, setting->name, setting->argument != NULL ? " " : "",
-                 setting->argument != NULL ? setting->argument : "");
+        if (setting->argument != NULL) {
+            snprintf(name, sizeof name, "%s%s %s", dashes, setting->name, setting->argument);
+        } else {
+            snprintf(name, sizeof name, "%s%s", dashes, setting->name);
+        }
         help_print_item(out, name, setting->text);
     }
 }
@@ -59,8 +62,14 @@ void help_print_file_settings(FILE *out, const struct setting_groups *settings) 
 }
 
 void help_print_command(FILE *out, const struct command *command, const struct setting_groups *settings) {
-    fprintf(out, "usage: selkie %s%s%s%s\n\n%s", command->name, command->options != NULL ? " [FLAG...]" : "",
-            command->words != NULL ? " " : "", command->words != NULL ? command->words : "", command->description);
+    fprintf(out, "usage: selkie %s", command->name);
+    if (command->options != NULL) {
+        fprintf(out, " [FLAG...]");
+    }
+    if (command->words != NULL) {
+        fprintf(out, " %s", command->words);
+    }
+    fprintf(out, "\n\n%s", command->description);
     for (size_t i = 0; i < settings->count; i++) {
         help_print_group(out, &settings->groups[i]);
     }

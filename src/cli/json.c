@@ -33,21 +33,27 @@ json_t *json_text(const char *text) {
     return string;
 }
 
+static json_t *escape_bytes(const unsigned char *bytes, size_t size) {
+    char *copy = memory_resize(NULL, size * 4 + 1, 1), *to = copy;
+    for (size_t i = 0; i < size; i++) {
+        const bool is_printable = bytes[i] >= ' ' && bytes[i] < 0x7f;
+        const bool is_shown = is_printable || bytes[i] == '\n' || bytes[i] == '\t';
+        to += snprintf(to, 5, is_shown ? "%c" : "\\x%02x", bytes[i]);
+    }
+    json_t *string = json_string(copy);
+    free(copy);
+    return string;
+}
+
 /* jansson requires UTF-8. If the input is not UTF-8, all its non-ASCII bytes are escaped. Strings that contain a NUL
  * are also escaped, because many JSON parsers cannot handle NUL. */
 json_t *json_bytes(const void *bytes, size_t size) {
-    const unsigned char *from = bytes;
-    json_t *string = size == 0 || memchr(bytes, '\0', size) == NULL ? json_stringn(bytes, size) : NULL;
-    if (string == NULL) {
-        char *copy = memory_resize(NULL, size * 4 + 1, 1), *to = copy;
-        for (size_t i = 0; i < size; i++) {
-            bool is_shown = (from[i] >= ' ' && from[i] < 0x7f) || from[i] == '\n' || from[i] == '\t';
-            to += snprintf(to, 5, is_shown ? "%c" : "\\x%02x", from[i]);
-        }
-        string = json_string(copy);
-        free(copy);
+    const bool has_zero = size > 0 && memchr(bytes, '\0', size) != NULL;
+    if (has_zero) {
+        return escape_bytes(bytes, size);
     }
-    return string;
+    json_t *string = json_stringn(bytes, size); /* fails unless the bytes are UTF-8 */
+    return string != NULL ? string : escape_bytes(bytes, size);
 }
 
 json_t *json_count(uint64_t count) {

@@ -106,13 +106,22 @@ static size_t exponent_length(const char *text) {
     return digits > 0 && digits < 4 ? 1 + sign + digits : 0;
 }
 
+static bool may_end_with_fraction(const struct groups *groups) {
+    const size_t last = groups->count - 1;
+    const char separator = separator_before(groups, last);
+    if (separator != '.' && separator != ',') {
+        return false;
+    }
+    const bool separates_thousands = last > 1 && separator_before(groups, 1) == separator;
+    return !separates_thousands && are_thousands(groups, last);
+}
+
 /* Decides what the separators mean. Returns false if they have no valid interpretation. */
 static bool interpret_separators(struct number *number, const struct groups *groups, bool is_whole) {
     size_t last = groups->count - 1;
     char separator = separator_before(groups, last);
     bool may_be_thousands = are_thousands(groups, groups->count);
-    bool may_be_fraction = (separator == '.' || separator == ',') && are_thousands(groups, last) &&
-                           (last == 1 || separator_before(groups, 1) != separator);
+    const bool may_be_fraction = may_end_with_fraction(groups);
     if (may_be_thousands && may_be_fraction) {
         /* "1,000 members" means a thousand, and "1.500 s" means 1.5 seconds. "1.000 members" and "1,500 s" are
          * ambiguous. */
@@ -122,8 +131,10 @@ static bool interpret_separators(struct number *number, const struct groups *gro
         }
         join_groups(number->with_fraction, groups, last);
     }
-    return (may_be_thousands || may_be_fraction) &&
-           join_groups(number->plain, groups, may_be_thousands ? groups->count : last);
+    if (may_be_thousands) {
+        return join_groups(number->plain, groups, groups->count);
+    }
+    return may_be_fraction && join_groups(number->plain, groups, last);
 }
 
 void number_read(struct number *number, const char *text, bool is_whole) {

@@ -137,13 +137,20 @@ static bool is_sign(char c, char beside) {
 
 /* Returns true if the space at `text` can be dropped. `value` holds the `length` characters that precede it. */
 static bool is_redundant(const char *value, size_t length, const char *text) {
-    return length == 0 || text[1] == ' ' || text[1] == '\0' || is_sign(text[1], text[2]) ||
-           is_sign(value[length - 1], value[length > 1 ? length - 2 : 0]);
+    if (length == 0 || text[1] == ' ' || text[1] == '\0') {
+        return true;
+    }
+    const size_t before_last = length > 1 ? length - 2 : 0;
+    return is_sign(text[1], text[2]) || is_sign(value[length - 1], value[before_last]);
 }
 
 /* The quote in 1'000 is a separator. */
 static bool is_quote(const char *value, size_t before, const char *text) {
-    return *text == '"' || (*text == '\'' && !(before > 0 && is_digit(value[before - 1]) && is_digit(text[1])));
+    if (*text != '\'') {
+        return *text == '"';
+    }
+    const bool is_between_digits = before > 0 && is_digit(value[before - 1]) && is_digit(text[1]);
+    return !is_between_digits;
 }
 
 char *plain_value(const char *text) {
@@ -152,10 +159,16 @@ char *plain_value(const char *text) {
     bool is_in_query = false;
     for (const char *at = value; *at != '\0'; at++) {
         const bool ends_query = is_in_query && value[length - 1] == ',';
-        if (!is_quote(value, length, at) && (*at != ' ' || ends_query || !is_redundant(value, length, at))) {
-            is_in_query = *at == '?' || (is_in_query && *at != ' ');
-            value[length++] = *at;
+        const bool is_extra_blank = *at == ' ' && !ends_query && is_redundant(value, length, at);
+        if (is_extra_blank || is_quote(value, length, at)) {
+            continue;
         }
+        if (*at == '?') {
+            is_in_query = true;
+        } else if (*at == ' ') {
+            is_in_query = false;
+        }
+        value[length++] = *at;
     }
     value[length] = '\0';
     return value;

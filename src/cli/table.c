@@ -34,12 +34,20 @@ void table_add(struct table *table, const char *text) {
 static void print_cell(const struct table *table, FILE *out, size_t number, unsigned *pending) {
     const char *text = table->cells[number];
     unsigned column = (unsigned)(number % table->columns), padding = table->widths[column] - count_characters(text);
-    *pending += (column > 0 ? GAP : 0) + (column >= table->left ? padding : 0);
+    const bool is_left_aligned = column < table->left;
+    if (column > 0) {
+        *pending += GAP;
+    }
+    if (!is_left_aligned) {
+        *pending += padding;
+    }
     if (*text != '\0') {
         fprintf(out, "%*s%s", (int)*pending, "", text);
         *pending = 0;
     }
-    *pending += column < table->left ? padding : 0;
+    if (is_left_aligned) {
+        *pending += padding;
+    }
     if (column + 1 == table->columns) {
         fprintf(out, "\n");
         *pending = 0;

@@ -74,11 +74,16 @@ static void decode_utf16(struct bytes *bytes, size_t high) {
     *bytes = text;
 }
 
+/* Takes the low and the high byte of the first character, which is a byte order mark or has only a low byte. */
+static bool starts_utf16(unsigned char low, unsigned char high) {
+    const bool is_mark = low == 0xff && high == 0xfe;
+    return is_mark || (low != 0 && high == 0);
+}
+
 static void decode(struct bytes *bytes) {
-    const unsigned char *at = bytes->at;
-    if (bytes->count >= 2 && ((at[0] == 0xff && at[1] == 0xfe) || (at[0] != 0 && at[1] == 0))) {
+    if (bytes->count >= 2 && starts_utf16(bytes->at[0], bytes->at[1])) {
         decode_utf16(bytes, 1);
-    } else if (bytes->count >= 2 && ((at[0] == 0xfe && at[1] == 0xff) || (at[0] == 0 && at[1] != 0))) {
+    } else if (bytes->count >= 2 && starts_utf16(bytes->at[1], bytes->at[0])) {
         decode_utf16(bytes, 0);
     }
     if (bytes->count >= 3 && memcmp(bytes->at, "\xef\xbb\xbf", 3) == 0) {

@@ -113,13 +113,16 @@ static const struct amount_kind duration_amount = {duration_units, true, true},
                                 byte_amount = {byte_units, false, false};
 
 static const struct unit *find_unit(const struct amount_kind *kind, const char *name, size_t length) {
-    const struct unit *unit = kind->units;
-    while (unit->name != NULL &&
-           (strlen(unit->name) != length ||
-            (kind->ignores_case ? strncasecmp(unit->name, name, length) : memcmp(unit->name, name, length)) != 0)) {
-        unit++;
+    for (const struct unit *unit = kind->units; unit->name != NULL; unit++) {
+        if (strlen(unit->name) != length) {
+            continue;
+        }
+        const int order = kind->ignores_case ? strncasecmp(unit->name, name, length) : memcmp(unit->name, name, length);
+        if (order == 0) {
+            return unit;
+        }
     }
-    return unit->name != NULL ? unit : NULL;
+    return NULL;
 }
 
 /* `expected` ends the error message if the text is not an amount of this kind. "0" needs no unit. */
