@@ -72,8 +72,8 @@ static void *allocate_or_exit(size_t size) {
 int client_main(const struct command *command, int argc, char **argv) {
     struct client_options none = {0}, *options = command->options != NULL ? command->options : &none;
     const struct setting_group groups[] = {command->flags, {.title = "Flags", .settings = settings_of(command)}};
-    bool has_own = command->flags.settings != NULL;
-    const struct setting_groups settings = {command->name, has_own ? groups : groups + 1, has_own ? 2 : 1};
+    const size_t first_group = command->flags.settings != NULL ? 0 : 1;
+    const struct setting_groups settings = {command->name, groups + first_group, 2 - first_group};
     struct arguments arguments;
     struct error error = {0};
     int code = EXIT_USAGE;
@@ -464,6 +464,10 @@ json_t *client_stream_read(int file) {
     return read_json_until(file, '\n');
 }
 
+static bool has_timed_out(FILE *stream) {
+    return ferror(stream) && (errno == EAGAIN || errno == EINTR);
+}
+
 /* The stream of a revoked agent just goes idle, and only a new response has the header Warning. Returns at the start
  * of the next line, at the end of the stream, or after the warning. */
 static void probe_while_idle(const struct client_options *options, FILE *stream) {
@@ -472,8 +476,11 @@ static void probe_while_idle(const struct client_options *options, FILE *stream)
     int code, first = EOF;
     memcpy(quick.socket, options->socket, sizeof quick.socket);
     limit_wait(fileno(stream), PROBE_SECONDS);
-    while (!has_seen_revocation && (first = getc(stream)) == EOF && ferror(stream) &&
-           (errno == EAGAIN || errno == EINTR)) {
+    while (!has_seen_revocation) {
+        first = getc(stream);
+        if (first != EOF || !has_timed_out(stream)) {
+            break;
+        }
         clearerr(stream);
         http_message_free(exchange(&quick, "GET", options->probe, NULL, &code, &ignored));
     }

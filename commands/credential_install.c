@@ -191,26 +191,38 @@ static bool find_agent(struct installation *install, int *code, struct error *er
 static bool choose_path(struct installation *install, const char *target, struct error *error) {
     const char *variable = getenv("SELKIE_CREDENTIAL");
     const char *used = json_text_of(json_object_get(install->agent, "credential"), "file");
-    const char *given = target[0] != '\0' || variable == NULL ? target : variable;
-    install->is_path_from_agent = given[0] == '\0' && used[0] != '\0';
-    install->path = given[0] != '\0' ? given : used[0] != '\0' ? used : PACKAGED_CREDENTIAL;
+    install->is_path_from_agent = false;
+    if (target[0] != '\0') {
+        install->path = target;
+    } else if (variable != NULL && variable[0] != '\0') {
+        install->path = variable;
+    } else if (used[0] != '\0') {
+        install->path = used;
+        install->is_path_from_agent = true;
+    } else {
+        install->path = PACKAGED_CREDENTIAL;
+    }
     if (!secret_file_check_path(install->path, error)) {
         return false;
     }
     char *copy = memory_copy(install->path);
     install->directory = memory_copy(dirname(copy));
     free(copy);
-    return access(install->directory, F_OK) == 0 ||
-           error_set(error, "%s: %s: name the agent's credential file with --file", install->directory,
-                     strerror(errno));
+    if (access(install->directory, F_OK) != 0) {
+        return error_set(error, "%s: %s: name the agent's credential file with --file", install->directory,
+                         strerror(errno));
+    }
+    return true;
 }
 
 /* Neither a mistyped path nor a compromised agent may make root overwrite or create another kind of file. */
 static bool read_old_file(struct installation *install, struct error *error) {
     struct stat about;
     if (stat(install->path, &about) != 0) {
-        return (errno == ENOENT && !install->is_path_from_agent) ||
-               error_set(error, "%s: %s: check --file, or run as root", install->path, strerror(errno));
+        if (errno == ENOENT && !install->is_path_from_agent) {
+            return true;
+        }
+        return error_set(error, "%s: %s: check --file, or run as root", install->path, strerror(errno));
     }
     if (!S_ISREG(about.st_mode)) {
         return error_set(error, "%s: a regular file is expected", install->path);
@@ -221,11 +233,15 @@ static bool read_old_file(struct installation *install, struct error *error) {
     }
     install->old_mode = about.st_mode & (S_IRWXU | S_IRWXG | S_IRWXO);
     install->old_group = about.st_gid;
+    if (selkie_credential_read(&install->info, text, NULL) == NULL) {
+        return true;
+    }
     const bool is_empty_or_damaged =
         text[plain_blanks(text)] == '\0' || has_line(text, "authority") || has_line(text, "secret");
-    return selkie_credential_read(&install->info, text, NULL) == NULL ||
-           (is_empty_or_damaged && !install->is_path_from_agent) ||
-           error_set(error, "%s is not a credential, so it is not replaced: name the right file with --file",
+    if (is_empty_or_damaged && !install->is_path_from_agent) {
+        return true;
+    }
+    return error_set(error, "%s is not a credential, so it is not replaced: name the right file with --file",
                      install->path);
 }
 
@@ -393,16 +409,23 @@ static void print_report(const struct installation *install, const json_t *reloa
         json_print(stdout, report);
         return;
     }
-    printf("%s has %s%s, and trusts %u %s\n", install->path, name[0] != '\0' ? "the credential of " : "no certificate",
-           name, (unsigned)install->info.trusted_count, install->info.trusted_count == 1 ? "authority" : "authorities");
+    if (name[0] != '\0') {
+        printf("%s has the credential of %s", install->path, name);
+    } else {
+        printf("%s has no certificate", install->path);
+    }
+    const unsigned trusted = install->info.trusted_count;
+    printf(", and trusts %u %s\n", trusted, trusted == 1 ? "authority" : "authorities");
     if (is_used) {
         printf("the agent has reloaded it\n");
     } else if (install->is_deferred) {
         printf("the agent is revoked, and does not use it yet: now install a new credential\n");
+    } else if (is_running) {
+        printf("the agent does not use it yet: it needs the setting `credential %s`, and then `selkie reload`\n",
+               install->path);
     } else {
-        printf("%s: it needs the setting `credential %s`, and then %s\n",
-               is_running ? "the agent does not use it yet" : "no agent is running", install->path,
-               is_running ? "`selkie reload`" : "`selkie validate` checks it");
+        printf("no agent is running: it needs the setting `credential %s`, and then `selkie validate` checks it\n",
+               install->path);
     }
 }
 

@@ -36,16 +36,22 @@ static void print_table(const json_t *list, const char *const *titles,
 }
 
 static void add_member(struct table *table, const json_t *member) {
+    enum { CERTIFICATE_COLUMNS = 5 };
     const json_t *certificate = json_object_get(member, "certificate");
-    const bool is_signed = json_is_object(certificate);
     char issued[SERIAL_TEXT_SIZE];
     table_add(table, view_member_title(member));
     table_add(table, json_flag_of(certificate, "revoked") ? "revoked" : json_text_of(member, "status"));
-    table_add(table, is_signed ? json_text_of(certificate, "name") : "-");
-    table_add(table, is_signed ? serial_format(issued, json_count_of(certificate, "serial")) : "-");
-    table_add(table, is_signed ? json_text_of(certificate, "authority") : "-");
-    table_add(table, !is_signed ? "-" : json_flag_of(certificate, "trusts_key") ? "yes" : "no");
-    table_add(table, is_signed ? json_text_of(certificate, "rights") : "-");
+    if (!json_is_object(certificate)) {
+        for (unsigned i = 0; i < CERTIFICATE_COLUMNS; i++) {
+            table_add(table, "-");
+        }
+        return;
+    }
+    table_add(table, json_text_of(certificate, "name"));
+    table_add(table, serial_format(issued, json_count_of(certificate, "serial")));
+    table_add(table, json_text_of(certificate, "authority"));
+    table_add(table, json_flag_of(certificate, "trusts_key") ? "yes" : "no");
+    table_add(table, json_text_of(certificate, "rights"));
 }
 
 static void add_revocation(struct table *table, const json_t *revocation) {
@@ -61,9 +67,11 @@ static void print_view(const json_t *view) {
     static const char *const revocation_titles[] = {"REVOKED", "ISSUED BEFORE", "AUTHORITY", NULL};
     const json_t *trusted = json_object_get(view, "trusted"), *revocations = json_object_get(view, "revocations");
     print_table(json_object_get(view, "members"), member_titles, add_member);
-    printf("\nThis agent trusts %s", json_array_size(trusted) == 0   ? "no authority"
-                                     : json_array_size(trusted) == 1 ? "the authority"
-                                                                     : "the authorities");
+    if (json_array_size(trusted) == 0) {
+        printf("\nThis agent trusts no authority");
+    } else {
+        printf("\nThis agent trusts the %s", json_array_size(trusted) == 1 ? "authority" : "authorities");
+    }
     for (size_t i = 0; i < json_array_size(trusted); i++) {
         printf("%s %s", i > 0 ? "," : "", json_string_value(json_array_get(trusted, i)));
     }

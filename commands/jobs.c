@@ -35,12 +35,18 @@ static const char *format_result(const json_t *job, char text[RESULT_TEXT_SIZE])
 
 static const char *format_seconds(const json_t *seconds, char text[HUMAN_TEXT_SIZE]) {
     enum { HOUR_S = 3600, DAY_S = 24 * HOUR_S };
-    double value = json_number_value(seconds);
-    if (value < 2 * HOUR_S) {
-        return json_is_number(seconds) ? human_duration(text, value * 1e6) : "-";
+    if (!json_is_number(seconds)) {
+        return "-";
     }
-    snprintf(text, HUMAN_TEXT_SIZE, value < 2 * DAY_S ? "%.3g h" : "%.3g d",
-             value / (value < 2 * DAY_S ? HOUR_S : DAY_S));
+    const double value = json_number_value(seconds);
+    if (value < 2 * HOUR_S) {
+        return human_duration(text, value * 1e6);
+    }
+    if (value < 2 * DAY_S) {
+        snprintf(text, HUMAN_TEXT_SIZE, "%.3g h", value / HOUR_S);
+    } else {
+        snprintf(text, HUMAN_TEXT_SIZE, "%.3g d", value / DAY_S);
+    }
     return text;
 }
 

@@ -53,8 +53,11 @@ static uint64_t backoff_seconds(const json_t *election) {
 static bool check_stopped(const json_t *before, const json_t *after, struct error *error) {
     const char *state = json_text_of(before, "state"), *name = json_text_of(before, "name");
     const char *why = json_string_value(json_object_get(after, "stop_error"));
-    return (strcmp(state, "leader") != 0 && strcmp(state, "stopping") != 0) || why == NULL ||
-           error_set(error, "this member no longer leads%s%s, but its service may still run: %s",
+    const bool has_led = strcmp(state, "leader") == 0 || strcmp(state, "stopping") == 0;
+    if (!has_led || why == NULL) {
+        return true;
+    }
+    return error_set(error, "this member no longer leads%s%s, but its service may still run: %s",
                      name[0] != '\0' ? " " : "", name, why);
 }
 

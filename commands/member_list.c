@@ -19,10 +19,13 @@ json_t *member_list_get(const struct client_options *options, int *code, struct 
 }
 
 bool member_is(const json_t *member, const char *name) {
-    const char *address = json_text_of(member, "address"), *port = strrchr(address, ':');
-    size_t length = port != NULL ? (size_t)(port - address) : 0;
-    return strcmp(json_text_of(member, "name"), name) == 0 || strcmp(address, name) == 0 ||
-           (length > 0 && strlen(name) == length && memcmp(address, name, length) == 0);
+    const char *address = json_text_of(member, "address");
+    if (strcmp(json_text_of(member, "name"), name) == 0 || strcmp(address, name) == 0) {
+        return true;
+    }
+    const char *port = strrchr(address, ':');
+    const size_t host_length = port != NULL ? (size_t)(port - address) : 0;
+    return host_length > 0 && strlen(name) == host_length && memcmp(address, name, host_length) == 0;
 }
 
 const char *member_name_at(const json_t *members, const char *address) {

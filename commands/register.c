@@ -106,6 +106,17 @@ static void read_stream(struct service_wrapper *wrapper) {
 
 /* ---- With a command: stopping ---- */
 
+static bool wait_for_drain(const struct service_wrapper *wrapper, bool has_records, struct error *error) {
+    const uint64_t deadline_us = selkie_clock_us() + PROPAGATION_US;
+    if (rotation_wait_until_known(&wrapper->options, deadline_us, error) != EXIT_SUCCESS) {
+        return false;
+    }
+    if (!has_records) {
+        return true;
+    }
+    return rotation_wait_for_records(&wrapper->options, wrapper->id, deadline_us, error) == EXIT_SUCCESS;
+}
+
 /* Failures are only reported: the command must stop in any case. */
 static void drain(const struct service_wrapper *wrapper) {
     struct error error;
@@ -113,10 +124,7 @@ static void drain(const struct service_wrapper *wrapper) {
     json_t *body = json_object();
     json_put(body, "service", json_text(wrapper->id));
     json_t *answer = client_request(&wrapper->options, "POST", "/v1/drain", body, &code, &error);
-    const uint64_t deadline_us = selkie_clock_us() + PROPAGATION_US;
-    if (answer == NULL || rotation_wait_until_known(&wrapper->options, deadline_us, &error) != EXIT_SUCCESS ||
-        (json_flag_of(answer, "records") &&
-         rotation_wait_for_records(&wrapper->options, wrapper->id, deadline_us, &error) != EXIT_SUCCESS)) {
+    if (answer == NULL || !wait_for_drain(wrapper, json_flag_of(answer, "records"), &error)) {
         log_print("selkie register: warning: draining %s: %s\n", wrapper->id, error.text);
     }
     json_decref(answer);
@@ -313,7 +321,8 @@ static int register_once(const struct register_options *options, json_t *definit
     if (answer == NULL) {
         return code;
     }
-    if (!has_warned && *json_text_of(answer, "warning") != '\0' && (is_of_file || !json_flag_of(answer, "renewed"))) {
+    const bool is_only_renewal = !is_of_file && json_flag_of(answer, "renewed");
+    if (!has_warned && !is_only_renewal && *json_text_of(answer, "warning") != '\0') {
         has_warned = true;
         fprintf(stderr, "selkie register: warning: %s is registered, but may not survive a restart of the agent: %s\n",
                 json_text_of(answer, "id"), json_text_of(answer, "warning"));
@@ -328,7 +337,10 @@ static int register_once(const struct register_options *options, json_t *definit
 /* An instance has a colon. A word without one that is neither a file nor like a path is an instance that lacks its port. */
 static bool is_file(const char *word) {
     const bool exists = strcmp(word, "-") == 0 || access(word, F_OK) == 0;
-    return strchr(word, ':') != NULL ? exists && strchr(word, '/') != NULL : exists || strpbrk(word, "./") != NULL;
+    if (strchr(word, ':') != NULL) { /* it looks like SERVICE:PORT */
+        return exists && strchr(word, '/') != NULL;
+    }
+    return exists || strpbrk(word, "./") != NULL;
 }
 
 static bool read_file(json_t *definitions, json_t *check_owners, const char *path, struct error *error) {
@@ -387,20 +399,29 @@ static int register_all(const struct register_options *options, const json_t *de
     return EXIT_SUCCESS;
 }
 
+static bool has_definition_flags(const struct register_options *options) {
+    json_t *flags = definition_describe(&options->definition);
+    json_t *no_flags = definition_describe(&(struct definition){.ttl_us = 0});
+    const bool has_flags = !json_equal(flags, no_flags);
+    json_decref(no_flags);
+    json_decref(flags);
+    return has_flags;
+}
+
 /* Registers Consul's service definitions, once all of them are valid. */
 static int register_files(const struct register_options *options, const struct arguments *arguments,
                           struct error *error) {
-    json_t *definitions = json_array(), *flags = definition_describe(&options->definition);
-    json_t *no_flags = definition_describe(&(struct definition){.ttl_us = 0}), *check_owners = json_object();
-    bool good = (json_equal(flags, no_flags) && !arguments->has_literals && options->drain_delay_us == NOT_GIVEN) ||
-                error_set(error, "a file describes its instances completely: it takes no options and no command");
+    if (has_definition_flags(options) || arguments->has_literals || options->drain_delay_us != NOT_GIVEN) {
+        error_set(error, "a file describes its instances completely: it takes no options and no command");
+        return EXIT_USAGE;
+    }
+    json_t *definitions = json_array(), *check_owners = json_object();
+    bool good = true;
     for (size_t i = 0; good && i < arguments->word_count; i++) {
         good = read_file(definitions, check_owners, arguments->words[i].text, error);
     }
     const int code = good ? register_all(options, definitions, error) : EXIT_USAGE;
     json_decref(check_owners);
-    json_decref(no_flags);
-    json_decref(flags);
     json_decref(definitions);
     return code;
 }

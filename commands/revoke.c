@@ -1,5 +1,6 @@
 /* `selkie revoke`: issues a revocation or imports some, and passes them to the agent. */
 #include "commands/revoke.h"
+#include "base/minmax.h"
 
 #include "cli/memory.h"
 #include "cli/plain_text.h"
@@ -472,14 +473,14 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
     (void)json_object_clear(revoking->plan); /* from now on it has only what the agent has accepted */
     for (size_t at = 0, singles = 0; at < importing->count;) {
         const struct numbered_line *first = &importing->lines[at];
-        const size_t left = importing->count - at, count = singles > 0 ? 1 : left < BATCH_LINES ? left : BATCH_LINES;
+        const size_t count = singles > 0 ? 1 : min_size(importing->count - at, BATCH_LINES);
         struct error refusal;
         const bool is_accepted = post_batch(revoking, first, count, &refusal);
         if (!is_accepted && !is_responsive(revoking)) {
             return error_set(error, "%s", refusal.text);
         }
         if (!is_accepted && count > 1) {
-            singles = count;
+            singles = count; /* posts these lines one by one, to find those that are refused */
             continue;
         }
         if (!is_accepted) {
@@ -489,9 +490,14 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
             revocations_add(revoking->plan, first[i].line.authority, first[i].line.name, first[i].line.number);
         }
         at += count;
-        singles -= singles > 0;
+        if (singles > 0) {
+            singles--;
+        }
     }
-    return json_object_size(revoking->plan) > 0 || error_set(error, "nothing was imported");
+    if (json_object_size(revoking->plan) == 0) {
+        return error_set(error, "nothing was imported");
+    }
+    return true;
 }
 
 static bool check_line_rolled(const struct revoking *revoking, const struct ledger_line *line, struct error *error) {
@@ -542,16 +548,29 @@ static bool check_import(struct importing *importing, struct revoking *revoking,
     return revoke_check(revoking, true, error);
 }
 
+static bool import_text(struct importing *importing, struct revoking *revoking, char *text, bool force,
+                        struct error *error) {
+    if (!fetch_view(revoking, error) || !read_lines(importing, revoking, text, error)) {
+        return false;
+    }
+    if (!force && !check_import(importing, revoking, error)) {
+        return false;
+    }
+    if (!post_all(importing, revoking, error) || !finish(revoking, error)) {
+        return false;
+    }
+    if (importing->skipped > 0) {
+        return error_set(error, "lines that were not imported: %zu", importing->skipped);
+    }
+    return true;
+}
+
 static bool import_file(const struct revoke_options *options, struct revoking *revoking, const char *path,
                         struct error *error) {
     struct importing importing = {.title = strcmp(path, "-") == 0 ? "standard input" : path, .keeping = json_object()};
     revoking->code = EXIT_USAGE;
     char *text = secret_file_read(path, error);
-    const bool good =
-        text != NULL && fetch_view(revoking, error) && read_lines(&importing, revoking, text, error) &&
-        (options->force || check_import(&importing, revoking, error)) && post_all(&importing, revoking, error) &&
-        finish(revoking, error) &&
-        (importing.skipped == 0 || error_set(error, "lines that were not imported: %zu", importing.skipped));
+    const bool good = text != NULL && import_text(&importing, revoking, text, options->force, error);
     json_decref(importing.keeping);
     free(importing.lines);
     free(text);
@@ -567,13 +586,18 @@ static int run_revoke(void *values, const struct arguments *arguments, struct er
         error_set(error, "too many arguments: one NAME is expected, or with --import one FILE");
         return EXIT_USAGE;
     }
-    if (options->import && (options->print || options->group[0] != '\0' || options->keep[0] != '\0')) {
+    const bool has_issuing_flags = options->print || options->group[0] != '\0' || options->keep[0] != '\0';
+    if (options->import && has_issuing_flags) {
         error_set(error, "--print, --group and --keep do not apply to --import");
         return EXIT_USAGE;
     }
     struct revoking revoking = {.options = &options->common, .plan = json_object(), .report = json_object()};
-    const bool good = options->import ? import_file(options, &revoking, word[0] != '\0' ? word : "-", error)
-                                      : revoke_name(options, &revoking, word, error);
+    bool good;
+    if (options->import) {
+        good = import_file(options, &revoking, word[0] != '\0' ? word : "-", error);
+    } else {
+        good = revoke_name(options, &revoking, word, error);
+    }
     json_decref(revoking.view);
     json_decref(revoking.plan);
     json_decref(revoking.report);

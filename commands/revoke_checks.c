@@ -175,10 +175,13 @@ static void warn_of_unknown_names(json_t *plan, const json_t *view) {
         (void)json_object_del(unknown, json_text_of(json_object_get(item, "certificate"), "name"));
     }
     if (json_object_size(unknown) > 0) {
-        fprintf(stderr, "selkie revoke: warning: the credential of %s%s could not be checked, because %s\n",
-                json_object_iter_key(json_object_iter(unknown)), json_object_size(unknown) > 1 ? " and others" : "",
-                json_object_size(plan) > 1 ? "this agent does not know it: import one line at a time to ask all members"
-                                           : "no member reports that name: a credential with a later date still works");
+        const char *first = json_object_iter_key(json_object_iter(unknown));
+        const char *others = json_object_size(unknown) > 1 ? " and others" : "";
+        const char *reason = json_object_size(plan) > 1
+                                 ? "this agent does not know it: import one line at a time to ask all members"
+                                 : "no member reports that name: a credential with a later date still works";
+        fprintf(stderr, "selkie revoke: warning: the credential of %s%s could not be checked, because %s\n", first,
+                others, reason);
     }
     json_decref(unknown);
 }

@@ -37,7 +37,10 @@ static const char *judge_revocation(const char *answer) {
     if (begins_with(state, "stored")) {
         return CONFIRMED;
     }
-    return begins_with(state, "held") ? NOT_STORED : begins_with(state, "untrusted") ? UNTRUSTED : MISSING;
+    if (begins_with(state, "held")) {
+        return NOT_STORED;
+    }
+    return begins_with(state, "untrusted") ? UNTRUSTED : MISSING;
 }
 
 /* Compares "COUNT DIGEST STATE" of an authority with that of the local agent. */
@@ -45,8 +48,8 @@ static const char *judge_set(const char *answer, const char *own_answer, const c
     char start[PAYLOAD_SIZE];
     snprintf(start, sizeof start, "authority %s ", authority);
     const char *theirs = credential_answer_find(answer, start), *ours = credential_answer_find(own_answer, start);
-    const char *digest = ours != NULL ? strchr(ours, ' ') : NULL,
-               *state = digest != NULL ? strchr(digest + 1, ' ') : NULL;
+    const char *digest = ours != NULL ? strchr(ours, ' ') : NULL;
+    const char *state = digest != NULL ? strchr(digest + 1, ' ') : NULL;
     if (theirs == NULL) {
         return UNTRUSTED;
     }
@@ -113,7 +116,10 @@ static const char *state_of(const struct confirmations *all, const json_t *membe
     if (view_member_is_revoked(member) || revocations_cover(all->revoking->plan, member)) {
         return NULL;
     }
-    return is_view_outdated(all, member) ? CHANGING : state[0] != '\0' ? state : SILENT;
+    if (is_view_outdated(all, member)) {
+        return CHANGING;
+    }
+    return state[0] != '\0' ? state : SILENT;
 }
 
 static bool is_pending(const struct confirmations *all) {

@@ -28,8 +28,11 @@ struct run_options {
 static bool read_interval(void *values, const struct setting *setting, const char *text, struct error *error) {
     uint64_t *us = &((struct run_options *)values)->job.interval_us;
     (void)setting;
-    return (parse_duration(text, us, error) && (*us == 0 || *us >= SELKIE_S(1))) ||
-           error_set(error, "\"%s\" is not an interval: 1s to 366d is expected, as in 15m or 25h, or 0 for none", text);
+    const bool is_duration = parse_duration(text, us, error);
+    if (is_duration && (*us == 0 || *us >= SELKIE_S(1))) {
+        return true;
+    }
+    return error_set(error, "\"%s\" is not an interval: 1s to 366d is expected, as in 15m or 25h, or 0 for none", text);
 }
 
 static const struct setting run_settings[] = {

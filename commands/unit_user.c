@@ -36,21 +36,37 @@ static char *copy_property(const char *properties, const char *start) {
 }
 
 static bool add_group(const char *name, struct error *error) {
+    gid_t added;
+    if (!control_socket_find_group(name, &added, error)) {
+        return false;
+    }
     const int capacity = getgroups(0, NULL);
     gid_t *groups = memory_zeroed((size_t)(capacity > 0 ? capacity : 0) + 1, sizeof *groups);
+    groups[0] = added;
     const int count = getgroups(capacity, groups + 1);
-    const bool good = control_socket_find_group(name, &groups[0], error) &&
-                      ((count >= 0 && setgroups(count + 1, groups) == 0) ||
-                       error_set(error, "cannot join the group %s: %s", name, strerror(errno)));
+    const bool good = count >= 0 && setgroups(count + 1, groups) == 0;
+    if (!good) {
+        error_set(error, "cannot join the group %s: %s", name, strerror(errno));
+    }
     free(groups);
     return good;
+}
+
+/* `group` is "" if the unit names none. Then the user's own `gid` applies. */
+static bool set_primary_group(const char *group, const char *user, gid_t gid, struct error *error) {
+    if (group[0] != '\0' && !control_socket_find_group(group, &gid, error)) {
+        return false;
+    }
+    if (setgid(gid) != 0 || initgroups(user, gid) != 0) {
+        return error_set(error, "%s", strerror(errno));
+    }
+    return true;
 }
 
 static bool set_groups(const char *properties, const char *user, gid_t gid, struct error *error) {
     char *group = copy_property(properties, "\nGroup="), *others = copy_property(properties, "\nSupplementaryGroups=");
     char *rest = NULL;
-    bool good = (group[0] == '\0' || control_socket_find_group(group, &gid, error)) &&
-                ((setgid(gid) == 0 && initgroups(user, gid) == 0) || error_set(error, "%s", strerror(errno)));
+    bool good = set_primary_group(group, user, gid, error);
     for (char *name = strtok_r(others, " ", &rest); good && name != NULL; name = strtok_r(NULL, " ", &rest)) {
         good = add_group(name, error);
     }
@@ -66,8 +82,13 @@ static bool set_user(const char *properties, const char *name, struct error *err
         return error_set(error, "there is no such user");
     }
     const uid_t uid = entry->pw_uid;
-    return set_groups(properties, entry->pw_name, entry->pw_gid, error) &&
-           (setuid(uid) == 0 || error_set(error, "%s", strerror(errno)));
+    if (!set_groups(properties, entry->pw_name, entry->pw_gid, error)) {
+        return false;
+    }
+    if (setuid(uid) != 0) {
+        return error_set(error, "%s", strerror(errno));
+    }
+    return true;
 }
 
 bool unit_user_become(struct unit_user *user, struct error *error) {

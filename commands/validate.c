@@ -203,9 +203,10 @@ static bool check_directory_is_writable(const char *setting, const char *path, s
 
 static bool check_kv_permissions(const char *path, struct error *error) {
     char *target = path_resolve(path), *lock = path_with_suffix(target, ".lock");
-    const bool good = check_directory_is_writable("kv-file", target, error) &&
-                      (access(lock, W_OK) == 0 || errno == ENOENT ||
-                       error_set(error, "--kv-file %s: cannot write to %s: %s", path, lock, strerror(errno)));
+    bool good = check_directory_is_writable("kv-file", target, error);
+    if (good && access(lock, W_OK) != 0 && errno != ENOENT) {
+        good = error_set(error, "--kv-file %s: cannot write to %s: %s", path, lock, strerror(errno));
+    }
     free(lock);
     free(target);
     return good;
@@ -240,8 +241,11 @@ static bool check_kv_format(const char *path, struct error *error) {
 }
 
 static bool check_kv_file(const char *path, struct error *error) {
-    return path[0] == '\0' || (check_state_file("kv-file", path, error) && check_kv_permissions(path, error) &&
-                               check_kv_format(path, error));
+    if (path[0] == '\0') {
+        return true;
+    }
+    return check_state_file("kv-file", path, error) && check_kv_permissions(path, error) &&
+           check_kv_format(path, error);
 }
 
 static void drop_snapshot(void *context, const void *snapshot, size_t size) {

@@ -148,9 +148,11 @@ static bool check_views(const struct wait_options *options, const json_t *alive,
     uint64_t agreed = 0, needed = min_u64(json_object_size(views), options->members);
     json_t *view;
     json_object_foreach(views, address, view) {
-        bool agrees = *own != '\0' && strcmp(json_string_value(view), own) == 0;
-        agreed += agrees;
-        other = agrees ? other : address;
+        if (*own != '\0' && strcmp(json_string_value(view), own) == 0) {
+            agreed++;
+        } else {
+            other = address;
+        }
     }
     if (agreed >= needed && agreed > 0) {
         return true;
@@ -214,9 +216,10 @@ static void print_count(const struct wait_options *options, size_t count, size_t
         json_t *object = json_object();
         json_put(object, "alive", json_count(count));
         json_print(stdout, object);
+    } else if (options->instances > 0 && instances == 1) {
+        printf("1 instance of %s is passing\n", options->service);
     } else if (options->instances > 0) {
-        printf("%zu instance%s of %s %s passing\n", instances, instances == 1 ? "" : "s", options->service,
-               instances == 1 ? "is" : "are");
+        printf("%zu instances of %s are passing\n", instances, options->service);
     } else {
         printf("%zu member%s alive\n", count, count == 1 ? " is" : "s are");
     }
