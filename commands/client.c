@@ -349,6 +349,15 @@ json_t *client_try_agent_info(const struct client_options *options) {
     return client_request(options, "GET", "/v1/agent", NULL, &code, &ignored);
 }
 
+void client_warn_if_searching(const json_t *agent) {
+    if (json_flag_of(agent, "searching")) {
+        fprintf(stderr,
+                "selkie %s: warning: the agent has not found another member since it started, so it acts as the whole "
+                "cluster: see `selkie info`\n",
+                command_name);
+    }
+}
+
 int client_request_send(const struct client_options *options, const char *method, const char *target, json_t *body,
                         int *code, struct error *error) {
     int file = connect_to_agent(options, code, error);

@@ -38,6 +38,10 @@ int client_show(const struct client_options *options, const char *method, const 
 /* Returns the response to GET /v1/agent, or NULL. It is for hints, so it reports no error. */
 json_t *client_try_agent_info(const struct client_options *options);
 
+/* Takes that response, or NULL. Warns if the agent looks for other members and has never met one: with `join lan`
+ * alone, it then answers as if it were the whole cluster. */
+void client_warn_if_searching(const json_t *agent);
+
 /* Returns true if this command has warned that its agent is revoked. */
 bool client_has_seen_revocation(void);
 

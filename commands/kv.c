@@ -152,7 +152,7 @@ static int run_action(void *options, const struct arguments *arguments, struct e
     }
     const int code = action->run(options, words, error);
     if (code == EXIT_SUCCESS) { /* afterwards, since a seed may answer while the action waits */
-        kv_warn_of_silent_seeds(options);
+        kv_warn_if_alone(options);
     }
     return code;
 }

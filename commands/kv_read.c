@@ -309,7 +309,7 @@ static bool on_change(void *context, const json_t *change) {
         (void)kv_warn_of_wildcard(watching->prefix);
     }
     if (!watching->has_line) {
-        kv_warn_of_silent_seeds(watching->options);
+        kv_warn_if_alone(watching->options);
     }
     watching->has_line = true;
     if (watching->options->common.json) {

@@ -108,11 +108,13 @@ void kv_warn_of_orphan_holders(const json_t *status) {
     }
 }
 
-void kv_warn_of_silent_seeds(const struct kv_options *options) {
+void kv_warn_if_alone(const struct kv_options *options) {
     json_t *agent = client_try_agent_info(&options->common);
     if (json_flag_of(json_object_get(agent, "kv"), "seeds_silent")) {
         kv_warn(
             "none of the agent's seeds has answered, so its store may differ from the cluster's: see `selkie info`");
+    } else {
+        client_warn_if_searching(agent);
     }
     json_decref(agent);
 }

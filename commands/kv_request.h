@@ -37,8 +37,8 @@ const char *kv_why_behind(const json_t *status);
 /* Takes that field, or NULL. Warns if other members have orphans, which the agent may lack. */
 void kv_warn_of_orphan_holders(const json_t *status);
 
-/* Asks the agent, and warns if none of its seeds has answered. */
-void kv_warn_of_silent_seeds(const struct kv_options *options);
+/* Asks the agent, and warns if none of its seeds has answered, or if it has found no other member. */
+void kv_warn_if_alone(const struct kv_options *options);
 
 /* Returns the path with one parameter, and with `stale` if the options say so. The caller frees the target. */
 char *kv_make_target(const struct kv_options *options, const char *path, const char *name, const char *text);

@@ -302,6 +302,12 @@ static void print_table(const json_t *services) {
     free(sorted);
 }
 
+static void warn_if_alone(const struct client_options *options) {
+    json_t *agent = client_try_agent_info(options);
+    client_warn_if_searching(agent);
+    json_decref(agent);
+}
+
 static int list_services(void *values, const struct arguments *arguments, struct error *error) {
     struct services_options *options = values;
     int code;
@@ -314,6 +320,9 @@ static int list_services(void *values, const struct arguments *arguments, struct
     }
     const char *obstacle = json_text_of(lists, "incomplete");
     const bool is_complete = *obstacle == '\0' || error_set(error, "the list may be incomplete: %s", obstacle);
+    if (is_complete && !options->stale) {
+        warn_if_alone(&options->common);
+    }
     if (options->common.json) {
         json_print(stdout, lists);
     } else {

@@ -1043,6 +1043,7 @@ components:
         credential: {$ref: '#/components/schemas/OwnCredential'}
         members: {$ref: '#/components/schemas/Counters'}
         isolated: {type: boolean}
+        searching: {type: boolean}
         snapshot: {oneOf: [{$ref: '#/components/schemas/Snapshot'}, {type: 'null'}]}
         kv: {oneOf: [{$ref: '#/components/schemas/Store'}, {type: 'null'}]}
         view: {type: string}

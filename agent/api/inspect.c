@@ -189,6 +189,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_put(object, "credential", describe_credential(agent));
     json_put(object, "members", count_members(node));
     json_put(object, "isolated", json_boolean(catalog_is_isolated(agent->catalog)));
+    json_put(object, "searching", json_boolean(catalog_is_searching(agent->catalog)));
     json_put(object, "snapshot", describe_snapshot(agent));
     json_put(object, "kv", kv_describe_status(&agent->kv));
     json_put(object, "view", json_string(view));

@@ -88,6 +88,8 @@ static void respond_with_entry(void *context, struct http_request *request) {
         error_prefix(&error, "this agent's store is too full for the writes of other members, and here ");
     } else if (kv_status_of(&agent->kv).are_seeds_silent) {
         error_prefix(&error, "none of the agent's seeds has answered, and here ");
+    } else if (catalog_is_searching(agent->catalog)) {
+        error_prefix(&error, "the agent has not found another member since it started, and here ");
     }
     respond_error(request, 404, error.text);
 }

@@ -45,6 +45,7 @@ class SilentSeeds(unittest.TestCase):
     def test_a_lone_agent_on_loopback_is_synced_at_once(self):
         agent = self.enterContext(_agents.Agents()).start()
         self.assertEqual(agent.run("wait", "--synced", "--timeout", "5s")[0], 0)
+        self.assertEqual(run(agent, "set", "--wait", "a", "1"), (0, b"", ""))  # it looks for nobody
 
     def test_an_agent_that_is_cut_off_from_the_members_of_its_snapshot_does_not_empty_its_handler(self):
         agents = self.enterContext(_agents.Agents())

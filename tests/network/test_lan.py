@@ -27,6 +27,27 @@ class Lan(unittest.TestCase):
             self.start(f"10.0.0.{number}/24")
         self.network.agree("joined by broadcast", within=60)
 
+    def test_commands_warn_until_the_agent_has_met_a_member(self):
+        member = self.start("10.0.0.1/24")
+        self.assertEqual(member.run("wait", "--synced", "--timeout", f"{_agents.DEADLINE}s")[0], 0)
+        statuses = {"services": 0, "kv set --wait a 1": 0, "kv get a": 0, "kv get b": 1, "kv list": 0}
+        statuses |= {"kv delete --wait c": 0, "kv delete --wait --prefix d/": 0}
+
+        def expect(warns):
+            self.assertEqual(member.json("info")["searching"], warns)
+            for command, status in statuses.items():
+                code, _, error = member.run(*command.split())
+                self.assertEqual((code, "has not found another member" in error), (status, warns), command)
+
+        expect(warns=True)
+        other = self.start("10.0.0.2/24")
+        self.network.agree("joined by broadcast", within=60)
+        self.assertEqual(other.run("wait", "--synced", "--timeout", f"{_agents.DEADLINE}s")[0], 0)
+        expect(warns=False)
+        self.assertEqual(other.run("leave")[0], 0)
+        _agents.until(lambda: member.json("info")["members"]["left"] == 1, member)
+        expect(warns=False)
+
     def test_ipv6_alone(self):
         for number in range(1, 4):
             self.start(f"fd00::{number}/64")
