@@ -1,0 +1,63 @@
+"""scripts/setup with the real apt-get, on a state and locks of its own."""
+
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import _selkie
+
+TOOLS = "apt-get cat dirname env mktemp rm sed sleep sort tr".split()  # no python3, so that setup installs it
+LOCKS = "lists/lock", "dpkg/lock-frontend", "cache/archives/lock"  # in the order in which apt takes them
+INSTALLED = "Package: python3\nStatus: install ok installed\nArchitecture: all\nVersion: 3\n"  # so dpkg never runs
+
+
+class Apt(unittest.TestCase):
+    def setUp(self):
+        if shutil.which("apt-get") is None:
+            self.skipTest("there is no apt-get")
+        self.root = root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for directory in "bin dpkg etc/apt/apt.conf.d etc/apt/preferences.d lists/partial cache/archives".split():
+            (root / directory).mkdir(parents=True)
+        for tool in TOOLS:
+            (root / "bin" / tool).symlink_to(shutil.which(tool))
+        (root / "bin/id").write_text("#!/bin/sh\necho 0\n")
+        (root / "bin/id").chmod(0o755)
+        (root / "etc/apt/sources.list").touch()
+        settings = {"": root, "::State": root, "::State::status": root / "dpkg/status", "::Cache": root / "cache"}
+        (root / "apt.conf").write_text("".join(f'Dir{name} "{path}";\n' for name, path in settings.items()))
+
+    def start(self, status):
+        (self.root / "dpkg/status").write_text(status)
+        environment = {"PATH": self.root / "bin", "APT_CONFIG": self.root / "apt.conf"}
+        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+        command = [_selkie.SOURCE / "scripts/setup", "amalgamation"]
+        setup = self.enterContext(subprocess.Popen(command, env=environment, **streams))
+        self.addCleanup(setup.kill)
+        return setup
+
+    def test_it_waits_for_each_lock_and_names_its_holder(self):
+        locks = [self.enterContext(open(self.root / name, "w")) for name in LOCKS]
+        for lock in locks:
+            fcntl.lockf(lock, fcntl.LOCK_EX)
+        setup = self.start(INSTALLED)
+        for lock in locks:
+            line = next((line for line in setup.stdout if line.startswith("selkie: waiting")), "")
+            self.assertRegex(line, f"{lock.name}.*process {os.getpid()}")
+            lock.close()
+        output = setup.stdout.read()
+        self.assertEqual(setup.wait(), 0, output)
+
+    def test_another_error_fails_at_once(self):
+        setup = self.start("")
+        output = setup.stdout.read()
+        self.assertNotEqual(setup.wait(), 0)
+        self.assertIn("Unable to locate package python3", output)
+        self.assertNotIn("waiting", output)
+
+
+if __name__ == "__main__":
+    unittest.main()
