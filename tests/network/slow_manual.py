@@ -211,6 +211,20 @@ class Manual(unittest.TestCase):
         first.until("cat calls", "deploy +event db-1.*page-somebody +member-failed db-1")
         first.until("ls /run/balancer", lambda output: "db-1" not in output)
 
+    def test_the_handler_stays_in_its_directory(self):
+        first, creator, remover, last = self.hosts("web-1", "outside", "kept", "last")
+        install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
+        first.run("rm -rf /run/balancer; mkdir /run/balancer; touch /run/kept")
+        first.start_agent(block("docs/handlers.md", "on member-join").commands[0])
+        creator.start_agent("join web-1\nname ../outside")
+        remover.start_agent("join web-1\nname ../kept")
+        first.until("selkie members", r"(\.\./\w+ .*){2}")
+        remover.run("selkie leave")
+        first.until("selkie members", r"\.\./kept +\S+ +left")
+        last.start_agent("join web-1")
+        first.until("ls /run/balancer", "^last$")  # the handler gets the events in order
+        first.run("test ! -e /run/outside; test -e /run/kept; rm -r /run/balancer /run/kept")
+
     def test_api(self):
         first, second = self.cluster("db-1", "web-1", settings=block("docs/api.md", "http "))
         second.run("curl -sS http://db-1:9746/healthz http://127.0.0.1:9746/v1/members", "ok.*db-1")
