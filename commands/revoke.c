@@ -154,7 +154,7 @@ static bool is_key_trusted(const json_t *view) {
 /* During a migration, a revocation closes only one of the ways into the cluster. */
 static void warn_of_other_trust(const json_t *view) {
     if (is_key_trusted(view)) {
-        fprintf(stderr, "selkie revoke: warning: a revoked machine can return with the shared key: remove `key` from "
+        fprintf(stderr, "selkie revoke: warning: a revoked machine can return with the shared key: set `key off` on "
                         "all members, as `selkie credentials --check` advises\n");
     }
     if (json_array_size(json_object_get(view, "trusted")) > 1) {

@@ -7,6 +7,17 @@
 #include <stdio.h>
 #include <string.h>
 
+bool credential_setting_replace_key(struct agent_options *options, struct error *error) {
+    if (strcmp(options->key, "off") != 0 || options->help) {
+        return true;
+    }
+    if (options->credential[0] == '\0') {
+        return error_set(error, "--key off needs --credential, or the packets would be plaintext");
+    }
+    options->key[0] = '\0';
+    return true;
+}
+
 bool credential_setting_read(const struct agent_options *options, struct credential_file *file, struct error *error) {
     if (options->credential[0] == '\0') {
         credential_file_wipe(file);

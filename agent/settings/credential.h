@@ -8,6 +8,9 @@
 #define NO_CERTIFICATE_TEXT                                                                                            \
     "--credential only names an authority, so first install a credential with `selkie credential install`"
 
+/* Applies `key off`, with which a later file takes back the key of the packaged settings. */
+bool credential_setting_replace_key(struct agent_options *options, struct error *error);
+
 /* Reads the file, if one is configured. The caller wipes `file`. */
 bool credential_setting_read(const struct agent_options *options, struct credential_file *file, struct error *error);
 

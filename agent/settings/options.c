@@ -5,6 +5,7 @@
 #include "agent/checks/target.h"
 #include "agent/programs/invocation.h"
 #include "agent/settings/consul_files.h"
+#include "agent/settings/credential.h"
 #include "agent/settings/seed_list.h"
 #include "agent/settings/sources.h"
 #include "base/panic.h"
@@ -563,7 +564,8 @@ static void keep_places(struct agent_options *options, const struct origins *ori
 static bool check_all(struct agent_options *options, struct origins *origins, struct error *error) {
     options->has_name = origins_have(origins, "name");
     options->has_kv = origins_have(origins, "kv");
-    bool good = check_key(options, error) && check_credential(options, error) && profile_check(options, error) &&
+    bool good = check_key(options, error) && check_credential(options, error) &&
+                credential_setting_replace_key(options, error) && profile_check(options, error) &&
                 (options->credential[0] == '\0' || datagram_size_fits_credential(options, error)) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) &&
                 complete_services(options, origins, error) && check_quorum(options, error) &&

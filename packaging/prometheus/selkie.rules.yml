@@ -407,7 +407,7 @@ groups:
           summary: '{{ $value }} members of {{ $labels.job }} still trust the shared key, a day into the migration'
           description: >-
             Whoever has the key still has all rights, and cannot be revoked. Run `selkie credentials --check`, and then
-            remove the setting `key` from all members.
+            set `key off` on all members.
 
       - alert: SelkieForeignPackets
         expr: increase(selkie_ignored_no_key_total[15m]) > 50

@@ -30,6 +30,23 @@ class Case(unittest.TestCase):
         return out + err
 
 
+class KeyOff(Case):
+    def test_it_overrides_the_key_of_an_earlier_file(self):
+        key = write_secret(self.folder / "cluster.key", _selkie.run("keygen")[1])
+        packaged = write_secret(self.folder / "packaged.conf", f"key {key}\n")
+        self.file = self.authority.issue("db-1", "none")
+        self.configure("")
+        agent = self.agents.start("--config", packaged, "--config", self.config)
+        for settings, trusts_key in (("key off", False), ("", True)):
+            self.configure(settings)
+            self.assertEqual(agent.run("reload")[0], 0)
+            self.assertEqual(agent.json("info")["credential"]["trusts_key"], trusts_key)
+
+    def test_it_never_leaves_the_packets_in_plaintext(self):
+        self.config.write_text("key off\n")
+        self.assertIn("agent.conf:1: --key off needs", self.refusal("--trusted-network", "--config", self.config))
+
+
 class File(Case):
     def test_a_variable_names_a_file_in_any_encoding(self):
         text = self.authority.text("db-1", "service:db")
