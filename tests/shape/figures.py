@@ -9,6 +9,7 @@ FIGURES = [
     (r"(\d+) KB of code on a Cortex-M4", "docs/engine.md", r"\| Cortex-M4 \| (\d+) KB"),
     (r"(\d+) KB of memory for 32 members", "docs/engine.md", r"\| Cortex-M4 \|[^|]*\|[^|]*\| (\d+) KB"),
     (r"after a pause of (\d+) s", "docs/dev/performance.md", r"after a pause of (\d+) s"),
+    (r"crashed machine in \|[^|]*\|[^|]*\| (\d+) s", "docs/comparison.md", r"left the answers after \|[^|]*\| (\d+)\."),
 ]
 
 
