@@ -32,6 +32,8 @@ class Site(unittest.TestCase):
             (self.folder / host).mkdir()
             path = write_secret(self.folder / host / "cluster.key", key)
             (self.folder / host / "agent.conf").write_text(f"name {host}\nkey {path}\n")
+            (self.folder / host / "conf.d").mkdir()
+            (self.folder / host / "conf.d/cluster.conf").write_text("cluster prod\n")
         self.output = ""
         _failures.explanations.append(explain := lambda: print(f"---- the last commands printed\n{self.output}"))
         self.addCleanup(_failures.explanations.remove, explain)
@@ -44,7 +46,8 @@ class Site(unittest.TestCase):
         for host in hosts:
             state = self.folder / host
             (state / "is-off").unlink(missing_ok=True)
-            flags = ("--config", state / "agent.conf", "--snapshot", state / "snapshot", "--kv-file", state / "kv")
+            flags = ("--config", state / "agent.conf", "--config", state / "conf.d")
+            flags += ("--snapshot", state / "snapshot", "--kv-file", state / "kv")
             seeds = f"{self.addresses['ops-1']},{self.addresses['db-1']}"
             self.running[host] = self.agents.start(*flags, "--join", seeds, name=host, bind=self.addresses[host])
 
@@ -72,8 +75,8 @@ class Site(unittest.TestCase):
         self.until_agreed()
 
     def files(self, host):
-        paths = (self.folder / host / name for name in ("agent.conf", "agent.conf.old", "credential", "credential.old"))
-        return {path.name: (path.read_text(), path.stat().st_mode) for path in paths if path.exists()}
+        paths = (*(self.folder / host).glob("conf.d/*"), *(self.folder / host).glob("credential*"))
+        return {path.name: (path.read_text(), path.stat().st_mode) for path in paths}
 
     # ---- The operator ----
 
@@ -121,7 +124,7 @@ class Site(unittest.TestCase):
         until(lambda: self.paste(ROLL_BACK)[0] == 0)  # without the `sleep`, the first attempt is too early
         self.until_agreed()
         self.assertEqual(set(self.certificates().values()), {None})
-        self.assertEqual([host for host in HOSTS if list(self.files(host)) != ["agent.conf"]], [])
+        self.assertEqual([host for host in HOSTS if list(self.files(host)) != ["cluster.conf"]], [])
 
     def assert_out(self, host, name=None):
         self.revoked.add(host)
@@ -131,7 +134,7 @@ class Site(unittest.TestCase):
     def rebuild(self, host, rights):
         self.shut_down(host)
         for path in (self.folder / host).iterdir():
-            if path.name not in ("agent.conf", "cluster.key"):
+            if path.name not in ("agent.conf", "conf.d", "cluster.key"):
                 path.unlink()
         self.follow(f"issue {host} {rights}")
         self.revoked.discard(host)

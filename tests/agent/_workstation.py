@@ -20,11 +20,11 @@ exec sh -c "$(printf '%s\\n' "$*" | sed "s,/var/lib/selkie,$machine,g; s,/etc/se
 class Workstation:
     """A shell that keeps its variables and functions from one command to the next."""
 
-    def __init__(self, site):
+    def __init__(self, site, ssh=SSH):
         self.folder = site / "workstation"
         self.folder.mkdir()
         (self.folder / "state").touch()
-        (self.folder / "ssh").write_text(SSH)
+        (self.folder / "ssh").write_text(ssh)
         (self.folder / "ssh").chmod(0o755)
         path = f"{self.folder}:{_selkie.SELKIE.parent}:{os.environ['PATH']}"
         self.environment = {**os.environ, "PATH": path, "SITE": site, "SELKIE_SOCKET": self.folder / "no-agent.sock"}

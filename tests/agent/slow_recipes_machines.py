@@ -60,7 +60,7 @@ class OneReloadIsRefused(Site):
     @contextlib.contextmanager
     def refusing(self, host):
         """The files of the machine are the same afterwards."""
-        settings = self.folder / host / "agent.conf"
+        settings = self.folder / host / "conf.d/cluster.conf"
         before, text = self.files(host), settings.read_text()
         settings.write_text(f"typo 1\n{text}")
         yield

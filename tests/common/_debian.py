@@ -138,12 +138,7 @@ class Debian:
             fcntl.flock(stack.enter_context(open(LOCK, "a")), fcntl.LOCK_SH)
             self.disk = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
             self.log = self.disk / "console"
-            for directory in ("upper", "work", "root"):
-                (self.disk / directory).mkdir()
-            for path, text in self.files.items():
-                file = self.disk / "upper" / path.lstrip("/")
-                file.parent.mkdir(parents=True, exist_ok=True)
-                file.write_text(text)
+            self.format_disk()
             self.power_on()
             stack.callback(self.power_off)
             self.stack = stack.pop_all()
@@ -151,6 +146,16 @@ class Debian:
 
     def __exit__(self, *_):
         self.stack.close()
+
+    def format_disk(self):
+        """While the machine is off. It forgets all that has happened to it."""
+        for directory in ("upper", "work", "root"):
+            shutil.rmtree(self.disk / directory, ignore_errors=True)
+            (self.disk / directory).mkdir()
+        for path, text in self.files.items():
+            file = self.disk / "upper" / path.lstrip("/")
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(text)
 
     def power_on(self):
         self.groups = make_control_groups(f"selkie-{self.disk.name}")
@@ -264,7 +269,8 @@ class Network(contextlib.ExitStack):
     """The machines host1 at 10.0.0.1, host2 and so on, with the packaged settings and one key. The directory `shared`
     is the /srv of all. After a boot, a machine waits for as many seconds as /etc/network-delay says for its address."""
 
-    def boot(self, count, mounted=None):
+    def boot(self, count, mounted=None, names=None):
+        """`names` gives the machines other host names. host1 and so on still resolve."""
         self.shared = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.shared.chmod(0o777)
         script = "ip link add br0 up type bridge && echo && exec cat"
@@ -275,7 +281,7 @@ class Network(contextlib.ExitStack):
         self.enter = ["nsenter", "--net", f"--target={switch.pid}"]
         numbers = range(1, count + 1)
         settings = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
-        machines = [Debian(settings, mounted, f"host{number}", self) for number in numbers]
+        machines = [Debian(settings, mounted, name, self) for name in names or (f"host{n}" for n in numbers)]
         for number, machine in zip(numbers, machines):
             machine.address = f"10.0.0.{number}"
             machine.files |= {

@@ -16,10 +16,12 @@ class Packaged:
         settings = self.settings.read_text()
         dns = "" if "dns " in settings else DNS
         self.settings.write_text(f"{settings}{dns}\nname {self.name}\nkey {self.key}\n")
+        (self.state / "conf.d").mkdir()
+        (self.state / "conf.d/cluster.conf").write_text("cluster selkie\n")
 
     def start(self):
-        flags = ("--config", self.settings, "--join", _site._machines.SEEDS, "--log-format", "json")
-        flags += ("--snapshot", self.state / "snapshot", "--kv-file", self.file)
+        flags = ("--config", self.settings, "--config", self.state / "conf.d", "--join", _site._machines.SEEDS)
+        flags += ("--log-format", "json", "--snapshot", self.state / "snapshot", "--kv-file", self.file)
         self.agent = self.network.agents.start(*flags, name=self.name, namespace=self.host)
         self.agent.namespace = self.host
         self.network.members.append(self.agent)

@@ -30,7 +30,7 @@ REFUSED_COMMANDS = {
     "cp agent.conf old; trap 'mv old agent.conf' 0; echo election db quorum=2 >>agent.conf; selkie reload": "vote:db",
     "selkie register db:6379": "service:db",
     "selkie event deploy": "event:deploy",
-    "selkie validate --config agent.conf --name db-1": "the credential is for web-1",
+    "selkie validate --config agent.conf --config conf.d --name db-1": "the credential is for web-1",
     "selkie keygen >new.key; selkie keys install new.key": "event:selkie:keys",
 }
 
@@ -183,8 +183,9 @@ class Credentials(_site.Case):
         self.assertEqual(set(certificates(self.app).values()), {None})
 
     def add_workers(self):
-        issue, *steps, start = _manual.section("docs/credentials.md", "Add a machine")[0].commands
-        self.assertEqual(start, "ssh root@worker-1 systemctl start selkie")
+        (recipe,) = _manual.section("docs/credentials.md", "Add a machine")
+        issue, *steps, start = _workstation.split_commands(recipe.replace("cluster prod", "cluster selkie"))
+        self.assertEqual(start, "ssh root@worker-1 systemctl enable --now selkie")
         self.follow(issue)
         for worker in self.workers:
             self.follow(*(step.replace("worker-1", worker.name) for step in steps))
