@@ -6,9 +6,13 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 bool credential_setting_replace_key(struct agent_options *options, struct error *error) {
     if (strcmp(options->key, "off") != 0 || options->help) {
+        return true;
+    }
+    if (access(options->key, F_OK) == 0) { /* in version 0.5, that is a name like any other */
         return true;
     }
     if (options->credential[0] == '\0') {

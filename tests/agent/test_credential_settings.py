@@ -1,5 +1,6 @@
 """The setting `credential`: its file, the defaults that follow from it, and what the agent refuses."""
 
+import contextlib
 import socket
 import unittest
 
@@ -45,6 +46,12 @@ class KeyOff(Case):
     def test_it_never_leaves_the_packets_in_plaintext(self):
         self.config.write_text("key off\n")
         self.assertIn("agent.conf:1: --key off needs", self.refusal("--trusted-network", "--config", self.config))
+
+    def test_a_key_file_of_that_name_stays_a_key_file(self):
+        write_secret(self.folder / "off", _selkie.run("keygen")[1])
+        with contextlib.chdir(self.folder):
+            agent = self.agents.start("--key", "off", "--credential", self.authority.issue("db-1", "none"))
+        self.assertTrue(agent.json("info")["credential"]["trusts_key"])
 
 
 class File(Case):
