@@ -94,7 +94,7 @@ void kv_update_make_tombstone(const selkie_node *node, struct kv_update *update)
     update->ttl_us = kv_tombstone_lifetime(node, update);
 }
 
-/* It is at least 1 for an entry with a TTL, because 0 means that there is none. */
+/* Returns the remaining TTL. It is at least 1 for an entry with a TTL, because 0 means that the entry never expires. */
 static uint64_t entry_ttl_us(const struct kv_entry *entry, uint64_t now) {
     if (entry->expires_at == NEVER) {
         return 0;
@@ -127,7 +127,8 @@ struct kv_update kv_entry_to_update(const selkie_node *node, const struct kv_ent
     return update;
 }
 
-/* P43.9: a copy can claim any author, or none. Only a signer with `store:*` may vouch for another name. */
+/* P43.9: an endorsed copy can claim any author, or none. Only an endorser with `store:*` may vouch for another name.
+ * Otherwise we report the endorser as the author. */
 const char *kv_entry_author(const struct kv_entry *entry) {
     const struct kv_signer *signer = kv_entry_signer(entry);
     if (signer == NULL) {

@@ -25,7 +25,7 @@ static bool allows_job_key(const char *rights, const char *key) {
             return true;
         }
     }
-    return rights_allow(rights, RIGHT_JOB, "");
+    return rights_allow(rights, RIGHT_JOB, ""); /* `job:*` allows the keys of all jobs */
 }
 
 /* `rest` is the part of a key that begins with the name of a service, or NULL. */
@@ -38,8 +38,14 @@ static bool allows_service_key(const char *rights, const char *rest) {
     return rights_allow(rights, RIGHT_SERVICE, service);
 }
 
+/* Returns true for a key under members/MEMBER/. `member` may be NULL. */
 static bool is_key_of_member(const char *key, const char *member) {
-    return member != NULL && skip_prefix(skip_prefix(skip_prefix(key, "members/"), member), "/") != NULL;
+    if (member == NULL) {
+        return false;
+    }
+    const char *name = skip_prefix(key, "members/");
+    const char *after_name = skip_prefix(name, member);
+    return after_name != NULL && after_name[0] == '/';
 }
 
 const char *kv_terminate_key(char key[SELKIE_KV_KEY_MAX + 1], const struct kv_update *update) {
@@ -61,6 +67,9 @@ bool kv_rights_allow(const char *rights, const char *member, const struct kv_upd
     if (rights_allow(rights, RIGHT_STORE, key) || allows_job_key(rights, key)) {
         return true;
     }
-    const char *lost = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "lost/");
-    return update->is_ephemeral ? is_key_of_member(key, member) : allows_service_key(rights, lost);
+    if (update->is_ephemeral) {
+        return is_key_of_member(key, member);
+    }
+    /* A member that may offer a service may also record that the service has lost instances. */
+    return allows_service_key(rights, skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "lost/"));
 }

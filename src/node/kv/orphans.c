@@ -22,7 +22,8 @@ void kv_review_init(selkie_node *node) {
     node->kv->review.state = current_trust_state(node);
 }
 
-/* P41.5. The review of all entries would do that too, but it can be delayed. */
+/* P41.5: hides the ephemeral entries of the members without valid signed data. kv_review_run would hide them too, but
+ * it works in steps and can take a while. */
 static void hide_unlisted_members(selkie_node *node) {
     struct selkie_member member;
     for (struct selkie_cursor cursor = {0}; selkie_next(node->engine, &cursor, &member);) {
@@ -56,16 +57,18 @@ void kv_review(selkie_node *node) {
         kv_link_break(node, kv->links.all[i], 0);
     }
     kv->review = (struct kv_review){.state = state, .is_running = true};
-    kv->announced.kind = KV_PEER_UNKNOWN; /* our data has lacked the store if we lacked the right to it */
+    kv->announced.kind = KV_PEER_UNKNOWN; /* forces an announcement: our right to the store may have changed */
     (void)kv_peers_announce(node);
     kv_topology_review_soon(node); /* which tries again if that has failed */
     kv_wake(node);
 }
 
-/* Our own entries outlast our revocation, for the next credential. Returns false if out of memory. */
+/* Writes our ephemeral entry again if our certificate has changed. Revoking our certificate alone does not remove the
+ * entry, so that the next credential can sign it. Returns false if out of memory. */
 static bool review_own_entry(selkie_node *node, struct kv_entry *entry) {
     const struct kv_signer *signer = kv_entry_signer(entry);
-    if ((signer != NULL ? signer->id : 0) == node->kv->review.state.own_id) {
+    const uint64_t signer_id = signer != NULL ? signer->id : 0;
+    if (signer_id == node->kv->review.state.own_id) {
         return true;
     }
     const int error = kv_write(node, kv_entry_to_update(node, entry));
@@ -89,6 +92,7 @@ void kv_review_run(selkie_node *node) {
         }
         const struct kv_cursor former = review->cursor;
         struct kv_entry *entry = kv_entries_next_by_hash(node, &review->cursor, UINT64_MAX);
+        /* The pass is complete, but one of our own entries could not be written. Resume at that entry later. */
         if (entry == NULL && review->lacks_memory) {
             review->cursor = review->retry_from;
             review->lacks_memory = false;
@@ -113,22 +117,27 @@ void kv_review_run(selkie_node *node) {
 
 /* ---- Replacing orphans ---- */
 
-/* P43.11: otherwise a time in the future would pin the key against members that lack the orphan. */
+/* P43.11: a revoked signer may have written a time far in the future. Members that lack the orphan write the key with
+ * their normal clocks, and without this exception all their writes would lose. */
 bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, uint64_t orphan_time, uint64_t time) {
     if (signer == NULL || signer->validity != CERTIFICATE_REVOKED || !kv_signer_is_orphaned(node, signer)) {
         return false;
     }
     const struct authority *authority = trust_find_authority(node, signer->certificate.authority);
-    const struct held_revocation *held =
-        authority != NULL ? revocation_set_find(&authority->revocations, signer->certificate.name) : NULL;
-    return held != NULL && time >= held->revocation.before && orphan_time > kv_wall_clock(node) + KV_CLOCK_SKEW_US;
+    if (authority == NULL) {
+        return false;
+    }
+    const struct held_revocation *held = revocation_set_find(&authority->revocations, signer->certificate.name);
+    const bool is_after_revocation = held != NULL && time >= held->revocation.before;
+    return is_after_revocation && orphan_time > kv_wall_clock(node) + KV_CLOCK_SKEW_US;
 }
 
 /* ---- Endorsing (P43.9) ---- */
 
-/* An unsigned entry has forgotten its TTL, and whether it was deleted or has expired. Its age depends on clocks, so it
- * stays apart from the TTL, which limits how long a relay can make the value last. So does the time that we were down:
- * the TTL of a loaded value is what it had left before that. */
+/* Reconstructs the signed fields for an unsigned entry, which records neither its original TTL nor whether it was
+ * deleted or has expired. The signed TTL is the time that is left, which limits how long a relay can make the value
+ * last. The time since the write depends on clocks, so it is signed separately, as the age. Our downtime is only an
+ * estimate, so for a loaded value it counts as TTL instead of age. */
 static struct kv_signature describe_unsigned_write(const selkie_node *node, const struct kv_update *update,
                                                    enum kv_source source) {
     struct kv_signature signature = {.author = "", .is_delete = update->is_tombstone};
@@ -145,8 +154,11 @@ int kv_endorse(selkie_node *node, const char *key) {
     if (key == NULL) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (node->kv == NULL || node_is_leaving(node)) {
-        return node->kv == NULL ? SELKIE_NODE_E_NO_KV : SELKIE_NODE_E_LEAVING;
+    if (node->kv == NULL) {
+        return SELKIE_NODE_E_NO_KV;
+    }
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
     }
     if (trust_own(node) == NULL) {
         return SELKIE_NODE_E_BAD_CREDENTIAL;
@@ -185,20 +197,25 @@ int kv_endorse(selkie_node *node, const char *key) {
 
 bool selkie_node_kv_next_record_(const selkie_node *node, const char *after, struct selkie_kv_record *record,
                                  size_t struct_size) {
-    const struct kv_entry *entry = node->kv != NULL ? kv_entries_next_shared(node, after != NULL ? after : "") : NULL;
+    if (node->kv == NULL) {
+        return false;
+    }
+    const struct kv_entry *entry = kv_entries_next_shared(node, after != NULL ? after : "");
     if (entry == NULL) {
         return false;
     }
     const struct kv_signer *signer = kv_entry_signer(entry);
     const struct kv_update write = {.key = entry->bytes, .key_size = entry->key_size};
-    const struct selkie_kv_record described = {.key = entry->bytes,
-                                               .author = kv_entry_author(entry),
-                                               .signer = signer != NULL ? signer->certificate.name : NULL,
-                                               .serial = signer != NULL ? signer->certificate.serial : 0,
-                                               .is_delete = entry->is_tombstone,
-                                               .is_orphan = kv_entry_is_orphan(node, entry),
-                                               .needs_endorsement = kv_signer_needs_endorsement(node, signer),
-                                               .may_endorse = trust_own(node) != NULL && kv_may_write(node, &write)};
+    struct selkie_kv_record described = {.key = entry->bytes,
+                                         .author = kv_entry_author(entry),
+                                         .is_delete = entry->is_tombstone,
+                                         .is_orphan = kv_entry_is_orphan(node, entry),
+                                         .needs_endorsement = kv_signer_needs_endorsement(node, signer),
+                                         .may_endorse = trust_own(node) != NULL && kv_may_write(node, &write)};
+    if (signer != NULL) {
+        described.signer = signer->certificate.name;
+        described.serial = signer->certificate.serial;
+    }
     versioned_give(record, struct_size, &described, sizeof described);
     return true;
 }

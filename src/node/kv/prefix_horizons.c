@@ -42,7 +42,8 @@ static void insert_horizon(struct kv_prefix_horizons *horizons, struct kv_horizo
     horizons->count++;
 }
 
-/* The two with the longest common prefix are adjacent. */
+/* Replaces the two horizons with the longest common prefix by one horizon for that prefix. The array is sorted, so they
+ * are adjacent. */
 static void merge_closest_horizons(struct kv_prefix_horizons *horizons) {
     unsigned first = 0;
     uint8_t longest = 0;

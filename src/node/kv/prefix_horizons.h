@@ -1,5 +1,6 @@
-/* Which signed deletes we have forgotten early (P43.15). A flood of deletes stays within the rights of its author, so
- * the prefixes that sum it up do, too. */
+/* Horizons for key prefixes (P43.15). When we evict a signed tombstone early, we keep its key's prefix and its time,
+ * and refuse older relayed records under that prefix. An author can only delete keys within its rights, so a flood of
+ * its deletes affects only the prefixes within those rights. */
 #ifndef SELKIE_NODE_KV_PREFIX_HORIZONS_H
 #define SELKIE_NODE_KV_PREFIX_HORIZONS_H
 

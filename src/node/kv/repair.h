@@ -1,5 +1,5 @@
-/* Covers the paths that fail while both their members are alive. Every few seconds a member sends its digest to a
- * random member, which opens a temporary link if its own digest differs (P39.17). */
+/* Anti-entropy, for network paths that fail while both their members are alive. Every few seconds a member sends its
+ * digest to a random member, which opens a temporary link if its own digest differs (P39.17). */
 #ifndef SELKIE_NODE_KV_REPAIR_H
 #define SELKIE_NODE_KV_REPAIR_H
 
@@ -18,7 +18,8 @@ struct kv_repair {
 
 void kv_repair_init(selkie_node *node);
 
-/* We have refused so many bytes without stalling, and each repair would bring them again. */
+/* Pauses digests after we have refused this many bytes without stalling, because each repair would transfer them
+ * again. */
 void kv_repair_pause(selkie_node *node, uint64_t refused_bytes);
 
 /* Timer. */
@@ -28,7 +29,8 @@ void kv_repair_run(selkie_node *node);
 void kv_repair_receive_digest(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                               size_t size);
 
-/* Our parent should have brought something, and has not. Opens its link anew if it has been silent. */
-void kv_repair_doubt_parent(selkie_node *node);
+/* Call this when an update or a mark that should have come from our parent has not. Reopens the link to the parent if
+ * that link has been silent. */
+void kv_repair_check_parent(selkie_node *node);
 
 #endif

@@ -14,10 +14,11 @@ void kv_member_horizons_free(selkie_node *node) {
 static struct kv_member_horizon *find_member_horizon(const selkie_node *node, const struct selkie_inet *identity) {
     const struct kv_member_horizons *horizons = &node->kv->member_horizons;
     struct selkie_member member;
-    const bool has_slot = selkie_find(node->engine, identity, &member) && member.slot < horizons->capacity;
-    return has_slot && node_same_identity(&horizons->by_slot[member.slot].member, identity)
-               ? &horizons->by_slot[member.slot]
-               : NULL;
+    if (!selkie_find(node->engine, identity, &member) || member.slot >= horizons->capacity) {
+        return NULL;
+    }
+    struct kv_member_horizon *horizon = &horizons->by_slot[member.slot];
+    return node_same_identity(&horizon->member, identity) ? horizon : NULL; /* slots are reused */
 }
 
 /* Without memory, a replayed entry appears until its member deletes it again. */
@@ -49,8 +50,8 @@ void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombsto
         return;
     }
 
-    /* A restricted signer can have recent deletes evicted, also as copies of an endorser. That must not hold up the
-     * writes to other keys. */
+    /* A restricted signer can force the eviction of its recent deletes, or of an endorser's copies of them. That must
+     * not block writes to other keys. So a recent signed tombstone raises only the horizon of its prefix. */
     const uint64_t time = signer != NULL ? kv_tombstones_limit_horizon(node, tombstone->time) : tombstone->time;
     kv_tombstones_raise_horizon(node, time);
     kv_prefix_horizons_prune(node, kv_tombstones_proven_horizon(node));
@@ -74,14 +75,18 @@ static bool is_far_ahead(const selkie_node *node, uint64_t time) {
     return time > kv_wall_clock(node) + node->kv->tombstones.brief_us;
 }
 
-/* A horizon is far ahead if our clock has stepped back. We cannot tell which time was right, so we keep the horizon,
- * but let through what is recent by our clock. */
+/* Returns true if a record with this time may be older than a delete that the horizon stands for. */
 static bool is_covered(const selkie_node *node, uint64_t time, uint64_t horizon) {
     if (time > horizon) {
         return false;
     }
+    /* A horizon is far ahead if our clock has stepped back. We cannot tell which time was right, so we keep the
+     * horizon, but accept what is recent by our clock. */
     const bool is_recent = time > kv_tombstones_limit_horizon(node, time) && !is_far_ahead(node, time);
-    return !(is_recent && is_far_ahead(node, horizon));
+    if (is_recent && is_far_ahead(node, horizon)) {
+        return false;
+    }
+    return true;
 }
 
 static bool is_behind_horizon(const selkie_node *node, const struct kv_update *update) {
@@ -118,6 +123,7 @@ static uint64_t time_until(const selkie_node *node, uint64_t time) {
     return time - min_u64(time, kv_wall_clock(node));
 }
 
+/* The signed end, plus the largest clock difference that we allow for. */
 static uint64_t latest_end(const selkie_node *node, const struct kv_update *update) {
     return signed_end(update) + node->kv->tombstones.brief_us;
 }
@@ -130,16 +136,19 @@ bool kv_replays_need_tombstone(const selkie_node *node, const struct kv_entry *t
     return update.signature.ttl_us != 0 && time_until(node, latest_end(node, &update)) > 0;
 }
 
-/* A relay can make up that a value has expired. If the write itself is far in our future, our clock tells nothing, and
- * we only defend a value that the cluster has. */
+/* Returns true if the update says that a value has expired, but by our clock its signed TTL has not run out. A relay
+ * can forge that. */
 static bool is_early_expiry(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
     const bool has_expired = update->is_tombstone && update->signature.ttl_us != 0;
     if (!has_expired || (ours != NULL && kv_entry_has_version(ours, update))) {
         return false;
     }
+    if (time_until(node, signed_end(update)) <= KV_CLOCK_SKEW_US) {
+        return false;
+    }
+    /* If the write itself is far in our future, our clock proves nothing. We then only protect a value that we hold. */
     const bool would_end_value = kv_is_synced(node) && ours != NULL && !ours->is_tombstone;
-    return time_until(node, signed_end(update)) > KV_CLOCK_SKEW_US &&
-           (would_end_value || !is_far_ahead(node, signed_start(update)));
+    return would_end_value || !is_far_ahead(node, signed_start(update));
 }
 
 bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
@@ -147,10 +156,14 @@ bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, cons
     if (is_early_expiry(node, ours, update)) {
         return true;
     }
-    if (!kv_is_synced(node) || (ours != NULL && update->is_tombstone)) {
-        return false;
+    if (!kv_is_synced(node)) {
+        return false; /* a member that is catching up has to accept old records */
+    }
+    if (ours != NULL && update->is_tombstone) {
+        return false; /* a tombstone revives nothing */
     }
     if (ours != NULL && kv_entry_has_version(ours, update)) {
+        /* It would revive a value that has expired here, and whose signed TTL is over by our clock. */
         return ours->is_tombstone && has_ttl && time_until(node, signed_end(update)) <= KV_CLOCK_SKEW_US;
     }
     const bool has_long_expired = has_ttl && !update->is_ephemeral && time_until(node, latest_end(node, update)) == 0;
@@ -161,25 +174,33 @@ bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, cons
 
 void kv_correct_tombstone(const selkie_node *node, struct kv_update *update) {
     const uint64_t lifetime_us = kv_tombstone_lifetime(node, update);
-    update->ttl_us = min_u64(max_u64(update->ttl_us, time_until(node, signed_end(update) + lifetime_us)), lifetime_us);
+    const uint64_t expected_us = time_until(node, signed_end(update) + lifetime_us);
+    update->ttl_us = max_u64(update->ttl_us, expected_us); /* a relay must not shorten the tombstone's life */
+    update->ttl_us = min_u64(update->ttl_us, lifetime_us);
 }
 
 void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, struct kv_update *update) {
     const bool is_held = ours != NULL && kv_entry_has_version(ours, update);
     if (update->ttl_us == 0 || (is_held && !ours->is_tombstone)) {
-        return; /* a copy has the time that our entry has left */
+        return; /* it never expires, or is a copy that keeps the remaining TTL of our entry */
     }
 
-    /* The signed TTL can be any number, but links and files take no record with more time left than the limit. */
+    /* The signed TTL can be any number, but links and files reject a record whose remaining TTL exceeds the limit. */
     const uint64_t longest_us = min_u64(update->signature.ttl_us, SELKIE_KV_TTL_MAX);
     const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), longest_us);
     const uint64_t latest_us = is_held ? expected_us : time_until(node, latest_end(node, update));
 
-    /* When the value has expired, a relay must not be able to return it. So it lasts until our clock refuses that. If the
-     * write is in our future, it gets its whole TTL instead, after which its expiry is no estimate. */
+    /* Lower bound: the value lasts until our clock says that it has expired. If it expired earlier, a relay could
+     * revive it again and again. A write in our future gets its whole TTL instead, and its expiry is then not an
+     * estimate. */
     const uint64_t skew_us = is_held || update->is_estimated ? 0 : KV_CLOCK_SKEW_US;
     update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, skew_us));
-    update->is_estimated = (update->is_estimated || is_held) && expected_us < longest_us;
+    if (expected_us == longest_us) {
+        update->is_estimated = false;
+    } else if (is_held) {
+        update->is_estimated = true;
+    }
+    /* Upper bound: a relay must not extend the value far beyond its signed end. */
     if (kv_is_synced(node) && !update->is_ephemeral && update->ttl_us > latest_us) {
         update->ttl_us = max_u64(latest_us, 1);
         update->is_estimated = true; /* if our clock is wrong, a writer can return the value (P39.6) */

@@ -1,5 +1,6 @@
-/* A signature stays valid after we have forgotten the tombstone that ended its record, and the time that is left is not
- * signed. This file limits what a neighbour can do with that if it may not write the key (P43.5, P43.6, P43.15). */
+/* Replay protection for signed records (P43.5, P43.6, P43.15). A signature stays valid after we have dropped the
+ * tombstone that ended its record, and the remaining TTL is not signed. So a *relay*, a neighbour that may not write
+ * the key, could revive a deleted value or change its lifetime. This file limits that. */
 #ifndef SELKIE_NODE_KV_REPLAYS_H
 #define SELKIE_NODE_KV_REPLAYS_H
 
@@ -19,7 +20,8 @@ void kv_member_horizons_free(selkie_node *node);
 /* Raises the horizon that covers the key of a tombstone, which is about to be removed. */
 void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombstone);
 
-/* We drop a value because its member is not active, so a relay may have to return it. */
+/* Call this before dropping a hidden value. Lowers its member's horizon, so that a relay can bring the value back if
+ * the member returns. */
 void kv_replays_note_abandoned(selkie_node *node, const struct kv_entry *value);
 
 /* Returns true if only this tombstone keeps its expired value from being replayed. */
@@ -28,7 +30,7 @@ bool kv_replays_need_tombstone(const selkie_node *node, const struct kv_entry *t
 /* Returns true if we must refuse this update when it is relayed (P43.17). `ours` may be NULL. */
 bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update);
 
-/* These bring the time that is left close to what the signature and our clock say. */
+/* These two bring the remaining TTL, which is not signed, close to what the signature and our clock say. */
 void kv_correct_tombstone(const selkie_node *node, struct kv_update *update);
 void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, struct kv_update *update);
 

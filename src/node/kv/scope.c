@@ -4,7 +4,8 @@
 
 enum { KV_SCOPE_PREFIXES_MAX = 16, KV_SCOPE_PREFIX_MAX = KV_SCOPE_SIZE_MAX / KV_SCOPE_PREFIXES_MAX - 1 };
 
-/* A short key ends with a zero, so that it covers no longer key. */
+/* Truncates a key to `size_max` bytes. A shorter key keeps its terminating zero, so that it is no prefix of a longer
+ * key. */
 static struct kv_horizon_record prefix_of_key(const char *key, size_t key_size, size_t size_max) {
     struct kv_horizon_record prefix = {.size = (uint8_t)min_u64(key_size + 1, size_max)};
     memcpy(prefix.prefix, key, (size_t)min_u64(key_size, size_max));
@@ -39,7 +40,7 @@ void kv_scope_add_refusal(struct kv_prefix_horizons *refused, const struct kv_up
     kv_prefix_horizons_add(refused, &added, KV_PREFIX_HORIZONS_MAX);
 }
 
-/* A prefix that the end of the scope cuts short only covers more. */
+/* The scope is untrusted. If its last prefix is cut short, that prefix only covers more keys. */
 static bool overlaps_scope(const struct kv_scope *scope, const struct kv_horizon_record *refusal) {
     for (size_t at = 0; at < scope->size; at += 1 + (size_t)scope->prefixes[at]) {
         const size_t size = (size_t)min_u64(scope->prefixes[at], scope->size - at - 1);
@@ -47,7 +48,7 @@ static bool overlaps_scope(const struct kv_scope *scope, const struct kv_horizon
             return refusal->time >= scope->since;
         }
     }
-    return scope->size == 0;
+    return scope->size == 0; /* a mark without a scope covers all keys */
 }
 
 bool kv_scope_has_refusal(const struct kv_scope *scope, const struct kv_prefix_horizons *refused) {

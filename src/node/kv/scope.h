@@ -1,6 +1,7 @@
-/* A refused record can only have replaced earlier writes to its own key. So a mark has a *scope*, which covers the
- * writes of its member, and a session ignores only the marks whose scope it has refused a record in (P43.16). Both ends
- * sum up their keys as prefixes, which may cover too much, but never too little. */
+/* A mark says that a member's writes have arrived. That may be false after we have refused a record, but only for
+ * earlier writes to the key of that record. So a mark has a *scope*, which covers the keys that its member has written,
+ * and a session ignores a mark only if it has refused a record in that scope (P43.16). Both ends summarise keys as
+ * prefixes, which may cover too many keys, but never too few. */
 #ifndef SELKIE_NODE_KV_SCOPE_H
 #define SELKIE_NODE_KV_SCOPE_H
 

@@ -39,7 +39,8 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
     link->session.reopen_at = NEVER;
     link->session.peer = *opening;
     link->is_child = opening->is_child;
-    if (!kv_is_unrestricted(node, &link->peer)) { /* P43.4 */
+    if (!kv_is_unrestricted(node,
+                            &link->peer)) { /* P43.4: its horizon is only a claim, and must not make us drop values */
         link->session.peer.claimed_horizon = max_u64(opening->claimed_horizon, opening->horizon);
         link->session.peer.horizon = 0;
     }
@@ -60,7 +61,8 @@ static void receive_certificate(selkie_node *node, struct kv_link *link, const s
     }
 }
 
-/* P43.15: a horizon holds up writes, so it needs a neighbour that could delete them anyway. */
+/* P43.15: a horizon makes us refuse records, so we accept it only from a neighbour that could delete their keys
+ * anyway. */
 static void receive_horizon(selkie_node *node, const struct kv_link *link, const struct kv_horizon_record *horizon) {
     if (!kv_is_synced(node) && kv_link_is_complete(link) && kv_may_give_horizon(node, &link->peer, horizon)) {
         kv_prefix_horizons_raise(node, horizon);
@@ -68,7 +70,8 @@ static void receive_horizon(selkie_node *node, const struct kv_link *link, const
     }
 }
 
-/* P39.11, P43.7: neither a restricted signer nor reserved keys may stall us, which would hold up all other writes. */
+/* P39.11, P43.7: an update that does not fit normally stalls us. Updates of a restricted signer and reserved keys are
+ * only skipped, because a stall would block all other writes. */
 static void refuse_for_lack_of_space(selkie_node *node, struct kv_link *link, const struct kv_update *update) {
     const struct kv_signer *signer = update->signature.signer;
     const bool lacks_certificate = update->signature.bytes != NULL && signer == NULL;
@@ -97,12 +100,13 @@ static void receive_update(selkie_node *node, struct kv_link *link, struct kv_up
     } else if (error == SELKIE_NODE_E_NO_MEMORY) {
         note_lack_of_memory(node, link);
     } else if (node->stats.kv_writes_received != applied_before && kv_link_is_temporary(node, link)) {
-        kv_repair_doubt_parent(node);
+        kv_repair_check_parent(node); /* a repair has brought an update that the tree should have brought */
     }
 }
 
-/* P39.24, P43.16: after a refusal, we may lack what a mark stands for. That holds for the marks of all members that
- * have written its key, because the refused update may have replaced their writes. */
+/* P39.24, P43.16: accepting a mark confirms that we have the writes before it. After a refusal we may lack some. That
+ * affects the marks of all members that have written the refused key, because the refused update may have replaced
+ * their writes. */
 static void receive_mark(selkie_node *node, struct kv_link *link, const struct kv_mark_record *mark) {
     if (kv_scope_has_refusal(&mark->scope, &link->session.refused)) {
         link->session.has_ignored_mark = true;
@@ -181,12 +185,16 @@ static bool may_link(const selkie_node *node, const struct selkie_inet *neighbou
         return true;
     }
     const enum kv_peer_kind kind = kv_peer_of(node, neighbour).kind;
-    return kind == KV_PEER_UNKNOWN ? trust_accepts_unsigned(node) : kind != KV_PEER_WITHOUT_STORE;
+    if (kind == KV_PEER_UNKNOWN) {
+        return trust_accepts_unsigned(node);
+    }
+    return kind == KV_PEER_WITH_STORE;
 }
 
 #define KV_STUCK_US SELKIE_S(2)
 
-/* If the session is stuck, the neighbour has merely reached its deadline before us. */
+/* A Close for a session that has been unfinished for a while counts as a timeout: the neighbour has merely reached its
+ * deadline before us. */
 static void receive_close(selkie_node *node, struct kv_link *link) {
     const bool is_unfinished = !kv_link_has_received(link, KV_CHECKED) || link->session.pending_count > 0;
     if (is_unfinished && node->now >= link->session.started_at + KV_STUCK_US) {
@@ -261,7 +269,8 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
     link->session.heard_at = node->now;
     link->session.answer_due_at = NEVER;
 
-    /* P39.19: a member whose comparisons never finish also sends its new writes, but those rarely fill a frame. */
+    /* P39.19: only full frames count as progress of a catch-up. A member whose reconciliation never finishes also sends
+     * its new writes, but those rarely fill a frame. */
     const bool is_catch_up = size >= KV_FRAME_FULL && !kv_link_has_received(link, KV_CHECKED);
     const uint64_t revision = node->kv->revision;
     if (!receive_link_records(node, link, in)) {
@@ -313,15 +322,19 @@ static uint64_t last_progress_time(const struct kv_session *session) {
     return max_u64(session->heard_at, session->handled_at);
 }
 
-/* P39.13: an idle link looks the same as one whose path is broken, or whose other end is gone. The parent waits longer
- * than the child, so that usually only one of them sends. At rest, digests find such a link once it matters. */
+/* P39.13: returns when to send a keepalive, or NEVER. Without keepalives, an idle link looks the same as a link whose
+ * path is broken, or whose other end is gone. */
 static uint64_t keepalive_time(const selkie_node *node, const struct kv_link *link) {
     if (link->session.pending_count > 0 || kv_link_is_temporary(node, link)) {
         return NEVER;
     }
     const uint64_t idle_since = last_progress_time(&link->session);
     const bool is_at_rest = kv_is_synced(node) && idle_since > node->kv->entries.changed_at + KV_REST_AFTER_US;
-    return idle_since + (is_at_rest ? KV_REST_KEEPALIVE_US : KV_KEEPALIVE_US) + (link->is_child ? KV_STUCK_US : 0);
+    /* While the store does not change, keepalives are rare: digests find a broken link once it matters. */
+    const uint64_t interval_us = is_at_rest ? KV_REST_KEEPALIVE_US : KV_KEEPALIVE_US;
+    /* The parent waits longer than the child, so that usually only the child sends. */
+    const uint64_t parent_delay_us = link->is_child ? KV_STUCK_US : 0;
+    return idle_since + interval_us + parent_delay_us;
 }
 
 /* Returns false if the frame ends before the link has sent all that it can. */
@@ -341,7 +354,8 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
         return true;
     }
 
-    /* Nothing is due, and all Lists are answered. So from here on, the neighbour has all that we have. */
+    /* Nothing is due, and all Lists are answered, so the neighbour has all that we have. Checked says that, and is also
+     * the keepalive. */
     if (!kv_link_has_sent(link, KV_CHECKED) || node->now >= keepalive_time(node, link)) {
         write_signal(link, out, KV_CHECKED);
     }
@@ -399,7 +413,7 @@ static void send_frames(selkie_node *node, struct kv_link *link, const struct se
     }
 }
 
-/* Returns when the link has something to send. */
+/* Returns when the link should send next: 0 for immediately, or NEVER. */
 static uint64_t sending_time(const selkie_node *node, const struct kv_link *link) {
     const struct kv_session *session = &link->session;
     if (session->is_urgent) {
@@ -409,6 +423,7 @@ static uint64_t sending_time(const selkie_node *node, const struct kv_link *link
         return NEVER;
     }
     if (kv_queue_may_have(node, link->receiver)) {
+        /* Batch updates, unless there are enough for a full frame. */
         const bool may_fill_frame = node->kv->entries.added_bytes - session->drained_bytes >= KV_FRAME_FULL;
         return may_fill_frame ? 0 : session->sent_at + KV_BATCH_US;
     }
@@ -430,6 +445,7 @@ static void note_handled_frames(selkie_node *node, struct kv_link *link, const s
         session->pending_count = pending;
         session->handled_at = node->now;
     }
+    /* The neighbour has all our frames but has not finished reconciling, so it owes us the next step. */
     if (pending == 0 && !session->is_urgent && !kv_link_has_received(link, KV_CHECKED)) {
         session->answer_due_at = min_u64(session->answer_due_at, node->now + KV_SILENCE_US);
     }
@@ -440,6 +456,7 @@ static void note_handled_frames(selkie_node *node, struct kv_link *link, const s
     }
 }
 
+/* If the frames that we have sent cover all our writes, remembers their count. Their acks then confirm those writes. */
 static void set_checkpoint(const selkie_node *node, struct kv_link *link) {
     struct kv_session *session = &link->session;
     if (session->checkpoint == 0 && kv_link_has_sent(link, KV_CHECKED) && !kv_queue_may_have(node, link->receiver)) {
@@ -462,7 +479,7 @@ static uint64_t silence_deadline(const struct kv_link *link) {
     return min_u64(ack_due_at, session->answer_due_at);
 }
 
-/* One unanswered opening is no reason for a warning: it can precede the detection of a crash. */
+/* One unanswered opening is no reason for a warning: the neighbour may have crashed without being suspected yet. */
 static void time_out_link(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
     const bool is_opening = link->session.state == KV_LINK_OPENING;
     if (member->state == SELKIE_ALIVE && (!is_opening || kv_topology_has_failed(node, &link->peer))) {
@@ -475,17 +492,18 @@ static void time_out_link(selkie_node *node, struct kv_link *link, const struct 
     kv_link_close(node, link);
 }
 
-/* A channel can be stuck for good, as after a restore from a VM snapshot, and then holds up marks and their echoes. So
- * while members wait, we notice that within the default timeout of a wait (P39.13). */
-static bool holds_up_marks(selkie_node *node, const struct kv_link *link) {
+/* Returns true if a link that may carry marks has had no ack for KV_STUCK_US. A channel can be stuck forever, as after
+ * a restore from a VM snapshot. While members wait, we must detect that within the default timeout of a wait
+ * (P39.13). */
+static bool blocks_marks(selkie_node *node, const struct kv_link *link) {
     const struct kv_session *session = &link->session;
     const bool may_hold_marks = node->kv->marks.count > 0 && session->is_served && session->pending_count > 0;
-    return may_hold_marks && kv_has_come(node, session->handled_at + KV_STUCK_US);
+    return may_hold_marks && kv_due_or_wake_at(node, session->handled_at + KV_STUCK_US);
 }
 
 /* P43.16: only a new session shows whether we still lack what we have refused. It also brings the marks again. */
 static bool must_retry_refusal(selkie_node *node, const struct kv_link *link) {
-    return link->session.has_ignored_mark && kv_has_come(node, link->session.refused_at + KV_REFUSAL_RETRY_US);
+    return link->session.has_ignored_mark && kv_due_or_wake_at(node, link->session.refused_at + KV_REFUSAL_RETRY_US);
 }
 
 static bool is_link_finished(const selkie_node *node, const struct kv_link *link) {
@@ -494,7 +512,8 @@ static bool is_link_finished(const selkie_node *node, const struct kv_link *link
     return kv_link_is_temporary(node, link) && is_reconciled && is_idle;
 }
 
-/* P39.13: sessions that keep breaking reach no deadline, as with a neighbour that is short of memory. */
+/* P39.13: sessions that keep breaking never reach a timeout, as with a neighbour that is short of memory. So a series
+ * of short sessions counts as a failure of the link. */
 static void note_if_flapping(selkie_node *node, struct kv_link *link) {
     if (link->flapping_since != NEVER && link->session.started_at >= link->flapping_since + KV_FLAPPING_US) {
         link->flapping_since = node->now;
@@ -504,7 +523,7 @@ static void note_if_flapping(selkie_node *node, struct kv_link *link) {
 
 /* Returns false if the link is gone. */
 static bool reopen_if_due(selkie_node *node, struct kv_link *link) {
-    if (!kv_has_come(node, link->session.reopen_at)) {
+    if (!kv_due_or_wake_at(node, link->session.reopen_at)) {
         return true;
     }
     if (kv_link_is_temporary(node, link)) {
@@ -517,7 +536,8 @@ static bool reopen_if_due(selkie_node *node, struct kv_link *link) {
 static void run_link(selkie_node *node, struct kv_link *link) {
     struct selkie_member member;
     if (!kv_find_active(node, &link->peer, &member)) {
-        if (link->was_active || kv_has_come(node, link->session.started_at + KV_OPENING_TIMEOUT_US)) {
+        /* A link can open before gossip tells us of the neighbour, so an unknown neighbour gets a grace period. */
+        if (link->was_active || kv_due_or_wake_at(node, link->session.started_at + KV_OPENING_TIMEOUT_US)) {
             kv_link_close(node, link);
         }
         return;
@@ -534,9 +554,9 @@ static void run_link(selkie_node *node, struct kv_link *link) {
     }
     note_handled_frames(node, link, &member);
 
-    /* Until we have the neighbour's data, each datagram would draw a challenge and travel twice. */
+    /* Until we have the neighbour's data, each datagram would cause a handshake and be sent twice. */
     const bool has_data = kv_peer_of(node, &link->peer).kind != KV_PEER_UNKNOWN;
-    if (has_data && kv_has_come(node, sending_time(node, link))) {
+    if (has_data && kv_due_or_wake_at(node, sending_time(node, link))) {
         send_frames(node, link, &member);
     }
     if (link->session.state == KV_LINK_BROKEN) {
@@ -549,9 +569,9 @@ static void run_link(selkie_node *node, struct kv_link *link) {
     }
     if (is_link_finished(node, link)) {
         kv_link_close(node, link);
-    } else if (kv_has_come(node, silence_deadline(link))) {
+    } else if (kv_due_or_wake_at(node, silence_deadline(link))) {
         time_out_link(node, link, &member);
-    } else if (holds_up_marks(node, link) || must_retry_refusal(node, link)) {
+    } else if (blocks_marks(node, link) || must_retry_refusal(node, link)) {
         kv_link_break(node, link, 0);
     }
 }

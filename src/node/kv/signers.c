@@ -23,8 +23,12 @@ static struct kv_signer *find_signer(const selkie_node *node, uint64_t id) {
 }
 
 bool kv_signers_resolve(const selkie_node *node, struct kv_signature *signature) {
-    signature->signer = signature->bytes != NULL ? find_signer(node, signature->signer_id) : NULL;
-    return signature->bytes == NULL || signature->signer != NULL;
+    if (signature->bytes == NULL) {
+        signature->signer = NULL;
+        return true;
+    }
+    signature->signer = find_signer(node, signature->signer_id);
+    return signature->signer != NULL;
 }
 
 struct kv_signer *kv_signers_add(selkie_node *node, const struct certificate *certificate) {
@@ -93,15 +97,22 @@ bool kv_signers_review(selkie_node *node, bool have_authorities_changed) {
     signers->has_unverified = false;
     LIST_EACH (signer, &signers->all, struct kv_signer, link) {
         const enum validity former = signer->validity;
-        signer->is_unverified = former == CERTIFICATE_UNTRUSTED && (signer->is_unverified || have_authorities_changed);
         if (former != CERTIFICATE_UNTRUSTED) {
-            signer->validity = trust_recheck(node, &signer->certificate);
-        } else if (signer->is_unverified && verifications++ < KV_VERIFICATIONS_PER_REVIEW) {
-            signer->validity = trust_verify(node, &signer->certificate);
             signer->is_unverified = false;
+            signer->validity = trust_recheck(node, &signer->certificate);
+        } else if (signer->is_unverified || have_authorities_changed) {
+            /* A new authority may have signed it. Verifying is slow, so each call verifies only a few signers. */
+            signer->is_unverified = verifications == KV_VERIFICATIONS_PER_REVIEW;
+            if (signer->is_unverified) {
+                signers->has_unverified = true;
+            } else {
+                signer->validity = trust_verify(node, &signer->certificate);
+                verifications++;
+            }
         }
-        signers->has_unverified = signers->has_unverified || signer->is_unverified;
-        has_changed = has_changed || signer->validity != former;
+        if (signer->validity != former) {
+            has_changed = true;
+        }
     }
     return has_changed;
 }

@@ -34,7 +34,8 @@ bool kv_is_unrestricted(const selkie_node *node, const struct selkie_inet *neigh
     return trust_accepts_unsigned(node) || rights_allow(rights_of(node, neighbour), RIGHT_STORE, "");
 }
 
-/* No pattern names a key with a control character, so only a right for all keys with the prefix allows that key. */
+/* Tests the neighbour's rights with the key PREFIX + "\1". No pattern contains a control character, so only a right for
+ * all keys with the prefix allows that key. */
 bool kv_may_give_horizon(const selkie_node *node, const struct selkie_inet *neighbour,
                          const struct kv_horizon_record *horizon) {
     char key[KV_HORIZON_PREFIX_MAX + 1];
@@ -117,12 +118,16 @@ static bool has_valid_signature(const struct kv_update *update) {
 
 /* ---- Records from elsewhere ---- */
 
+/* Logs why an update is refused, and returns false. */
 static bool refuse_update(selkie_node *node, const struct kv_link *link, const struct kv_update *update,
                           const char *reason) {
     const struct kv_signer *signer = update->signature.signer;
     char details[256];
-    snprintf(details, sizeof details, "a record of the key-value store%s%s %s", signer != NULL ? " by " : "",
-             signer != NULL ? signer->certificate.name : "", reason);
+    if (signer != NULL) {
+        snprintf(details, sizeof details, "a record of the key-value store by %s %s", signer->certificate.name, reason);
+    } else {
+        snprintf(details, sizeof details, "a record of the key-value store %s", reason);
+    }
     problem_report(node, PROBLEM_UNAUTHENTIC, link != NULL ? &link->peer : NULL, details);
     return false;
 }
@@ -150,6 +155,8 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
     if (kv_rights_allow(certificate->rights, signature->author, update)) {
         return true;
     }
+    /* trust_check_right reports a missing `store:` right. If the signer has that right, the key is an instance record,
+     * which needs `service:` instead. */
     if (trust_check_right(node, certificate, RIGHT_STORE, kv_terminate_key(key, update))) {
         return refuse_update(node, link, update, "describes an instance without the right to its service");
     }
@@ -169,13 +176,16 @@ static void note_possible_replay(selkie_node *node, struct kv_link *link, const 
     }
 }
 
-/* P43.5, P43.6, P43.17: a record gains no authority on its way. A writer that has it from a relay knows no more than we
- * do, and perhaps less, as that relay may have given it its whole store. */
+/* P43.5, P43.6, P43.17: a record that has once passed a member without the right to its key stays marked as relayed,
+ * even if a member with that right forwards it. That member cannot vouch for the record: it may have received its whole
+ * store from the relay. */
 static bool admit_from_neighbour(selkie_node *node, struct kv_link *link, const struct kv_entry *ours,
                                  struct kv_update *update) {
     const bool is_from_owner = update->is_ephemeral && node_same_identity(&link->peer, &update->member);
     const bool is_from_writer = is_from_owner || kv_rights_allow(rights_of(node, &link->peer), NULL, update);
-    update->is_relayed = update->is_relayed || !is_from_writer;
+    if (!is_from_writer) {
+        update->is_relayed = true;
+    }
     if (update->is_relayed && kv_may_be_replay(node, ours, update)) {
         note_possible_replay(node, link, ours, update);
         return false;
@@ -203,9 +213,15 @@ bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ou
     }
     const bool keeps_our_timer = ours != NULL && !ours->is_tombstone && kv_entry_has_version(ours, update); /* P43.10 */
     if (!update->is_tombstone && !keeps_our_timer) {
-        /* An endorser can have signed too little, so the value must be able to return. */
-        update->is_estimated = update->is_estimated || update->ttl_us > signature->ttl_us + KV_CLOCK_SKEW_US;
+        /* The remaining TTL cannot exceed the signed TTL. But an endorser may have signed too short a TTL, so the
+         * expiry counts as an estimate, which another member can undo. */
+        if (update->ttl_us > signature->ttl_us + KV_CLOCK_SKEW_US) {
+            update->is_estimated = true;
+        }
         update->ttl_us = min_u64(update->ttl_us, signature->ttl_us); /* P43.5 */
     }
-    return link == NULL || trust_accepts_unsigned(node) || admit_from_neighbour(node, link, ours, update);
+    if (link == NULL || trust_accepts_unsigned(node)) {
+        return true;
+    }
+    return admit_from_neighbour(node, link, ours, update);
 }

@@ -127,6 +127,8 @@ static uint64_t name_quota(uint64_t limit) {
     return limit / 4;
 }
 
+/* Returns true if `size` stays within `limit` when the update replaces `old`, which may be NULL. An update that does
+ * not grow the size always fits. */
 static bool fits_size(uint64_t size, const struct kv_entry *old, const struct kv_update *update, uint64_t limit) {
     const uint64_t added = update->is_tombstone ? 0 : kv_cost(update->key_size, update->value_size);
     const uint64_t freed = old == NULL || old->is_tombstone ? 0 : kv_cost(old->key_size, old->value_size);
@@ -139,6 +141,8 @@ static bool fits_restricted_share(uint64_t size, const struct kv_entry *old, con
     return fits_size(size, frees_share ? old : NULL, update, restricted_share(limit));
 }
 
+/* Updates of other members may use twice the limit, so that two full halves of a cluster can merge after a
+ * partition. */
 static bool fits_twice_the_shares(const selkie_node *node, const char *name, const struct kv_entry *old,
                                   const struct kv_update *update) {
     const struct kv_space *space = space_of_update(node, update);
@@ -164,7 +168,8 @@ static const char *space_name_of(const struct kv_update *update) {
     return kv_space_of(update) == KV_RESERVED_SPACE ? "the reserved space of the store" : "the store";
 }
 
-/* P43.7: the hidden values of restricted signers do not count, nor what else they have beyond their share. */
+/* P43.7: restricted signers must not block our writes. So their hidden values do not count against the limit, and
+ * neither does what they have beyond their share. */
 static bool fits_own_limit(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
                            char *text, size_t text_size) {
     const struct kv_space *space = space_of_update(node, update);
@@ -181,7 +186,8 @@ static bool fits_own_limit(const selkie_node *node, const struct kv_entry *old, 
     return false;
 }
 
-/* P43.7: a restart leaves hidden values behind for a minute. They only count against what the others would accept. */
+/* The limits for our writes if we lack `store:*` (P43.7). A restart leaves the hidden values of the former process
+ * behind for a minute. They count only in the last check, which is the one that other members apply. */
 static bool fits_own_shares(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
                             char *text, size_t text_size) {
     const char *name = trust_own(node)->name;

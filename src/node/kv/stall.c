@@ -29,11 +29,13 @@ void kv_stall_refuse(selkie_node *node, struct kv_link *link, const struct kv_up
     link->session.is_stalled = true; /* the link stays open, because deletes can make space */
 }
 
+/* Reopens the links on which we have refused updates, so that the neighbours send them again. Unless a delete may have
+ * made space, the pause grows with the refused bytes. */
 static void retry_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
     const struct kv_links *links = &node->kv->links;
     const uint64_t pause_us = stall->has_seen_delete ? 0 : stall->refused_bytes * KV_STALL_US_PER_BYTE;
-    if (!kv_has_come(node, stall->refused_at + max_u64(pause_us, KV_STALL_RETRY_US))) {
+    if (!kv_due_or_wake_at(node, stall->refused_at + max_u64(pause_us, KV_STALL_RETRY_US))) {
         return;
     }
     for (unsigned i = 0; i < links->count; i++) {
@@ -47,15 +49,17 @@ static void retry_when_due(selkie_node *node) {
 
 static void end_stall_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
-    if (kv_has_come(node, stall->refused_at + KV_STALL_RETRY_US + KV_STALL_MARGIN_US)) {
-        if (kv_is_synced(node) && !kv_has_compared_with_whole_store(node) &&
-            kv_link_find(node, &stall->refused_from) == NULL) {
-            problem_report(node, PROBLEM_KV_CUT_SHORT, NULL, "it has refused entries of a member that is gone");
-        }
-        *stall = (struct kv_stall){0};
-        kv_topology_review_soon(node);
-        kv_log(node, SELKIE_LOG_INFO, "the key-value store no longer refuses the writes of other members");
+    if (!kv_due_or_wake_at(node, stall->refused_at + KV_STALL_RETRY_US + KV_STALL_MARGIN_US)) {
+        return;
     }
+    /* The refusals may have stopped only because their sender is gone. We then still lack its entries. */
+    const bool is_sender_gone = kv_link_find(node, &stall->refused_from) == NULL;
+    if (kv_is_synced(node) && is_sender_gone && !kv_has_compared_with_whole_store(node)) {
+        problem_report(node, PROBLEM_KV_CUT_SHORT, NULL, "it has refused entries of a member that is gone");
+    }
+    *stall = (struct kv_stall){0};
+    kv_topology_review_soon(node);
+    kv_log(node, SELKIE_LOG_INFO, "the key-value store no longer refuses the writes of other members");
 }
 
 void kv_stall_run(selkie_node *node) {
@@ -67,9 +71,11 @@ void kv_stall_run(selkie_node *node) {
     for (unsigned i = 0; i < links->count; i++) {
         const struct kv_link *link = links->all[i];
         if (link->session.state != KV_LINK_OPEN || !kv_link_has_received(link, KV_CHECKED)) {
-            return; /* the rest of its session decides, and may have the deletes that we need */
+            return; /* wait until it has reconciled: it may still bring the deletes that we need */
         }
-        has_refused = has_refused || link->session.is_stalled;
+        if (link->session.is_stalled) {
+            has_refused = true;
+        }
     }
     if (has_refused) {
         retry_when_due(node);

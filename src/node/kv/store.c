@@ -20,7 +20,9 @@ bool kv_is_announced(const selkie_node *node) {
     return node->kv != NULL && trust_allows(node, RIGHT_STORE_READ, NULL);
 }
 
-/* P43.2. Signed data only announces a store if it has the right (P41.2), and overdue data is not waited for (P41.5). */
+/* P43.2: returns true if we treat a member as having no store: we lack the right to the store ourselves, or the
+ * member's data is overdue (P41.5). Data that has arrived announces a store only if its member has the right
+ * (P41.2). */
 static bool is_excluded(const selkie_node *node, const void *identity, bool has_data) {
     struct selkie_member member;
     if (!trust_allows(node, RIGHT_STORE_READ, NULL)) {
@@ -42,9 +44,11 @@ static struct kv_peer describe_peer(bool has_store, uint8_t flags) {
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     size_t size;
     const void *data = selkie_member_data(node->engine, identity, &size);
-    const bool is_left_out = node->trust != NULL && is_excluded(node, identity, data != NULL);
-    if (is_left_out || data == NULL) {
-        return (struct kv_peer){.kind = is_left_out ? KV_PEER_WITHOUT_STORE : KV_PEER_UNKNOWN};
+    if (node->trust != NULL && is_excluded(node, identity, data != NULL)) {
+        return (struct kv_peer){.kind = KV_PEER_WITHOUT_STORE};
+    }
+    if (data == NULL) {
+        return (struct kv_peer){.kind = KV_PEER_UNKNOWN};
     }
     struct selkie_reader section = tags_read_section(data, size, SECTION_KV);
     uint8_t flags = 0;
@@ -60,12 +64,13 @@ struct kv_peer kv_peer_of_member(const selkie_node *node, const struct selkie_me
     return describe_peer(summary->has_store, summary->store_flags);
 }
 
-/* Version 0.4 does not say. It waits for older members, so we must not wait for a younger one. */
 bool kv_peer_is_source(const selkie_node *node, const struct selkie_member *member) {
     const struct kv_peer peer = kv_peer_of_member(node, member);
     if (peer.kind != KV_PEER_WITH_STORE || peer.is_stalled || peer.is_file_aside || peer.is_catching_up) {
         return false;
     }
+    /* Version 0.4 announces neither state. It waits for older members, so we count it as a source only if it is older
+     * than we are. Otherwise each would wait for the other. */
     return peer.is_synced || kv_compare_ages(member->identity, node_self(node)) < 0;
 }
 
@@ -131,7 +136,7 @@ int kv_compare_ages(const void *one, const void *other) {
 
 /* ---- Time, random numbers and the log ---- */
 
-/* The bound leaves later writes space above the time of any clock. */
+/* The upper bound ensures that a later write can always get a higher valid time, however wrong this clock is. */
 uint64_t kv_wall_clock(const selkie_node *node) {
     const struct selkie_host *host = &node->host;
     const uint64_t time = host->wall_clock != NULL ? host->wall_clock(host->ctx) : node->now + node->kv->clock_offset;

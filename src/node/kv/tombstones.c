@@ -37,16 +37,17 @@ static bool expire_value(selkie_node *node, struct kv_entry *entry) {
     const uint64_t links = entry->is_estimated ? KV_ALL_LINKS : entry->due;
     const uint8_t source = entry->source; /* an early write can still lose after it has expired (P39.26) */
     entry = kv_entries_put(node, entry, &tombstone, links);
-    if (entry != NULL) {
-        entry->source = source;
+    if (entry == NULL) {
+        return false;
     }
-    return entry != NULL;
+    entry->source = source;
+    return true;
 }
 
 static void end_values(selkie_node *node) {
     for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
         struct kv_entry *entry = kv_entries_first_value_to_end(node);
-        if (entry == NULL || !kv_has_come(node, kv_entry_end(entry))) {
+        if (entry == NULL || !kv_due_or_wake_at(node, kv_entry_end(entry))) {
             return;
         }
         if (kv_entry_hidden_until(entry) <= node->now) {
@@ -67,8 +68,8 @@ static void collect_tombstone(selkie_node *node, struct kv_entry *entry) {
     kv_entries_remove(node, entry);
 }
 
-/* A tombstone with a time in our future stays, so that our writes to its key get a higher time. Otherwise they would
- * lose to the copy of a member that was off. */
+/* Drops a tombstone whose lifetime is over, or extends it. A tombstone with a time in our future stays, so that our
+ * writes to its key get a higher time. Otherwise they would lose to the same tombstone on a member that was offline. */
 static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
     const bool is_abandoned = kv_entry_hidden_until(entry) <= node->now;
     if (!is_abandoned && (entry->time >= kv_wall_clock(node) || kv_replays_need_tombstone(node, entry))) { /* P39.7 */
@@ -78,7 +79,8 @@ static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
     }
 }
 
-/* Deleting a value does not add to the second sum, so even deleting everything evicts none of those tombstones. */
+/* Tombstones may use a quarter of the limit, and any space that the values leave free. A delete does not increase the
+ * sum of values and tombstones, so even deleting everything evicts no tombstone. */
 static bool has_too_many_tombstones(const struct kv *kv, enum kv_space_id id) {
     const struct kv_space *space = &kv->entries.spaces[id];
     return space->tombstones.size > max_u64(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN) &&
@@ -99,7 +101,7 @@ static void end_tombstones(selkie_node *node, enum kv_space_id space) {
         if (entry == NULL) {
             return;
         }
-        if (kv_has_come(node, kv_entry_end(entry))) {
+        if (kv_due_or_wake_at(node, kv_entry_end(entry))) {
             end_tombstone(node, entry);
         } else if (has_too_many_tombstones(node->kv, space)) {
             count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_STEPS_PER_END);

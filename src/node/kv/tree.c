@@ -12,7 +12,8 @@ void kv_tree_insert(struct kv_tree **root, struct kv_tree *node, const void *key
     while (*root != NULL && treap_priority(*root) > priority) {
         root = &(*root)->children[order(key, *root) > 0];
     }
-    struct kv_tree *rest = *root, **ends[2] = {&node->children[0], &node->children[1]};
+    struct kv_tree *rest = *root;
+    struct kv_tree **ends[2] = {&node->children[0], &node->children[1]}; /* where the next lower and higher part goes */
     while (rest != NULL) {
         const int side = order(key, rest) < 0;
         *ends[side] = rest;
@@ -40,7 +41,11 @@ void kv_tree_remove(struct kv_tree **root, struct kv_tree *node, const void *key
 }
 
 struct kv_tree *kv_tree_find(struct kv_tree *root, const void *key, kv_order *order) {
-    for (int side; root != NULL && (side = order(key, root)) != 0;) {
+    while (root != NULL) {
+        const int side = order(key, root);
+        if (side == 0) {
+            break;
+        }
         root = root->children[side > 0];
     }
     return root;
@@ -49,9 +54,12 @@ struct kv_tree *kv_tree_find(struct kv_tree *root, const void *key, kv_order *or
 struct kv_tree *kv_tree_after(struct kv_tree *root, const void *key, kv_order *order) {
     struct kv_tree *found = NULL;
     while (root != NULL) {
-        const bool is_after = order(key, root) < 0;
-        found = is_after ? root : found;
-        root = root->children[!is_after];
+        if (order(key, root) < 0) {
+            found = root;
+            root = root->children[0];
+        } else {
+            root = root->children[1];
+        }
     }
     return found;
 }
@@ -68,6 +76,7 @@ struct kv_tree *kv_tree_dismantle(struct kv_tree **root) {
     if (top == NULL) {
         return NULL;
     }
+    /* Rotate right until the first node is the root. */
     while (top->children[0] != NULL) {
         struct kv_tree *lower = top->children[0];
         top->children[0] = lower->children[1];

@@ -16,10 +16,10 @@ struct kv_confirmation {
 
 /* The confirmations of the other members that are alive or suspect. */
 struct kv_tally {
-    uint64_t reached;                     /* the number that all of them have; UINT64_MAX: there is none */
+    uint64_t reached;                     /* the highest mark that all of them have; UINT64_MAX: there are no members */
     uint64_t stored[SELKIE_KV_DISKS_MAX]; /* the highest numbers in their files, in descending order */
-    uint32_t stores;                      /* that they may have */
-    uint32_t files;                       /* that work */
+    uint32_t stores;                      /* how many of them may have a store */
+    uint32_t files;                       /* how many of them have a working file */
 };
 
 struct kv_confirmations {
