@@ -67,9 +67,11 @@ static bool is_v6(const void *identity) {
 
 bool codec_put_identity(struct selkie_writer *writer, const void *identity) {
     const struct selkie_inet *inet = identity;
+    if (inet->generation[0] != 0 || inet->generation[1] != 0) {
+        return false; /* it is above CODEC_GENERATION_MAX */
+    }
     size_t omitted = is_v6(inet) ? 0 : V4_PREFIX;
-    return inet->generation[0] == 0 && inet->generation[1] == 0 &&
-           selkie_put(writer, inet->ip + omitted, sizeof inet->ip - omitted) && selkie_put(writer, inet->port, 2) &&
+    return selkie_put(writer, inet->ip + omitted, sizeof inet->ip - omitted) && selkie_put(writer, inet->port, 2) &&
            selkie_put(writer, inet->generation + GENERATION_OMITTED, sizeof inet->generation - GENERATION_OMITTED);
 }
 
@@ -112,19 +114,35 @@ static bool skip_extension(struct selkie_reader *reader) {
 
 /* ---- Headers ---- */
 
+static uint8_t header_bits(const struct selkie_header *header) {
+    uint8_t bits = 0;
+    if (is_v6(header->source)) {
+        bits |= HEADER_SOURCE_V6;
+    }
+    if (is_v6(header->destination)) {
+        bits |= HEADER_DESTINATION_V6;
+    }
+    if (selkie_message_has_peer(header->message) && is_v6(header->peer)) {
+        bits |= HEADER_PEER_V6;
+    }
+    if ((header->flags & SELKIE_NACK_WANTED) != 0) {
+        bits |= HEADER_NACK_WANTED;
+    }
+    return bits;
+}
+
 static bool encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,
                           const struct selkie_header *header) {
     (void)codec;
-    bool peer = selkie_message_has_peer(header->message);
-    unsigned bits = (is_v6(header->source) ? HEADER_SOURCE_V6 : 0u) |
-                    (is_v6(header->destination) ? HEADER_DESTINATION_V6 : 0u) |
-                    (peer && is_v6(header->peer) ? HEADER_PEER_V6 : 0u) |
-                    (header->flags & SELKIE_NACK_WANTED ? HEADER_NACK_WANTED : 0u);
-    return selkie_put_u8(writer, header->message) && selkie_put_u8(writer, (uint8_t)bits) &&
-           codec_put_identity(writer, header->source) && selkie_put_u16(writer, header->source_incarnation) &&
-           codec_put_identity(writer, header->destination) &&
-           (!selkie_message_has_number(header->message) || selkie_put_u8(writer, header->probe_number)) &&
-           (!peer || codec_put_identity(writer, header->peer));
+    if (!selkie_put_u8(writer, header->message) || !selkie_put_u8(writer, header_bits(header)) ||
+        !codec_put_identity(writer, header->source) || !selkie_put_u16(writer, header->source_incarnation) ||
+        !codec_put_identity(writer, header->destination)) {
+        return false;
+    }
+    if (selkie_message_has_number(header->message) && !selkie_put_u8(writer, header->probe_number)) {
+        return false;
+    }
+    return !selkie_message_has_peer(header->message) || codec_put_identity(writer, header->peer);
 }
 
 static int decode_start(struct selkie_reader *reader, struct selkie_header *header, uint8_t *bits) {
@@ -135,9 +153,13 @@ static int decode_start(struct selkie_reader *reader, struct selkie_header *head
         return SELKIE_E_VERSION;
     }
     header->flags = *bits & HEADER_NACK_WANTED ? SELKIE_NACK_WANTED : 0;
-    bool is_consistent = (selkie_message_has_peer(header->message) || (*bits & HEADER_PEER_V6) == 0) &&
-                         (header->flags == 0 || header->message == SELKIE_PING_REQ);
-    return is_consistent ? 0 : SELKIE_E_DECODE;
+    if ((*bits & HEADER_PEER_V6) != 0 && !selkie_message_has_peer(header->message)) {
+        return SELKIE_E_DECODE;
+    }
+    if (header->flags != 0 && header->message != SELKIE_PING_REQ) {
+        return SELKIE_E_DECODE;
+    }
+    return 0;
 }
 
 static int decode_header(const struct selkie_codec *codec, struct selkie_reader *reader, struct selkie_header *header,
@@ -148,14 +170,21 @@ static int decode_header(const struct selkie_codec *codec, struct selkie_reader 
     if (error != 0) {
         return error;
     }
-    bool decoded =
-        codec_get_identity(reader, source, (bits & HEADER_SOURCE_V6) != 0) &&
-        selkie_get_u16(reader, &header->source_incarnation) &&
-        codec_get_identity(reader, destination, (bits & HEADER_DESTINATION_V6) != 0) &&
-        (!selkie_message_has_number(header->message) || selkie_get_u8(reader, &header->probe_number)) &&
-        (!selkie_message_has_peer(header->message) || codec_get_identity(reader, peer, (bits & HEADER_PEER_V6) != 0)) &&
-        ((bits & HEADER_EXTENDED) == 0 || skip_extension(reader));
-    return decoded ? 0 : SELKIE_E_DECODE;
+    if (!codec_get_identity(reader, source, (bits & HEADER_SOURCE_V6) != 0) ||
+        !selkie_get_u16(reader, &header->source_incarnation) ||
+        !codec_get_identity(reader, destination, (bits & HEADER_DESTINATION_V6) != 0)) {
+        return SELKIE_E_DECODE;
+    }
+    if (selkie_message_has_number(header->message) && !selkie_get_u8(reader, &header->probe_number)) {
+        return SELKIE_E_DECODE;
+    }
+    if (selkie_message_has_peer(header->message) && !codec_get_identity(reader, peer, (bits & HEADER_PEER_V6) != 0)) {
+        return SELKIE_E_DECODE;
+    }
+    if ((bits & HEADER_EXTENDED) != 0 && !skip_extension(reader)) {
+        return SELKIE_E_DECODE;
+    }
+    return 0;
 }
 
 bool codec_read_source(const void *payload, size_t size, struct selkie_inet *source) {
@@ -169,21 +198,41 @@ bool codec_read_source(const void *payload, size_t size, struct selkie_inet *sou
 
 /* Only a Down member can have left, and only a Suspect member has an accuser. */
 static bool is_valid_member(unsigned state, bool left, bool accused) {
-    return state <= SELKIE_DOWN && (!left || state == SELKIE_DOWN) && (!accused || state == SELKIE_SUSPECT);
+    if (left && state != SELKIE_DOWN) {
+        return false;
+    }
+    if (accused && state != SELKIE_SUSPECT) {
+        return false;
+    }
+    return state <= SELKIE_DOWN;
 }
 
 static bool encode_member(const struct selkie_codec *codec, struct selkie_writer *writer,
                           const struct selkie_member *member) {
     (void)codec;
-    bool left = (member->flags & SELKIE_LEFT) != 0, accused = member->accuser != NULL;
+    bool left = (member->flags & SELKIE_LEFT) != 0;
+    bool accused = member->accuser != NULL;
     if (!is_valid_member(member->state, left, accused)) {
         return false;
     }
-    unsigned bits = member->state | (left ? MEMBER_LEFT : 0u) | (accused ? MEMBER_ACCUSED : 0u) |
-                    (is_v6(member->identity) ? MEMBER_V6 : 0u) |
-                    (accused && is_v6(member->accuser) ? MEMBER_ACCUSER_V6 : 0u);
-    return selkie_put_u8(writer, (uint8_t)bits) && codec_put_identity(writer, member->identity) &&
-           selkie_put_u16(writer, member->incarnation) && (!accused || codec_put_identity(writer, member->accuser));
+    unsigned bits = member->state;
+    if (left) {
+        bits |= MEMBER_LEFT;
+    }
+    if (is_v6(member->identity)) {
+        bits |= MEMBER_V6;
+    }
+    if (accused) {
+        bits |= MEMBER_ACCUSED;
+    }
+    if (accused && is_v6(member->accuser)) {
+        bits |= MEMBER_ACCUSER_V6;
+    }
+    if (!selkie_put_u8(writer, (uint8_t)bits) || !codec_put_identity(writer, member->identity) ||
+        !selkie_put_u16(writer, member->incarnation)) {
+        return false;
+    }
+    return !accused || codec_put_identity(writer, member->accuser);
 }
 
 static int decode_member(const struct selkie_codec *codec, struct selkie_reader *reader, struct selkie_member *member,
@@ -202,13 +251,19 @@ static int decode_member(const struct selkie_codec *codec, struct selkie_reader 
     if (!is_valid_member(member->state, member->flags != 0, accused) || (!accused && (bits & MEMBER_ACCUSER_V6) != 0)) {
         return SELKIE_E_DECODE;
     }
-    bool decoded = codec_get_identity(reader, identity, (bits & MEMBER_V6) != 0) &&
-                   selkie_get_u16(reader, &member->incarnation) &&
-                   (!accused || codec_get_identity(reader, accuser, (bits & MEMBER_ACCUSER_V6) != 0)) &&
-                   ((bits & MEMBER_EXTENDED) == 0 || skip_extension(reader));
     member->identity = identity;
     member->accuser = accused ? accuser : NULL;
-    return decoded ? 0 : SELKIE_E_DECODE;
+    if (!codec_get_identity(reader, identity, (bits & MEMBER_V6) != 0) ||
+        !selkie_get_u16(reader, &member->incarnation)) {
+        return SELKIE_E_DECODE;
+    }
+    if (accused && !codec_get_identity(reader, accuser, (bits & MEMBER_ACCUSER_V6) != 0)) {
+        return SELKIE_E_DECODE;
+    }
+    if ((bits & MEMBER_EXTENDED) != 0 && !skip_extension(reader)) {
+        return SELKIE_E_DECODE;
+    }
+    return 0;
 }
 
 void codec_fill(struct selkie_codec *codec) {

@@ -28,7 +28,8 @@ static const struct {
 static bool should_log(selkie_node *node, enum problem problem, const char *reason) {
     uint32_t hash = FNV_INIT;
     for (const char *c = reason; *c != '\0'; c++) {
-        bool is_masked = problem == PROBLEM_PAUSE && *c >= '0' && *c <= '9'; /* only the magnitude counts */
+        /* Pauses differ in their duration. Hash all digits alike, so that only the order of magnitude counts. */
+        bool is_masked = problem == PROBLEM_PAUSE && *c >= '0' && *c <= '9';
         hash = fnv_add(hash, is_masked ? "0" : c, 1);
     }
     struct backoff *backoff = &node->problems.lines[problem].backoff[(hash >> 16) % PROBLEM_REASONS];
@@ -44,16 +45,22 @@ static bool should_log(selkie_node *node, enum problem problem, const char *reas
 /* Returns true if a line was logged. `suppressed`: how many occurrences were not logged since the last line. */
 static bool write_line(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details,
                        uint64_t suppressed) {
-    char line[LINE_SIZE], at[SELKIE_INET_TEXT_SIZE + sizeof " from "] = "", text[SELKIE_INET_TEXT_SIZE];
+    char line[LINE_SIZE];
+    char at[SELKIE_INET_TEXT_SIZE + sizeof " from "] = "";
+    char text[SELKIE_INET_TEXT_SIZE];
     if (address != NULL) { /* some lines are also logged without an address, so they do not end with a preposition */
         const bool needs_from =
             problem == PROBLEM_NOT_ALLOWED || problem == PROBLEM_UNAUTHENTIC || problem == PROBLEM_REVOCATION;
         snprintf(at, sizeof at, "%s %s", needs_from ? " from" : "", selkie_inet_format(address, text));
     }
-    snprintf(line, sizeof line - SUFFIX_SIZE, "%s%s%s%s", kinds[problem].text, at, details != NULL ? ": " : "",
-             details != NULL ? details : "");
+    if (details != NULL) {
+        snprintf(line, sizeof line - SUFFIX_SIZE, "%s%s: %s", kinds[problem].text, at, details);
+    } else {
+        snprintf(line, sizeof line - SUFFIX_SIZE, "%s%s", kinds[problem].text, at);
+    }
     /* If the network is down, the error matters, and not which members are unreachable. */
-    if (!should_log(node, problem, problem == PROBLEM_SEND && details != NULL ? details : line)) {
+    const char *reason = problem == PROBLEM_SEND && details != NULL ? details : line;
+    if (!should_log(node, problem, reason)) {
         return false;
     }
     if (suppressed > 0) {
@@ -68,24 +75,42 @@ void problem_allow_next(selkie_node *node, enum problem problem) {
     memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);
 }
 
-/* P42.6. A revoked member counts as a stranger. Its slot remembers that, also once its authority is gone. */
-static void record_refusal(selkie_node *node, const struct selkie_inet *address) {
+/* P42.6. A revoked member counts as a stranger. Its slot remembers the revocation even after its authority is gone. */
+static bool is_down_and_not_revoked(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member = {.struct_size = sizeof member};
-    const bool is_down = selkie_find(node->engine, address, &member) && member.state == SELKIE_DOWN;
-    const bool is_missed =
-        is_down && !(member.slot < node->slots.capacity && node->slots.items[member.slot].signer.is_revoked);
-    struct refusal *refusals = &node->problems.refusals[is_missed ? 0 : REFUSALS_PER_KIND], *chosen = refusals;
-    for (size_t i = 1; i < REFUSALS_PER_KIND && !selkie_inet_same_address(&chosen->address, address); i++) {
-        if (selkie_inet_same_address(&refusals[i].address, address) || refusals[i].expires_at < chosen->expires_at) {
-            chosen = &refusals[i];
+    if (!selkie_find(node->engine, address, &member) || member.state != SELKIE_DOWN) {
+        return false;
+    }
+    const bool is_revoked = member.slot < node->slots.capacity && node->slots.items[member.slot].signer.is_revoked;
+    return !is_revoked;
+}
+
+/* Returns the entry with this address, or else the oldest entry. */
+static struct refusal *choose_refusal(struct refusal refusals[REFUSALS_PER_KIND], const struct selkie_inet *address) {
+    struct refusal *oldest = &refusals[0];
+    for (size_t i = 0; i < REFUSALS_PER_KIND; i++) {
+        if (selkie_inet_same_address(&refusals[i].address, address)) {
+            return &refusals[i];
+        }
+        if (refusals[i].expires_at < oldest->expires_at) {
+            oldest = &refusals[i];
         }
     }
+    return oldest;
+}
+
+/* P42.6. A revoked member counts as a stranger. Its slot remembers that, also once its authority is gone. */
+static void record_refusal(selkie_node *node, const struct selkie_inet *address) {
+    const size_t first = is_down_and_not_revoked(node, address) ? 0 : REFUSALS_PER_KIND;
+    struct refusal *chosen = choose_refusal(&node->problems.refusals[first], address);
     *chosen = (struct refusal){.address = *address, .expires_at = node->now + REFUSAL_LIFETIME};
 }
 
 void problem_report(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details) {
-    uint64_t *counter = (uint64_t *)(void *)((char *)&node->stats + kinds[problem].counter), count = ++*counter;
-    if (address != NULL && (problem == PROBLEM_NO_KEY || problem == PROBLEM_CLEAR || problem == PROBLEM_PEER)) {
+    uint64_t *counter = (uint64_t *)(void *)((char *)&node->stats + kinds[problem].counter);
+    const uint64_t count = ++*counter;
+    const bool is_refusal = problem == PROBLEM_NO_KEY || problem == PROBLEM_CLEAR || problem == PROBLEM_PEER;
+    if (is_refusal && address != NULL) {
         record_refusal(node, address);
     }
     if (node->host.log == NULL || node->now < node->problems.lines[problem].quiet_until) {

@@ -69,7 +69,7 @@ struct problems {
             uint64_t interval_us;   /* 0: not logged yet */
         } backoff[PROBLEM_REASONS]; /* by the hash of the reason */
     } lines[PROBLEM_COUNT];
-    /* The latest senders: first the members that are down, and then all others, which thus cannot displace them. */
+    /* The latest such senders. The first half is for failed members, so that strangers cannot displace them. */
     struct refusal refusals[2 * REFUSALS_PER_KIND];
 };
 
