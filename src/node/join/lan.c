@@ -54,7 +54,10 @@ const char *lan_ask(selkie_node *node) {
     const unsigned index = lan->asked++ % LAN_REQUESTS;
     lan->answers = 0;
     lan->retries = 0;
-    int error = node->keys.count > 0 ? ask_with_key(node, index, flags) : 0;
+    int error = 0;
+    if (node->keys.count > 0) {
+        error = ask_with_key(node, index, flags);
+    }
     if (error == 0 && trust_own(node) != NULL) {
         error = ask_with_gate_key(node, index, flags);
     }
@@ -76,7 +79,7 @@ bool lan_is_own_id(const selkie_node *node, uint64_t id) {
 void lan_receive_answer(selkie_node *node, const struct selkie_inet *from, const struct opened *answer) {
     struct lan *lan = &node->seeds.lan;
     for (uint32_t i = 0; i < lan->retries; i++) {
-        if (memcmp(lan->retried[i].ip, from->ip, sizeof from->ip) == 0) { /* one machine must not take all places */
+        if (memcmp(lan->retried[i].ip, from->ip, sizeof from->ip) == 0) { /* one machine must not fill all slots */
             return;
         }
     }
@@ -88,11 +91,16 @@ void lan_receive_answer(selkie_node *node, const struct selkie_inet *from, const
 
 void lan_note_answer(selkie_node *node, const struct opened *opened) {
     struct lan *lan = &node->seeds.lan;
+    /* A reply is a challenge, which names the counter of the datagram that caused it. */
     uint64_t missed = handshake_missed(node, opened);
-    const struct session *sender = missed != 0 ? sessions_find(&node->sessions, opened->nonce.session) : NULL;
-    bool is_old = lan->session != node->sent.session ||
-                  (sender != NULL && replay_window_has_seen(&sender->window, opened->nonce.counter));
-    for (unsigned i = 0; i < LAN_REQUESTS && missed != 0 && !is_old; i++) {
+    if (missed == 0 || lan->session != node->sent.session) {
+        return;
+    }
+    const struct session *sender = sessions_find(&node->sessions, opened->nonce.session);
+    if (sender != NULL && replay_window_has_seen(&sender->window, opened->nonce.counter)) {
+        return;
+    }
+    for (unsigned i = 0; i < LAN_REQUESTS; i++) {
         if (lan->requests[i] == missed && lan->answers < LAN_ANSWERS) {
             lan->answered[lan->answers++] = opened->nonce.session;
             return;
@@ -114,13 +122,22 @@ bool lan_is_verified(selkie_node *node, const struct selkie_inet *from, const st
 
 /* ---- Replies ---- */
 
+static bool is_own_request(const selkie_node *node, const struct opened *request) {
+    if (request->authority != NULL) {
+        return lan_is_own_id(node, request->discovery_id);
+    }
+    return request->nonce.session == node->sent.session;
+}
+
 /* A member of our own cluster searches for other clusters, and needs no reply from us. But a requester that is alone
  * does, even if we know it: it may have restarted (P31.32). */
 static bool should_ignore(const selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
+    if (is_own_request(node, request)) {
+        return true;
+    }
     struct selkie_member member;
-    const bool is_own = request->authority != NULL ? lan_is_own_id(node, request->discovery_id)
-                                                   : request->nonce.session == node->sent.session;
-    return is_own || ((request->payload[0] & HAS_OTHERS) != 0 && node_find_active(node, from, &member));
+    const bool is_alone = (request->payload[0] & HAS_OTHERS) == 0;
+    return !is_alone && node_find_active(node, from, &member);
 }
 
 /* Estimates how many nodes receive a request. When many start at once, none knows the others, but each receives their
@@ -136,6 +153,7 @@ static uint32_t estimate_receivers(selkie_node *node) {
     return max_u32(lan->received, active);
 }
 
+/* Compares the XOR distances of `a` and `b` from `to`, like strcmp. Ports break ties. */
 static int compare_distance(const struct selkie_inet *to, const struct selkie_inet *a, const struct selkie_inet *b) {
     int difference = 0;
     for (size_t i = 0; i < sizeof to->ip && difference == 0; i++) {
@@ -151,7 +169,9 @@ static bool is_among_nearest(const selkie_node *node, const struct selkie_inet *
     struct selkie_member member;
     unsigned nearer = 0;
     while (nearer < NEAREST && selkie_next(node->engine, &cursor, &member)) {
-        nearer += member.state != SELKIE_DOWN && compare_distance(from, member.identity, node_self(node)) < 0;
+        if (member.state != SELKIE_DOWN && compare_distance(from, member.identity, node_self(node)) < 0) {
+            nearer++;
+        }
     }
     return nearer < NEAREST;
 }
@@ -171,10 +191,15 @@ void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct
         should_ignore(node, from, request)) {
         return;
     }
-    uint32_t receivers = estimate_receivers(node), known = selkie_active_count(node->engine) + 1;
+    const uint32_t receivers = estimate_receivers(node);
     node_random(node, &random, sizeof random);
-    if (random % receivers < OTHERS ||
-        (receivers == known && node->seeds.lan.received <= NEAREST_RATE_MAX && is_among_nearest(node, from))) {
+    if (random % receivers < OTHERS) { /* about OTHERS of the receivers */
+        answer_request(node, from, request);
+        return;
+    }
+    /* The nearest members can only be determined if we know all receivers. */
+    const bool knows_all_receivers = receivers == selkie_active_count(node->engine) + 1;
+    if (knows_all_receivers && node->seeds.lan.received <= NEAREST_RATE_MAX && is_among_nearest(node, from)) {
         answer_request(node, from, request);
     }
 }

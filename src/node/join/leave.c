@@ -96,8 +96,10 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
     }
     node->leave.answered_at = node->now;
     if (memcmp(&notice->about, node_self(node), sizeof notice->about) == 0) {
+        /* The sender knows that we have left. */
         add_witness(node, &notice->source);
     } else if (memcmp(&notice->about, &notice->source, sizeof notice->about) == 0) {
+        /* The sender announces its own leave. */
         node->leave.others_leave = true;
     } else {
         notice_send_left(node, &notice->source, node_self(node));
@@ -117,8 +119,8 @@ uint64_t selkie_node_undelivered(const selkie_node *node) {
 }
 
 bool leave_deliver(selkie_node *node) {
-    if (node->leave.delays_announcement && node->life_cycle == NODE_LEAVING && !has_work_in_flight(node) &&
-        announce_leave(node)) {
+    const bool is_finishing_work = node->life_cycle == NODE_LEAVING && node->leave.delays_announcement;
+    if (is_finishing_work && !has_work_in_flight(node) && announce_leave(node)) {
         return true; /* that may have queued more for the host */
     }
     if (node->life_cycle != NODE_LEFT || node->leave.is_delivered) {
@@ -146,6 +148,7 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
         if (!availability_is_suspended(node)) { /* if this fails, the others learn it from the leave update */
             (void)availability_publish(node, AVAILABILITY_LEAVING);
         }
+        /* The work gets half of the timeout, and the announcement gets the rest. */
         node_set_deadline(node, DEADLINE_LEAVE, min_u64(timeout_us / 2, HANDOVER_MAX));
     } else {
         leave_repeat(node);
@@ -173,7 +176,7 @@ static void remove_forced(selkie_node *node) {
 }
 
 /* Gossip occasionally misses a member, and anti-entropy covers only active members. So each member gets a notice. They
- * are paced, because thousands at once would hold the host's loop. */
+ * are paced, because thousands at once would block the host's loop. */
 void leave_notify_next(selkie_node *node) {
     struct selkie_member member;
     for (unsigned sent = 0; !list_is_empty(&node->leave.forced) && sent < NOTICES_PER_MS;) {
@@ -210,7 +213,10 @@ int leave_force(selkie_node *node, const struct selkie_inet *address) {
     }
     struct selkie_inet identity = node_identity_of(&member);
     struct forced_leave *forced = node_allocate(node, sizeof *forced);
-    int error = forced != NULL ? leave_declare(node, &identity, true) : SELKIE_E_NO_MEMORY;
+    int error = SELKIE_E_NO_MEMORY;
+    if (forced != NULL) {
+        error = leave_declare(node, &identity, true);
+    }
     node_check(node, error);
     if (error == SELKIE_E_NO_MEMORY) {
         node_release(node, forced, sizeof *forced);

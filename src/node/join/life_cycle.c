@@ -24,13 +24,17 @@ int life_cycle_join(selkie_node *node, const char *seeds) {
     return error;
 }
 
-/* Returns true if the data of some live member from the cursor on has arrived, or has not. The cursor stays before it. */
+/* Searches from the cursor for a live member whose data has arrived, or without `with_data`, has not arrived. The
+ * cursor stays before the member that was found. */
 static bool find_by_data(const selkie_node *node, struct selkie_cursor *cursor, bool with_data) {
     struct selkie_member member;
     size_t size;
     for (struct selkie_cursor next = *cursor; selkie_next(node->engine, &next, &member); *cursor = next) {
-        if (member.state != SELKIE_DOWN && !signed_data_is_overdue(node, &member) && /* P41.5 */
-            (selkie_member_data(node->engine, member.identity, &size) != NULL) == with_data) {
+        if (member.state == SELKIE_DOWN || signed_data_is_overdue(node, &member)) { /* P41.5 */
+            continue;
+        }
+        const bool has_data = selkie_member_data(node->engine, member.identity, &size) != NULL;
+        if (has_data == with_data) {
             return true;
         }
     }
@@ -41,7 +45,7 @@ static bool has_some_data(const selkie_node *node) {
     return find_by_data(node, &(struct selkie_cursor){0}, true);
 }
 
-/* Every call of a joining node asks this, so the search starts where it ended last time. */
+/* This runs in every call of a joining node, so the search resumes where it ended last time. */
 static bool lacks_some_data(selkie_node *node) {
     if (find_by_data(node, &node->joining.lacking, false)) {
         return true;
@@ -55,7 +59,10 @@ static bool is_done_joining(selkie_node *node) {
     if (node->now >= node->joining.ends_at) {
         return true;
     }
-    return selkie_active_count(node->engine) > 0 ? !lacks_some_data(node) : !seeds_expect_members(node);
+    if (selkie_active_count(node->engine) == 0) {
+        return !seeds_expect_members(node);
+    }
+    return !lacks_some_data(node);
 }
 
 static enum selkie_node_state next_state(selkie_node *node) {
@@ -63,8 +70,10 @@ static enum selkie_node_state next_state(selkie_node *node) {
     if (state == SELKIE_NODE_STATE_JOINING && !is_done_joining(node)) { /* P37.2 */
         return state;
     }
-    bool has_joined =
-        selkie_active_count(node->engine) > 0 && (state == SELKIE_NODE_STATE_JOINED || has_some_data(node));
+    if (selkie_active_count(node->engine) == 0) {
+        return SELKIE_NODE_STATE_ALONE;
+    }
+    const bool has_joined = state == SELKIE_NODE_STATE_JOINED || has_some_data(node);
     return has_joined ? SELKIE_NODE_STATE_JOINED : SELKIE_NODE_STATE_ALONE;
 }
 
@@ -94,7 +103,9 @@ bool life_cycle_deliver(selkie_node *node) {
         joining->awaits_seeds = still_awaits_seeds(node);
     }
     const enum selkie_node_state before = joining->state;
-    joining->state = node_has_announced_leave(node) ? before : next_state(node);
+    if (!node_has_announced_leave(node)) {
+        joining->state = next_state(node);
+    }
     if (before == SELKIE_NODE_STATE_JOINING && joining->state != before) {
         node->deadlines[DEADLINE_JOINING] = NEVER;
         messages_joined(node);

@@ -23,8 +23,11 @@ uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed) {
     }
     uint32_t budget = LARGE_HELLOS_MAX / seeds->count;
     for (const struct target *target = seeds->targets; target < seeds->targets + seeds->target_count; target++) {
-        budget -=
-            budget > 0 && target->seed == seed && target->is_silent && node->now - target->asked_at < PAUSE_MAX_US;
+        /* Such a request may still be in the send buffer. */
+        const bool is_buffered = target->is_silent && node->now - target->asked_at < PAUSE_MAX_US;
+        if (target->seed == seed && is_buffered && budget > 0) {
+            budget--;
+        }
     }
     return budget;
 }

@@ -30,8 +30,9 @@ struct selkie_inet targets_preferred_address(const struct seeds *seeds, uint32_t
     struct selkie_inet found = {.port = {0}};
     for (uint32_t i = 0; i < seeds->target_count; i++) {
         const struct selkie_inet *address = &seeds->targets[i].address;
-        if (seeds->targets[i].seed == seed &&
-            (selkie_inet_port(&found) == 0 || (selkie_inet_is_v4(address) && !selkie_inet_is_v4(&found)))) {
+        const bool is_first = selkie_inet_port(&found) == 0;
+        const bool is_first_v4 = selkie_inet_is_v4(address) && !selkie_inet_is_v4(&found);
+        if (seeds->targets[i].seed == seed && (is_first || is_first_v4)) {
             found = *address;
         }
     }
@@ -79,10 +80,26 @@ void target_ask(selkie_node *node, struct target *target) {
     note_whether_left(node, target);
     target->is_silent = true;
     target->asked_at = node->now;
-    if (!target->left && target->asked++ % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
-        problem_report(node, PROBLEM_SILENT_SEED, &target->address, targets_explain_silence(node));
+    if (!target->left) { /* silence is expected from a member that has left */
+        if (target->asked % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
+            problem_report(node, PROBLEM_SILENT_SEED, &target->address, targets_explain_silence(node));
+        }
+        target->asked++;
     }
     seed_ports_ask(node, target);
+}
+
+static void count_missing_target(struct target_summary *summary, const struct target *target) {
+    summary->missing++;
+    if (target->answered) {
+        summary->lost++;
+    }
+    if (!target->left) {
+        summary->expected++;
+    }
+    if (target->is_silent) {
+        summary->silent++;
+    }
 }
 
 struct target_summary targets_summarize(const selkie_node *node, uint32_t seed) {
@@ -92,14 +109,14 @@ struct target_summary targets_summarize(const selkie_node *node, uint32_t seed) 
         if (target->seed != seed) {
             continue;
         }
-        bool missing = target_is_missing(node, target), own = targets_is_own_address(node, member_at(target));
         summary.all++;
-        summary.own += own;
-        summary.others += !own && !missing;
-        summary.missing += missing;
-        summary.lost += missing && target->answered;
-        summary.expected += missing && !target->left;
-        summary.silent += missing && target->is_silent;
+        if (targets_is_own_address(node, member_at(target))) {
+            summary.own++;
+        } else if (target_is_missing(node, target)) {
+            count_missing_target(&summary, target);
+        } else {
+            summary.others++;
+        }
     }
     return summary;
 }
@@ -127,9 +144,12 @@ struct target_summary targets_ask_missing(selkie_node *node, uint32_t seed) {
     uint32_t budget = seed_pacing_budget(node, seed);
     for (uint32_t i = first; i < first + seeds->target_count && budget > 0; i++) {
         struct target *target = &seeds->targets[i % seeds->target_count];
-        if (target->seed == seed && !target_is_missing(node, target)) {
+        if (target->seed != seed) {
+            continue;
+        }
+        if (!target_is_missing(node, target)) {
             target->unjoined_answers = 0;
-        } else if (target->seed == seed && (!target->is_silent || node->now - target->asked_at >= pause_us)) {
+        } else if (!target->is_silent || node->now - target->asked_at >= pause_us) {
             target_ask(node, target);
             if (--budget == 0) {
                 seeds->list[seed].first_target = (i + 1) % seeds->target_count;

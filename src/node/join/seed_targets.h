@@ -50,7 +50,8 @@ struct target_summary targets_summarize(const selkie_node *node, uint32_t seed);
 /* Logs the addresses of a seed, once until it has none again. */
 void targets_log_found(selkie_node *node, uint32_t seed);
 
-/* If the budget runs out, the next round begins with the first target that was not asked. */
+/* Sends a Who to the missing targets of a seed, as far as pacing allows. If the budget runs out, the next round begins
+ * with the first target that was not asked. */
 struct target_summary targets_ask_missing(selkie_node *node, uint32_t seed);
 
 #endif

@@ -28,7 +28,8 @@ static bool is_bare_v6(const char *text) {
 
 /* Splits off the port, if there is one. */
 static bool split_port(char *text, uint16_t *port) {
-    char *bracket = strrchr(text, ']'), *colon = strrchr(bracket != NULL ? bracket : text, ':');
+    char *bracket = strrchr(text, ']');
+    char *colon = strrchr(bracket != NULL ? bracket : text, ':');
     if (colon == NULL) {
         return true;
     }
@@ -68,7 +69,7 @@ static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed
     if (!is_bare && !split_port(text, &seed->port)) {
         return false;
     }
-    seed->has_default_port = !seed->is_lan && strcmp(text, seed->text) == 0;
+    seed->has_default_port = !seed->is_lan && strcmp(text, seed->text) == 0; /* split_port has removed nothing */
     snprintf(address, sizeof address, is_bare ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
     seed->is_address = selkie_inet_parse(&seed->address, address);
     if (seed->is_address) {

@@ -24,7 +24,9 @@ void source_check_ask_for_new_data(selkie_node *node) {
     }
 }
 
-/* P41.6: either the peer impersonates this member, or somebody else has occupied the peer's identity. */
+/* P41.6: returns true unless we hold data for this identity under another certified name than the peer's. In that case,
+ * either the peer impersonates the member, or somebody else has taken the peer's identity. We send the peer that data,
+ * so that a legitimate peer can renew its identity. */
 static bool has_name_of_peer(selkie_node *node, const struct selkie_member *member) {
     const char *name = signed_data_certified_name(node, member);
     const struct selkie_inet identity = node_identity_of(member);
@@ -42,7 +44,8 @@ static bool has_name_of_peer(selkie_node *node, const struct selkie_member *memb
     return false;
 }
 
-/* P41.7: nobody can outbid such a generation, so it would block its address for as long as it is remembered. */
+/* P41.7: forgets a failed member whose generation is so high that no later process can exceed it. The member would
+ * otherwise block its address for as long as we remember it. */
 static void forget_if_implausible(selkie_node *node, const struct selkie_member *member) {
     const struct selkie_inet identity = node_identity_of(member);
     if (member->state == SELKIE_DOWN && !signed_data_can_outbid(node, &identity)) {
@@ -59,9 +62,11 @@ bool source_check_admit(selkie_node *node, const struct selkie_inet *origin, con
     }
     const bool is_known = selkie_find(node->engine, &source, &held);
     if (is_known && node_same_identity(held.identity, &source)) {
-        const bool is_final = held.state == SELKIE_DOWN && held.incarnation == UINT16_MAX; /* the engine tells it so */
+        /* An identity that is irrefutably down gets through, so that the engine can tell the sender that. */
+        const bool is_final = held.state == SELKIE_DOWN && held.incarnation == UINT16_MAX;
         return is_final || trust_accepts_unsigned(node) || has_name_of_peer(node, &held);
     }
+    /* A new identity. Only a packet from that identity's own address may have an implausibly high generation. */
     if (!selkie_inet_same_address(origin, &source)) {
         return signed_data_can_outbid(node, &source); /* P41.7 */
     }
