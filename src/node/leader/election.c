@@ -33,11 +33,12 @@ static bool is_round_over(const selkie_node *node, const struct election *electi
     return node->now - election->round.started_at >= ROUND_US;
 }
 
-static bool is_free_to_stand(const selkie_node *node, const struct election *election) {
+static bool is_vote_free(const selkie_node *node, const struct election *election) {
     return !has_quorum_setting(election) || node->now >= vote_free_at(election);
 }
 
-/* A campaign cannot go on under such settings. */
+/* Returns true if the new settings turn voting or the quorum on or off. A campaign cannot continue across such a
+ * change. */
 static bool changes_mode(const struct election *election) {
     const struct election_settings *settings = &election->settings;
     return settings->is_voter != election->is_voter || (settings->quorum == 0) != (election->quorum == 0);
@@ -54,8 +55,9 @@ static bool is_vacant_for_us(const selkie_node *node, const struct election *ele
 
 /* ---- Transitions ---- */
 
-/* P36.35: a host with a stop timeout may rely on the lease that it read last, until it confirms that it has stopped. */
 static void end_term(selkie_node *node, struct election *election) {
+    /* P36.35: a host with a stop timeout may rely on the lease that it read last, until it confirms that it has
+     * stopped. So the voters stay bound until then, or until that lease ends. */
     if ((election->settings.stop_timeout_us != 0 || election->campaign.is_stopping) && has_quorum_setting(election)) {
         election->campaign.release_at = election->campaign.lease_ends;
     }
@@ -173,7 +175,7 @@ static void finish_pre_vote(selkie_node *node, struct election *election) {
 }
 
 /* P36.22, P36.23, P36.34 */
-static bool may_go_on_leading(const selkie_node *node, const struct election *election) {
+static bool may_keep_leading(const selkie_node *node, const struct election *election) {
     const struct campaign *campaign = &election->campaign;
     bool has_lease = node->now < campaign->lease_ends;
     bool is_superseded = campaign->term < election->terms.highest || campaign->term <= election->known.term;
@@ -185,12 +187,11 @@ static bool is_role_justified(const selkie_node *node, const struct election *el
     const struct campaign *campaign = &election->campaign;
     switch (campaign->role) {
     case ROLE_PRE_CANDIDATE: /* P36.16, P36.37 */
-        return is_vacant_for_us(node, election) && is_free_to_stand(node, election) &&
-               !turn_is_yielding(node, election);
+        return is_vacant_for_us(node, election) && is_vote_free(node, election) && !turn_is_yielding(node, election);
     case ROLE_CANDIDATE: /* P36.20 */
         return is_vacant_for_us(node, election) && campaign->term > election->terms.highest;
     case ROLE_LEADER:
-        return may_go_on_leading(node, election);
+        return may_keep_leading(node, election);
     case ROLE_FOLLOWER:
         break;
     }
@@ -239,7 +240,7 @@ void election_review(selkie_node *node, struct election *election) {
         turn_cancel(election);
         election->campaign.timeouts = 0;
     } else if (election->timers[ELECTION_TIMER_ROLE] > node->now + VACANCY_CHECK_US) {
-        wake_at(node, election, node->now);
+        wake_at(node, election, node->now); /* the vacancy is new: run_follower is not polling yet */
     }
 }
 
@@ -271,14 +272,15 @@ static void run_follower(selkie_node *node, struct election *election) {
     if (campaign->must_release) {
         return; /* P36.24: the host learns that a term has ended before the next one begins */
     }
-    if (!is_free_to_stand(node, election)) {
+    if (!is_vote_free(node, election)) {
         turn_cancel(election);
         wake_at(node, election, vote_free_at(election));
     } else if (node->now < campaign->retry_at) {
         wake_at(node, election, campaign->retry_at);
     } else if (has_quorum_setting(election) && !stored_terms_has(node, election, campaign->term)) {
-        stored_terms_request(node, election, campaign->term); /* it could not win, and would only tie up votes */
-    } else if (turn_has_come(node, election)) {               /* P36.16 */
+        /* Our previous term is not stored yet. A new campaign could not win, and would only bind the voters. */
+        stored_terms_request(node, election, campaign->term);
+    } else if (turn_has_come(node, election)) { /* P36.16 */
         become_pre_candidate(node, election);
     }
 }

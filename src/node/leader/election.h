@@ -26,7 +26,7 @@ struct campaign {
     uint64_t lease_ends;  /* LEADER; NEVER without a quorum */
     bool is_stopping;     /* LEADER: it has resigned, and waits for its host */
     uint64_t gives_up_at; /* CANDIDATE, and a LEADER that is stopping */
-    uint64_t retry_at;    /* FOLLOWER: does not stand before */
+    uint64_t retry_at;    /* FOLLOWER: starts no campaign before this time */
     unsigned timeouts;    /* of the latest campaigns, in a row */
     bool must_release;    /* FOLLOWER: the campaign has ended, and its votes are still to be released */
     uint64_t release_at;  /* and not before this time */

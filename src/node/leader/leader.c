@@ -12,11 +12,11 @@ static bool knows_leader(const selkie_node *node, const struct election *electio
     return view_leadership(node, election, node->now).term != 0;
 }
 
-/* P36.12: a node that has just started keeps its clock floor to itself. So a term is at least VOTE_US older than the
- * next start of its voters, and their wall clocks may differ by that much. */
 static void send_reply(selkie_node *node, const struct election *election, const struct selkie_inet *to, uint64_t token,
                        bool is_granted) {
     const struct terms *terms = &election->terms;
+    /* P36.12: a node that has just started omits its clock floor. So a term is at least VOTE_US older than the next
+     * start of its voters, and their wall clocks may differ by that much. */
     bool shares_clock = election->is_voter && !vote_is_quarantined(node, election);
     const struct leader_reply reply = {.token = token,
                                        .is_granted = is_granted,
@@ -130,8 +130,10 @@ static bool peer_may_vote(selkie_node *node, const char *name) {
 }
 
 static bool peer_may_request(selkie_node *node, const char *name, const struct leader_request *request) {
-    const bool is_for_operators =
-        request->type == REQUEST_TRANSFER || (request->type == REQUEST_RELEASE && request->campaign == 0);
+    /* A Release without a campaign only announces a term. Operators may send it, and a Transfer, without being
+     * voters. */
+    const bool announces_term = request->type == REQUEST_RELEASE && request->campaign == 0;
+    const bool is_for_operators = request->type == REQUEST_TRANSFER || announces_term;
     if (is_for_operators && node->peer != NULL && rights_allow(node->peer->certificate.rights, RIGHT_OPERATE, NULL)) {
         return true;
     }
@@ -143,9 +145,12 @@ static void log_new_term(selkie_node *node, struct election *election, const str
                          const struct leader_request *request) {
     const struct terms *terms = &election->terms;
     const bool is_release = request != NULL && request->type == REQUEST_RELEASE;
-    if (terms->highest > before->highest && is_release && request->campaign == 0 && request->successor == 0) {
+    const bool is_bare_release = is_release && request->campaign == 0 && request->successor == 0;
+    /* An ordinary campaign has raised our floor with its vote before it leads, and raises the floor by only 1. */
+    const uint64_t expected_highest = is_release ? before->highest : before->floor;
+    if (is_bare_release && terms->highest > before->highest) {
         voters_log_raised_term(node, election, false, terms->highest);
-    } else if (terms->highest > (is_release ? before->highest : before->floor)) {
+    } else if (terms->highest > expected_highest) {
         voters_log_announced_term(node, election, terms->highest);
     } else if (terms->floor > max_u64(before->floor + 1, terms_now(node))) {
         voters_log_announced_term(node, election, terms->floor);
@@ -171,8 +176,11 @@ void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, con
                           size_t size) {
     struct leader_reply reply;
     char name[ELECTION_NAME_SIZE];
-    struct election *election = leader_wire_read_reply(name, &reply, payload, size) ? table_find(node, name) : NULL;
     (void)from;
+    if (!leader_wire_read_reply(name, &reply, payload, size)) {
+        return;
+    }
+    struct election *election = table_find(node, name);
     if (election != NULL && !is_from_other_peer(node, &reply.voter) && peer_may_vote(node, name)) {
         const struct terms before = election->terms;
         election_receive_reply(node, election, reply);

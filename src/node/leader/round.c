@@ -46,10 +46,16 @@ static void set_verdict(struct round *round, uint32_t slot, enum verdict verdict
     SELKIE_ASSERT(slot < round->capacity);
     enum verdict before = verdict_of(round, slot);
     SELKIE_ASSERT(round->granted >= (before == VERDICT_GRANTED) && round->refused >= (before == VERDICT_REFUSED));
-    round->granted -= before == VERDICT_GRANTED;
-    round->refused -= before == VERDICT_REFUSED;
-    round->granted += verdict == VERDICT_GRANTED;
-    round->refused += verdict == VERDICT_REFUSED;
+    if (before == VERDICT_GRANTED) {
+        round->granted--;
+    } else if (before == VERDICT_REFUSED) {
+        round->refused--;
+    }
+    if (verdict == VERDICT_GRANTED) {
+        round->granted++;
+    } else if (verdict == VERDICT_REFUSED) {
+        round->refused++;
+    }
     round->verdicts[slot] = (uint8_t)verdict;
 }
 

@@ -9,7 +9,8 @@
 
 #define PUBLISH_RETRY_US SELKIE_MS(250)
 
-/* The other members learn of a term after our host has. */
+/* Returns what our member data should say about an election. It has a new term only after our host has been told of
+ * it. */
 static struct published_entry current_entry(const selkie_node *node, const struct election *election) {
     uint64_t term = view_own_term(election, node->now);
     return (struct published_entry){.is_voter = election->is_voter || election->settings.is_voter,
@@ -43,8 +44,9 @@ static int write_entries(selkie_node *node, bool with_unnamed) {
     return tags_set_section(node, SECTION_ELECTIONS, bytes, size);
 }
 
-/* Programs that call selkie_node_set_can_lead may have left no space for an entry. So it appears only to say that this
- * node is no candidate, and only if it fits: without it, the others merely wait for our turn. */
+/* Programs that call selkie_node_set_can_lead may have left no space for an entry of the unnamed election. So that
+ * entry is written only to say that this node is not a candidate, and only if it fits. Without it, the other candidates
+ * merely wait for our turn. */
 static int write_section(selkie_node *node) {
     const struct election *unnamed = &node->leader.unnamed;
     if (!unnamed->settings.is_implicit) {
@@ -92,11 +94,17 @@ static bool has_unpublished_changes(selkie_node *node) {
     return node->leader.publisher.is_incomplete;
 }
 
+static bool may_publish(const selkie_node *node) {
+    if (node_is_leaving(node)) {
+        return !node_has_announced_leave(node);
+    }
+    /* A revoked node keeps its entries current, because its next credential may have fewer rights. */
+    return voters_is_member(node) || trust_is_revoked(node);
+}
+
 void publish_changes(selkie_node *node) {
     struct publisher *publisher = &node->leader.publisher;
-    bool delays_announcement = node_is_leaving(node) && !node_has_announced_leave(node);
-    bool is_revoked = trust_is_revoked(node) && !node_is_leaving(node); /* its next credential may have fewer rights */
-    if (has_unpublished_changes(node) && (voters_is_member(node) || delays_announcement || is_revoked)) {
+    if (has_unpublished_changes(node) && may_publish(node)) {
         if (node->now >= publisher->retry_at && publish_entries(node) != 0) {
             problem_report(node, PROBLEM_MEMORY, NULL, "the other members learn late who leads");
             publisher->retry_at = node->now + PUBLISH_RETRY_US;
@@ -136,7 +144,9 @@ static int become_voter(selkie_node *node, struct election *election, struct ele
 static uint32_t count_joined_elections(selkie_node *node) {
     uint32_t count = 0;
     FOR_EACH_ELECTION(node, election) {
-        count += election->settings.is_voter && election->name[0] != '\0';
+        if (election->settings.is_voter && election->name[0] != '\0') {
+            count++;
+        }
     }
     return count;
 }
@@ -178,10 +188,13 @@ int leader_join_election(selkie_node *node, const struct selkie_node_election_op
         return SELKIE_NODE_E_TOO_MANY;
     }
     if (election == NULL) {
-        (void)table_make_room(node); /* the elections of others do not crowd out our own */
+        (void)table_free_slot(node); /* the elections of others do not crowd out our own */
         election = known_add_election(node, name);
     }
-    return election != NULL ? become_voter(node, election, settings) : SELKIE_NODE_E_NO_MEMORY;
+    if (election == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    return become_voter(node, election, settings);
 }
 
 static struct election *find_joined_election(selkie_node *node, const char *name) {

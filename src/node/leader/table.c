@@ -8,7 +8,7 @@
 #include "node/leader/voters.h"
 #include "node/members/certified_sender.h"
 
-/* P42.20: the places in the list that one certificate name can take. */
+/* P42.20: how many elections one certificate name can add to the list. */
 enum { MEMBER_SHARE = 4 * SELKIE_NODE_ELECTIONS_MAX, GROUP_SHARE = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / 2 };
 
 /* The scores are those of the owners of a key, all with the weight 1. Each election has its own, which spreads the
@@ -84,14 +84,21 @@ static void forget_election(selkie_node *node, struct election *election) {
     remove_election(node, election);
 }
 
-/* Drops an unused election that this certificate name has added, if it has its share. Returns false if there is none. */
-static bool make_room_in_share(selkie_node *node, const char *certified_name) {
+/* Returns true if this certificate name may add an election. If it has used its share, this drops one of its unused
+ * elections, and returns false if there is none. */
+static bool free_slot_in_share(selkie_node *node, const char *certified_name) {
     const uint64_t added_by = certified_name_hash(certified_name);
     uint32_t count = 0;
     FOR_EACH_ELECTION(node, election) {
-        count += election->added_by == added_by;
+        if (election->added_by == added_by) {
+            count++;
+        }
     }
-    if (certified_name == NULL || count < (certified_name[0] == '*' ? GROUP_SHARE : MEMBER_SHARE)) {
+    if (certified_name == NULL) {
+        return true;
+    }
+    const uint32_t share = certified_name[0] == '*' ? GROUP_SHARE : MEMBER_SHARE;
+    if (count < share) {
         return true;
     }
     FOR_EACH_ELECTION(node, election) {
@@ -103,7 +110,7 @@ static bool make_room_in_share(selkie_node *node, const char *certified_name) {
     return false;
 }
 
-bool table_make_room(selkie_node *node) {
+bool table_free_slot(selkie_node *node) {
     struct leader *leader = &node->leader;
     LIST_EACH_SAFE (election, &leader->elections, struct election, link) {
         bool is_full = leader->named_count >= SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
@@ -141,7 +148,7 @@ struct election *table_add_election(selkie_node *node, const char *name) {
 /* ---- Leaders ---- */
 
 /* P36.2: of two members with the same term, every node chooses the same one. */
-static void consider(selkie_node *node, struct election *election, const struct selkie_member *member) {
+static void consider_as_leader(selkie_node *node, struct election *election, const struct selkie_member *member) {
     struct known_leader *known = &election->known;
     const struct voter_entry entry = voters_entry_of(node, election, member);
     terms_note_leader(node, election, entry.term);
@@ -157,7 +164,7 @@ static void search_leader(selkie_node *node, struct election *election) {
     struct selkie_member member;
     election->known.term = 0;
     while (selkie_next(node->engine, &cursor, &member)) {
-        consider(node, election, &member);
+        consider_as_leader(node, election, &member);
     }
 }
 
@@ -169,9 +176,10 @@ void known_notify(selkie_node *node, struct election *election, const struct sel
         return;
     }
     if (known->term != 0 && selkie_inet_same_address(member->identity, &known->member)) {
+        /* The leader has changed or is gone, so any other member may have the highest term now. */
         search_leader(node, election);
     } else if (is_data) {
-        consider(node, election, member);
+        consider_as_leader(node, election, member);
     }
 }
 
@@ -207,7 +215,7 @@ static void warn_of_share(selkie_node *node, const char *certified_name) {
 }
 
 static bool add_announced_election(selkie_node *node, const char *name, const char *certified_name) {
-    if (!table_make_room(node)) {
+    if (!table_free_slot(node)) {
         warn_of_limit(node);
         return false;
     }
@@ -220,24 +228,31 @@ static bool add_announced_election(selkie_node *node, const char *name, const ch
     return true;
 }
 
-/* While room is lacking, only the rescan adds elections: looking for room takes long in a list that is full. */
+/* While the list is full, only the periodic rescan adds elections, because searching a full list for an unused one is
+ * slow. */
 void known_add_elections_of(selkie_node *node, const struct selkie_member *member) {
+    if (member->state == SELKIE_DOWN) {
+        return;
+    }
     size_t size = 0;
-    const void *data = member->state != SELKIE_DOWN ? selkie_member_data(node->engine, member->identity, &size) : NULL;
-    struct selkie_reader section = tags_read_section(data, data != NULL ? size : 0, SECTION_ELECTIONS);
+    const void *data = selkie_member_data(node->engine, member->identity, &size);
+    if (data == NULL) {
+        return;
+    }
+    struct selkie_reader section = tags_read_section(data, size, SECTION_ELECTIONS);
     struct voter_entry entry;
     const char *certified_name = signed_data_certified_name(node, member);
-    while (!node->leader.lacks_room && entry_next(&section, &entry)) {
+    while (!node->leader.lacks_capacity && entry_next(&section, &entry)) {
         if (table_find(node, entry.name) != NULL) {
             continue;
         }
-        if (!make_room_in_share(node, certified_name)) {
+        if (!free_slot_in_share(node, certified_name)) {
             warn_of_share(node, certified_name);
             note_missing_election(node);
             return;
         }
         if (!add_announced_election(node, entry.name, certified_name)) {
-            node->leader.lacks_room = true;
+            node->leader.lacks_capacity = true;
             note_missing_election(node);
         }
     }
@@ -251,7 +266,7 @@ void known_add_missing_elections(selkie_node *node) {
         return;
     }
     node->leader.rescan_at = NEVER;
-    node->leader.lacks_room = false;
+    node->leader.lacks_capacity = false;
     while (selkie_next(node->engine, &cursor, &member)) {
         known_add_elections_of(node, &member);
     }

@@ -1,7 +1,7 @@
 /* The elections that this node knows, whether it votes in them or not: a list by name, which starts with the unnamed
  * election. Elections share nothing but the member data, the snapshot and one deadline.
  *
- * An election without voters stays in the list, with its terms, until its place is needed. */
+ * An election without voters stays in the list, with its terms, until another election needs its slot. */
 #ifndef SELKIE_NODE_LEADER_TABLE_H
 #define SELKIE_NODE_LEADER_TABLE_H
 
@@ -18,7 +18,7 @@
 
 /* The one-shot timers of an election. All of them share DEADLINE_LEADER, and leader.c has their handlers. */
 enum election_timer {
-    ELECTION_TIMER_ROLE,     /* stand for election, or renew the lease */
+    ELECTION_TIMER_ROLE,     /* start or continue a campaign, or renew the lease */
     ELECTION_TIMER_STALE,    /* tell a stale leader that there is a higher term */
     ELECTION_TIMER_QUORUM,   /* check that the quorum is a majority */
     ELECTION_TIMER_HANDOVER, /* repeat a Transfer, or the Release that names the successor */
@@ -66,7 +66,7 @@ struct election {
     struct known_leader known;
     struct handover handover;
     struct published_entry published;
-    struct leadership told; /* to host.election */
+    struct leadership told; /* what host.election has last reported */
     uint64_t logs_free_at;  /* the rate limit of voters_log_request */
     uint64_t added_by;      /* certified_name_hash of the member whose data added it to the list, or 0 */
     uint64_t timers[ELECTION_TIMER_COUNT];
@@ -80,11 +80,11 @@ struct leader {
     uint64_t clock_floor;     /* the wall-clock time of the start in microseconds: replaces a floor that was lost */
     uint64_t forgotten_floor; /* the highest floor of the elections that were dropped from the list */
     uint64_t rescan_at;       /* after an election could not be added: when to try again; NEVER: none is missing */
-    bool lacks_room;          /* until then: the list is full, or there is no memory */
+    bool lacks_capacity;      /* until then: the list is full, or there is no memory */
     bool has_warned_of_limit; /* since no election was last missing */
     uint64_t data_revision;   /* of our member data, when the instances were last read */
     struct publisher publisher;
-    struct leadership told; /* to host.leader */
+    struct leadership told; /* what host.leader has last reported */
 };
 
 #define FOR_EACH_ELECTION(node, item) LIST_EACH (item, &(node)->leader.elections, struct election, link)
@@ -99,7 +99,7 @@ bool table_copy_name(char name[ELECTION_NAME_SIZE], const char *given);
 struct election *table_find(const selkie_node *node, const char *given);
 
 /* Drops an election that is not in use if the list is full. Returns false if it is still full. */
-bool table_make_room(selkie_node *node);
+bool table_free_slot(selkie_node *node);
 
 /* Adds an election that is not in the list, even if that is full. Returns NULL if there is no memory. */
 struct election *table_add_election(selkie_node *node, const char *name);

@@ -5,16 +5,16 @@
 #include "node/core/state.h"
 
 /* P36.12: a clock that is wrong by centuries must not use up the terms. */
-static uint64_t term_of_date(uint64_t date_ms) {
+static uint64_t term_of_wall_clock(uint64_t date_ms) {
     return date_ms <= SELKIE_NODE_RAISED_TERM_MAX / 1000 ? date_ms * 1000 : 0;
 }
 
 uint64_t terms_now(const selkie_node *node) {
-    return term_of_date(node_date(node, node->now));
+    return term_of_wall_clock(node_date(node, node->now));
 }
 
 void terms_init(selkie_node *node) {
-    node->leader.clock_floor = term_of_date(snapshot_start_date(node));
+    node->leader.clock_floor = term_of_wall_clock(snapshot_start_date(node));
 }
 
 /* P42.20: the right to one election must not use up the terms of others. */

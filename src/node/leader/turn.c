@@ -6,13 +6,14 @@
 #include "node/core/state.h"
 #include "node/leader/voters.h"
 
-#define TURN_US SELKIE_S(1)       /* between two candidates */
-#define SETTLE_US SELKIE_MS(1500) /* after joining, until a node knows the other members */
-#define SEED_WAIT_US SELKIE_S(15) /* for seeds that do not answer */
-#define DATA_WAIT_US SELKIE_S(10) /* for the data of a member, which may be the leader */
+#define TURN_US SELKIE_S(1)           /* between two candidates */
+#define JOIN_GRACE_US SELKIE_MS(1500) /* after joining, until a node knows the other members */
+#define SEED_WAIT_US SELKIE_S(15)     /* for seeds that do not answer */
+#define DATA_WAIT_US SELKIE_S(10)     /* for the data of a member, which may be the leader */
 
-#define DOUBTFUL_US SELKIE_S(60)     /* after our lease has run out */
-#define DOUBTFUL_WAIT_US SELKIE_S(3) /* fixed, because a growing back-off leaves sick candidates without a leader */
+#define DOUBTFUL_US SELKIE_S(60) /* after our lease has run out */
+#define DOUBTFUL_WAIT_US                                                                                               \
+    SELKIE_S(3) /* fixed, because a growing back-off leaves a cluster of slow candidates without a leader */
 
 _Static_assert(crypto_shorthash_KEYBYTES == sizeof((struct turn *)0)->key, "a key of SipHash");
 
@@ -68,9 +69,9 @@ static bool has_all_member_data(const selkie_node *node) {
 
 static bool is_informed(const selkie_node *node, const struct turn *turn) {
     if (node->leader.joined_at == NEVER) {
-        return node->now - turn->eligible_since >= (has_other_seeds(node) ? SEED_WAIT_US : SETTLE_US);
+        return node->now - turn->eligible_since >= (has_other_seeds(node) ? SEED_WAIT_US : JOIN_GRACE_US);
     }
-    return node->now - node->leader.joined_at >= SETTLE_US && has_all_member_data(node);
+    return node->now - node->leader.joined_at >= JOIN_GRACE_US && has_all_member_data(node);
 }
 
 /* ---- The order (P36.32) ---- */
@@ -97,15 +98,17 @@ static bool outranks(struct rank one, struct rank other) {
     return one.priority != other.priority ? one.priority > other.priority : one.score > other.score;
 }
 
-/* Members that have just joined are not ready to stand, so they get their turn only if they have a higher priority. */
+/* Members that have just joined are not ready to campaign, so we wait for them only if they have a higher priority. */
 static uint32_t count_candidates_ahead(const selkie_node *node, const struct election *election) {
     const struct rank own = own_rank(node, election);
     struct selkie_cursor cursor = {0};
     struct voter voter;
     uint32_t count = 0;
     while (voters_next(node, election, &cursor, &voter)) {
-        bool is_awaited = voter.entry.priority > own.priority || known_for(node, &voter.member) >= SETTLE_US;
-        count += voter.can_stand && is_awaited && outranks(rank_of(election, &voter), own);
+        bool is_awaited = voter.entry.priority > own.priority || known_for(node, &voter.member) >= JOIN_GRACE_US;
+        if (voter.can_campaign && is_awaited && outranks(rank_of(election, &voter), own)) {
+            count++;
+        }
     }
     return count;
 }
@@ -120,7 +123,7 @@ static bool has_other_candidate(const selkie_node *node, const struct election *
     struct selkie_cursor cursor = {0};
     struct voter voter;
     while (voters_next(node, election, &cursor, &voter)) {
-        if (voter.can_stand) {
+        if (voter.can_campaign) {
             return true;
         }
     }
@@ -131,6 +134,8 @@ static bool is_impaired(const selkie_node *node, const struct selkie_inet *addre
     return availability_of(node, address) == AVAILABILITY_IMPAIRED;
 }
 
+/* A voter is *doubtful* while it is impaired, and for a while after its lease has expired. Returns how much longer it
+ * waits, so that healthy candidates go first. */
 static uint64_t wait_of_doubtful(const selkie_node *node, const struct election *election) {
     const bool is_doubtful = node->now < election->turn.doubtful_until || is_impaired(node, node_self(node));
     return is_doubtful && has_other_candidate(node, election) ? DOUBTFUL_WAIT_US : 0;
@@ -138,12 +143,12 @@ static uint64_t wait_of_doubtful(const selkie_node *node, const struct election 
 
 /* ---- The successor (P36.37) ---- */
 
-/* Returns true if another member has this score and can stand. */
+/* Returns true if another member has this score and can campaign. */
 static bool is_candidate_with_score(const selkie_node *node, const struct election *election, uint64_t score) {
     struct selkie_cursor cursor = {0};
     struct voter voter;
     while (voters_next(node, election, &cursor, &voter)) {
-        if (voter.can_stand && voter_score(election, &voter.address) == score) {
+        if (voter.can_campaign && voter_score(election, &voter.address) == score) {
             return true;
         }
     }
@@ -208,8 +213,10 @@ static struct successor better_successor(struct successor one, struct successor 
 static uint64_t choose_successor(const selkie_node *node, const struct election *election,
                                  const struct leadership *leader, const struct selkie_inet *to) {
     struct successor best = {0};
-    if (!leader->is_self && eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE &&
-        (to == NULL || selkie_inet_same_address(to, node_self(node)))) {
+    const bool is_self_candidate =
+        !leader->is_self && eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE;
+    const bool is_self_wanted = to == NULL || selkie_inet_same_address(to, node_self(node));
+    if (is_self_candidate && is_self_wanted) {
         best = (struct successor){!is_impaired(node, node_self(node)), own_rank(node, election)};
     }
     struct selkie_cursor cursor = {0};
@@ -217,7 +224,7 @@ static uint64_t choose_successor(const selkie_node *node, const struct election 
     while (voters_next(node, election, &cursor, &voter)) {
         bool is_wanted = to != NULL ? selkie_inet_same_address(to, &voter.address)
                                     : !selkie_inet_same_address(&leader->address, &voter.address);
-        if (is_wanted && voter.can_stand) {
+        if (is_wanted && voter.can_campaign) {
             const struct successor candidate = {!is_impaired(node, &voter.address), rank_of(election, &voter)};
             best = better_successor(candidate, best);
         }
@@ -264,6 +271,7 @@ void handover_receive_transfer(selkie_node *node, struct election *election, con
 
 void handover_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct handover *handover = &election->handover;
+    /* If a higher term exists, the voters would take our successor for the successor of that term. */
     const bool is_superseded = election->campaign.led_term != election->terms.highest;
     const struct leader_request release = {.type = REQUEST_RELEASE,
                                            .successor = is_superseded ? 0 : handover->successor,

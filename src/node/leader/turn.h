@@ -1,6 +1,6 @@
-/* When a follower may stand for a vacancy. Candidates take turns in an order that all of them compute alike, so that
- * votes are rarely split: the successor of a handover first, then by priority, then by a hash of the address, the
- * *score*. Safety does not depend on anything here. */
+/* When a follower may start a campaign for a vacancy. Candidates take turns in an order that all of them compute alike,
+ * so that votes are rarely split: the successor of a handover first, then by priority, then by a hash of the address,
+ * the *score*. Safety does not depend on anything here. */
 #ifndef SELKIE_NODE_LEADER_TURN_H
 #define SELKIE_NODE_LEADER_TURN_H
 
@@ -41,7 +41,7 @@ void turn_note_successor(selkie_node *node, struct election *election, const str
 /* Returns true while this node lets another member go first, as the successor. */
 bool turn_is_yielding(const selkie_node *node, const struct election *election);
 
-/* Notes that there is a vacancy, and returns whether this node has waited long enough to stand. */
+/* Notes that there is a vacancy, and returns whether this node has waited long enough to start a campaign. */
 bool turn_has_come(selkie_node *node, struct election *election);
 
 /* ---- Handovers ---- */
@@ -52,7 +52,7 @@ bool turn_has_come(selkie_node *node, struct election *election);
  *     any member            leader                                     voters
  *         |--- Transfer ----->|  tells the host to stop, and renews       |
  *         |                   |  the host confirms: steps down            |
- *         |                   |------ Release, with the successor ------->|  the successor stands at once
+ *         |                   |------ Release, with the successor ------->|  the successor campaigns immediately
  *
  * Payloads name the successor by its score. */
 

@@ -26,7 +26,7 @@ static uint64_t read_clock(const selkie_node *node) {
     return node->host.now(node->host.ctx);
 }
 
-/* Returns the leader as a member, and its service. */
+/* Sets *member to the leader, and returns the name of its service, or "". */
 static const char *find_leading_member(const selkie_node *node, const struct election *election,
                                        const struct leadership *leader, struct selkie_member *member) {
     *member = (struct selkie_member){.slot = SELKIE_NO_SLOT};
@@ -46,12 +46,15 @@ static struct selkie_node_election describe_election(const selkie_node *node, co
                                              .leader = leader.address,
                                              .is_self = leader.is_self,
                                              .must_stop = leader.must_stop,
-                                             .quorum = election->is_voter ? election->quorum : count.lowest_quorum,
+                                             .quorum = count.lowest_quorum,
                                              .voters = count.voters,
                                              .candidates = count.candidates,
                                              .candidacy = eligibility_of(election, now),
-                                             .priority = election->is_voter ? election->settings.priority : 0,
                                              .backoff_us = eligibility_backoff_left(election, now)};
+    if (election->is_voter) {
+        described.quorum = election->quorum;
+        described.priority = election->settings.priority;
+    }
     if (leader.is_self) {
         described.lease_us = election->quorum != 0 ? election->campaign.lease_ends - now : UINT64_MAX;
     }
@@ -88,8 +91,8 @@ uint32_t selkie_node_leader_voters(const selkie_node *node) {
     return voters_count(node, &node->leader.unnamed).voters;
 }
 
-static bool give_election(const selkie_node *node, const struct election *election, struct selkie_node_election *to,
-                          size_t struct_size) {
+static bool copy_out_election(const selkie_node *node, const struct election *election, struct selkie_node_election *to,
+                              size_t struct_size) {
     const struct selkie_node_election described = describe_election(node, election, read_clock(node));
     if (described.voters == 0 && described.term == 0) {
         return false;
@@ -101,7 +104,7 @@ static bool give_election(const selkie_node *node, const struct election *electi
 bool selkie_node_election_(const selkie_node *node, const char *name, struct selkie_node_election *election,
                            size_t struct_size) {
     const struct election *found = table_find(node, name);
-    return found != NULL && give_election(node, found, election, struct_size);
+    return found != NULL && copy_out_election(node, found, election, struct_size);
 }
 
 /* The cursor is the number of elections that have been passed. */
@@ -110,7 +113,7 @@ bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *c
     uint32_t passed = 0;
     FOR_EACH_ELECTION(node, next) {
         passed++;
-        if (passed > cursor->next_slot && give_election(node, next, election, struct_size)) {
+        if (passed > cursor->next_slot && copy_out_election(node, next, election, struct_size)) {
             cursor->next_slot = passed;
             return true;
         }

@@ -55,7 +55,7 @@ unsigned eligibility_find_instance(const struct selkie_node_member *member, cons
     return count;
 }
 
-static enum selkie_candidacy judge_service(const selkie_node *node, const char *service) {
+static enum selkie_candidacy candidacy_by_service(const selkie_node *node, const char *service) {
     const struct selkie_node_member self = member_describe(node, &(struct selkie_member){.slot = SELKIE_NO_SLOT});
     struct selkie_node_instance instance;
     unsigned count = eligibility_find_instance(&self, service, &instance);
@@ -70,7 +70,8 @@ static enum selkie_candidacy judge_service(const selkie_node *node, const char *
 
 void eligibility_read_instances(const selkie_node *node, struct election *election) {
     const char *service = election->settings.service;
-    election->eligibility.by_service = service[0] != '\0' ? judge_service(node, service) : SELKIE_CANDIDACY_CANDIDATE;
+    election->eligibility.by_service =
+        service[0] != '\0' ? candidacy_by_service(node, service) : SELKIE_CANDIDACY_CANDIDATE;
     if (availability_is_suspended(node)) { /* which is in the member data, too */
         election->eligibility.by_service = SELKIE_CANDIDACY_SUSPENDED;
     }
@@ -139,7 +140,7 @@ bool voters_next(const selkie_node *node, const struct election *election, struc
         voter->entry = voters_entry_of(node, election, &voter->member);
         if (voter->entry.is_voter) {
             voter->address = node_identity_of(&voter->member);
-            voter->can_stand = voter->entry.is_candidate && voter->member.state == SELKIE_ALIVE;
+            voter->can_campaign = voter->entry.is_candidate && voter->member.state == SELKIE_ALIVE;
             return true;
         }
     }
@@ -170,8 +171,12 @@ struct voter_count voters_count(const selkie_node *node, const struct election *
         size_t size = 0;
         const void *data = may_be_running(node, &member) ? history_data(node, &member, &size) : NULL;
         const struct voter_entry entry = entry_find(data, size, election->name);
-        count.voters += entry.is_voter;
-        count.candidates += entry.is_candidate && member.state == SELKIE_ALIVE;
+        if (entry.is_voter) {
+            count.voters++;
+        }
+        if (entry.is_candidate && member.state == SELKIE_ALIVE) {
+            count.candidates++;
+        }
         if (entry.quorum != 0 && (count.lowest_quorum == 0 || entry.quorum < count.lowest_quorum)) {
             count.lowest_quorum = entry.quorum;
         }
@@ -216,14 +221,17 @@ void voters_note_quorum_of_other(selkie_node *node, struct election *election) {
 }
 
 void voters_check_quorum(selkie_node *node, struct election *election) {
-    uint32_t voters = voters_count(node, election).voters, majority = voters / 2 + 1;
+    const uint32_t voters = voters_count(node, election).voters;
+    const uint32_t majority = voters / 2 + 1;
     bool was_too_small = election->is_quorum_too_small;
     election->is_quorum_too_small = election->is_voter && election->quorum != 0 && election->quorum < majority;
     if (!election->is_quorum_too_small) {
-        election->has_warned_of_quorum = election->has_warned_of_quorum && election->quorum == 0;
+        if (election->quorum != 0) { /* without a quorum, the flag belongs to voters_note_quorum_of_other */
+            election->has_warned_of_quorum = false;
+        }
         return;
     }
-    if (was_too_small) {
+    if (was_too_small) { /* warn only if two checks in a row agree */
         char details[200];
         snprintf(details, sizeof details,
                  "the quorum is %" PRIu32 " and there are %" PRIu32 " voters; set it to %" PRIu32
@@ -253,14 +261,18 @@ void voters_log_request(selkie_node *node, struct election *election, bool is_ow
     } else if (node->peer != NULL) {
         sender = certified_sender_of(node, &node->peer->certificate, &node->peer->address);
     }
+    /* A token bucket: each line moves logs_free_at ahead by one interval, up to a burst. */
     election->logs_free_at = max_u64(election->logs_free_at, node->now);
     if (certified_sender_name(&sender) == NULL || node->host.log == NULL ||
         election->logs_free_at - node->now > LOG_BURST * LOG_INTERVAL_US) {
         return;
     }
     election->logs_free_at += LOG_INTERVAL_US;
-    snprintf(line, sizeof line, "%s %s in the %selection%s%s", sender.name, action,
-             election->name[0] == '\0' ? "unnamed " : "", election->name[0] != '\0' ? " " : "", election->name);
+    if (election->name[0] == '\0') {
+        snprintf(line, sizeof line, "%s %s in the unnamed election", sender.name, action);
+    } else {
+        snprintf(line, sizeof line, "%s %s in the election %s", sender.name, action, election->name);
+    }
     node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
 }
 

@@ -44,7 +44,7 @@ struct voter {
     struct selkie_member member;
     struct selkie_inet address;
     struct voter_entry entry;
-    bool can_stand; /* it is a candidate, and not suspect */
+    bool can_campaign; /* it is a candidate, and not suspect */
 };
 
 /* As in struct selkie_node_election. */

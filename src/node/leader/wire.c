@@ -41,8 +41,8 @@ bool entry_next(struct selkie_reader *section, struct voter_entry *entry) {
         return false;
     }
     entry->is_candidate = (flags & ENTRY_IS_CANDIDATE) != 0;
-    return entry_is_name(entry->name) && (entry->service[0] == '\0' || service_is_name(entry->service)) &&
-           entry->term <= SELKIE_NODE_TERM_MAX;
+    const bool is_service_valid = entry->service[0] == '\0' || service_is_name(entry->service);
+    return entry_is_name(entry->name) && is_service_valid && entry->term <= SELKIE_NODE_TERM_MAX;
 }
 
 static struct voter_entry search_section(const void *data, size_t size, struct voter_entry otherwise) {
@@ -64,6 +64,8 @@ struct voter_entry entry_find(const void *data, size_t size, const char *name) {
     if (name[0] != '\0') {
         return search_section(data, size, entry);
     }
+    /* The unnamed election has its flag and term outside the section. Its entry is optional, and adds the other
+     * fields. */
     const struct candidacy unnamed = tags_read_candidacy(data, size);
     if (unnamed.can_lead) {
         entry.is_voter = entry.is_candidate = true;
@@ -103,8 +105,18 @@ static size_t request_size(enum request_type type, const char *election, const s
     return strlen(election) + (has_reply(type) ? reply_size : REQUEST_SIZE);
 }
 
-static uint8_t family_flag(const struct selkie_inet *identity) {
-    return selkie_inet_is_v4(identity) ? 0 : REPLY_IS_V6;
+static uint8_t reply_flags(const struct leader_reply *reply) {
+    uint8_t flags = 0;
+    if (!selkie_inet_is_v4(&reply->voter)) {
+        flags |= REPLY_IS_V6;
+    }
+    if (reply->is_granted) {
+        flags |= REPLY_IS_GRANTED;
+    }
+    if (reply->knows_leader) {
+        flags |= REPLY_KNOWS_LEADER;
+    }
+    return flags;
 }
 
 static bool read_head(struct selkie_reader *reader, uint8_t *second_byte) {
@@ -153,9 +165,11 @@ bool leader_wire_read_request(const selkie_node *node, char election[ELECTION_NA
     }
     request->type = (enum request_type)type;
     request->successor = has_reply(request->type) ? 0 : request->token;
-    bool binds = type == REQUEST_VOTE || type == REQUEST_RENEW;
-    return size >= request_size(request->type, election, node_self(node)) &&
-           (!binds || (request->campaign != 0 && request->term != 0));
+    const bool binds_voter = type == REQUEST_VOTE || type == REQUEST_RENEW;
+    if (binds_voter && (request->campaign == 0 || request->term == 0)) {
+        return false;
+    }
+    return size >= request_size(request->type, election, node_self(node));
 }
 
 void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, const char *election,
@@ -163,8 +177,7 @@ void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, con
     unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     selkie_put_u8(&writer, PAYLOAD_VOTE_REPLY);
-    selkie_put_u8(&writer, (uint8_t)(family_flag(&reply->voter) | (reply->is_granted ? REPLY_IS_GRANTED : 0) |
-                                     (reply->knows_leader ? REPLY_KNOWS_LEADER : 0)));
+    selkie_put_u8(&writer, reply_flags(reply));
     put_election(&writer, election);
     selkie_put_u64(&writer, reply->token);
     selkie_put_u64(&writer, reply->highest_term);
