@@ -23,7 +23,8 @@ bool availability_is_suspended(const selkie_node *node) {
 int availability_publish(selkie_node *node, enum availability availability) {
     SELKIE_ASSERT(availability != AVAILABILITY_IMPAIRED);
     const uint8_t value = (uint8_t)availability;
-    if (availability == (availability_is_suspended(node) ? node->tags.availability : AVAILABLE)) {
+    const enum availability current = availability_is_suspended(node) ? node->tags.availability : AVAILABLE;
+    if (availability == current) {
         return 0;
     }
     int error = tags_set_section(node, SECTION_AVAILABILITY, &value, availability != AVAILABLE ? sizeof value : 0);

@@ -1,4 +1,4 @@
-/* Whether a member wants to own keys at present (P37.6). */
+/* Whether a member currently wants to own keys (P37.6). */
 #ifndef SELKIE_NODE_MEMBERS_AVAILABILITY_H
 #define SELKIE_NODE_MEMBERS_AVAILABILITY_H
 

@@ -7,6 +7,8 @@
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
 
+/* Returns the name of the member at this address if its data has the certificate's name. Otherwise the address may be
+ * forged, and this returns the certificate's name. */
 static const char *member_name_of(const selkie_node *node, const struct certificate *certificate,
                                   const struct selkie_inet *address) {
     struct signed_data data;
@@ -46,12 +48,15 @@ uint64_t certified_name_hash(const char *name) {
     return name != NULL ? codec_hash(0, name, strlen(name)) | 1 : 0;
 }
 
-/* P42.21. In a migration, the member may have got its first certificate since. */
+/* P42.21 */
 bool certified_sender_was_asked(const selkie_node *node, const struct certified_sender *sender, uint64_t name_hash) {
     if (certified_sender_name(sender) == NULL) {
         return true;
     }
-    return name_hash != 0 ? name_hash == certified_name_hash(sender->certificate_name) : trust_accepts_unsigned(node);
+    if (name_hash == 0) {
+        return trust_accepts_unsigned(node); /* in a migration, the member may have got its first certificate since */
+    }
+    return name_hash == certified_name_hash(sender->certificate_name);
 }
 
 bool is_from_other_peer(const selkie_node *node, const struct selkie_inet *address) {

@@ -98,8 +98,8 @@ static bool is_about_data(enum selkie_node_change change) {
            change == SELKIE_NODE_IMPAIRMENT;
 }
 
-/* A host tracks the status from the kinds of changes, so an update must not hide a suspicion that is still
- * unreported. */
+/* Records what the host knows after this change. A host derives the status from the kind of each change. So a change of
+ * data leaves the status as it is, and a suspicion that is still unreported gets its own report later. */
 static void note_reported(const selkie_node *node, struct reported_member *reported, enum selkie_node_change change,
                           const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
@@ -129,12 +129,14 @@ static void queue_change(selkie_node *node, enum selkie_node_change change, cons
         return;
     }
     struct reported_member *reported = reserve_reported(node, member->slot);
-    bool waits = node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN;
-    if (reported != NULL && !waits && append_change(node, change, member, NULL)) {
-        note_reported(node, reported, change, member);
-    } else if (!waits) {
-        note_gap(node);
+    if (node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN) {
+        return; /* reconcile reports it later, which it cannot do for a member that is forgotten */
     }
+    if (reported == NULL || !append_change(node, change, member, NULL)) {
+        note_gap(node);
+        return;
+    }
+    note_reported(node, reported, change, member);
 }
 
 /* ---- Members that are replaced ---- */
@@ -150,6 +152,7 @@ static void queue_moved(selkie_node *node, const struct selkie_member *live, con
     }
 }
 
+/* Reports a failure, or a move if a live member with the same name replaces the failed member. */
 static void queue_failed(selkie_node *node, const struct selkie_member *member) {
     struct selkie_member live;
     if (!duplicate_names_find_live(node, member, &live)) {
@@ -178,7 +181,7 @@ static void queue_forgotten(selkie_node *node, const struct selkie_member *membe
 
 static void forget_replaced_members(selkie_node *node, const struct selkie_member *live) {
     struct selkie_member failed;
-    for (uint32_t place = 0; duplicate_names_next_failed(node, live, &place, &failed);) {
+    for (uint32_t link = 0; duplicate_names_next_failed(node, live, &link, &failed);) {
         duplicate_names_replace(node, &failed);
         queue_forgotten(node, &failed);
     }
@@ -208,7 +211,7 @@ static void queue_with_labels(selkie_node *node, enum selkie_node_change change,
 
 void changes_check_name(selkie_node *node) {
     struct selkie_member member;
-    for (uint32_t place = 0; duplicate_names_next_of_ours(node, &place, &member);) {
+    for (uint32_t link = 0; duplicate_names_next_of_ours(node, &link, &member);) {
         queue_name_taken(node, &member);
     }
 }
@@ -235,8 +238,9 @@ static void report_data(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* Reports how a member that is or just was active differs from what the host knows. The kind of change follows from
- * that alone, so it is also right if earlier changes found no memory. A member is alive when it joins or restarts. */
+/* Reports how a member that is active, or has just been, differs from what the host knows. The kind of change follows
+ * from that difference alone, so it is also right if earlier changes were dropped for lack of memory. A member is
+ * always reported as alive when it joins or restarts. */
 static void report_active(selkie_node *node, const struct reported_member *reported,
                           const struct selkie_member *member) {
     struct selkie_inet identity = node_identity_of(member);
@@ -388,7 +392,8 @@ static void reconcile(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* Such a member still waits for its data, but the end of the wait changes nothing for the host. */
+/* Returns true for an active member without valid data that the host does not know. It still waits for its data, but
+ * the end of the wait changes nothing for the host. */
 static bool is_withdrawn(const selkie_node *node, const struct selkie_member *member,
                          const struct reported_member *reported) {
     return reported->status == 0 && member->state != SELKIE_DOWN && signed_data_is_missing(node, member);

@@ -31,7 +31,8 @@ static void renew_identity(selkie_node *node) {
     (void)check_memory(node, selkie_apply_many(node->engine, &update, 1, false));
 }
 
-/* For data that has counted as unsigned so far, or whose authority is no longer trusted. */
+/* Verifies data that has counted as unsigned so far, or whose authority is no longer trusted, and drops it if it is
+ * invalid. */
 static void verify_again(selkie_node *node, const struct selkie_member *member) {
     const struct selkie_inet identity = node_identity_of(member);
     const bool was_signed = signer_at(node, member)->section_at != 0;
@@ -51,13 +52,15 @@ static void verify_again(selkie_node *node, const struct selkie_member *member) 
     changes_review(node, member);
 }
 
-/* P41.9: a revocation that keeps a certificate may have overtaken the member's new data, for which each
- * DEADLINE_SIGNED_DATA asks. Returns false if the member has no time left for this. */
+/* P41.9: a revocation of a member's older certificates may arrive before the data that the member has signed with its
+ * new certificate. So the member gets a grace period, in which each DEADLINE_SIGNED_DATA asks for that data. Returns
+ * false if the member has no grace period, or if that is over. */
 static bool await_new_data(selkie_node *node, const struct selkie_member *member, const struct signed_data *data) {
     struct data_signer *signer = signer_at(node, member);
     const struct authority *authority = trust_find_authority(node, data->certificate.authority);
     const uint64_t before = revocation_set_find(&authority->revocations, data->certificate.name)->revocation.before;
-    if (before % SELKIE_SERIAL_STEP != 0 || member->state == SELKIE_DOWN || signer->is_revoked) {
+    const bool keeps_a_certificate = before % SELKIE_SERIAL_STEP == 0; /* `before` is the serial of that certificate */
+    if (!keeps_a_certificate || member->state == SELKIE_DOWN || signer->is_revoked) {
         return false;
     }
     if (signer->grace_ends_at == 0) {
@@ -71,7 +74,8 @@ static bool await_new_data(selkie_node *node, const struct selkie_member *member
     return true;
 }
 
-/* P41.9: the member can refute this, because it may have a newer certificate whose data we have not got yet. */
+/* P41.9: declares a member with revoked data as down. The member can refute that, because it may have a newer
+ * certificate whose data we have not received yet. */
 static void expel_if_revoked(selkie_node *node, const struct selkie_member *member) {
     const struct selkie_inet identity = node_identity_of(member);
     struct signed_data data;

@@ -19,7 +19,8 @@ static void count_takeover(selkie_node *node, struct takeovers *takeovers, const
     }
 }
 
-/* A crash loop can raise the generation in small steps too, if the clock is behind. But it keeps its name. */
+/* Counts a takeover if the name at an address changes while its generation rises only slightly. A crash loop with a
+ * clock that is behind also raises the generation in small steps, but keeps its name. */
 static void note_holder(selkie_node *node, const struct selkie_member *member) {
     struct member_slot *state = slots_find(node, member->slot);
     const char *name = history_name(node, member);
@@ -38,7 +39,8 @@ static void note_holder(selkie_node *node, const struct selkie_member *member) {
     holder->name_hash = name_hash;
 }
 
-/* A refutation keeps our generation, and an eviction adds 1. Only another identity makes us skip a generation. */
+/* Returns true if we have renewed our identity to exceed another identity at our address. A refutation keeps our
+ * generation, and an eviction adds 1, so only that case skips a generation. */
 static bool was_replaced(const selkie_node *node, const struct selkie_inet *former) {
     return selkie_inet_generation(node_self(node)) - selkie_inet_generation(former) > 1;
 }

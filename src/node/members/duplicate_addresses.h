@@ -1,5 +1,5 @@
-/* Two machines with one address (P31.56). Each hears of the identity of the other, and renews its own to replace it. To
- * other members that looks like a series of restarts. */
+/* Two machines with one address (P31.56). Each learns of the identity of the other, and renews its own to replace it.
+ * To other members that looks like a series of restarts. */
 #ifndef SELKIE_NODE_MEMBERS_DUPLICATE_ADDRESSES_H
 #define SELKIE_NODE_MEMBERS_DUPLICATE_ADDRESSES_H
 

@@ -133,7 +133,7 @@ bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struc
     return next_live(node, own_name(node), link, member);
 }
 
-/* A member that is only listed from the snapshot has not. */
+/* False for a member that is only listed from the snapshot. */
 static bool has_failed_in_this_run(const selkie_node *node, const struct selkie_member *member) {
     const struct member_history *history = history_find(node, member->slot);
     return history != NULL && history->failed && history->known_since != node->created_at &&
@@ -184,9 +184,14 @@ bool duplicate_names_find_live(const selkie_node *node, const struct selkie_memb
     }
     for (uint32_t link = 0; (link = name_index_next(node, hash, link)) != 0;) {
         const struct member_history *other = history_find(node, link - 1);
-        if (!slots_find(node, link - 1)->reported.waits_for_data && !have_overlapped(history, other->known_since) &&
-            get_member_named(node, link - 1, name, &member) && is_live_holder(node, &member) &&
-            start_time_of(&member) > latest) {
+        /* A member that waits for its data has restarted, and may no longer have this name. */
+        if (slots_find(node, link - 1)->reported.waits_for_data || have_overlapped(history, other->known_since)) {
+            continue;
+        }
+        if (!get_member_named(node, link - 1, name, &member) || !is_live_holder(node, &member)) {
+            continue;
+        }
+        if (start_time_of(&member) > latest) {
             latest = start_time_of(&member);
             *live = member;
             found = true;
@@ -204,10 +209,15 @@ bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_me
     }
     while ((*link = name_index_next(node, hash, *link)) != 0) {
         const struct member_history *other = history_find(node, *link - 1);
-        if (other->silent_since != 0 && !duplicate_names_is_replaced(node, *link - 1) &&
-            !have_overlapped(other, history->known_since) &&
-            get_member_named(node, *link - 1, history_name(node, live), failed) && failed->state == SELKIE_DOWN &&
-            !(failed->flags & SELKIE_LEFT) && start_time_of(failed) < start_time_of(live)) {
+        const bool is_alive = other->silent_since == 0;
+        if (is_alive || duplicate_names_is_replaced(node, *link - 1) || have_overlapped(other, history->known_since)) {
+            continue;
+        }
+        if (!get_member_named(node, *link - 1, history_name(node, live), failed)) {
+            continue;
+        }
+        const bool has_failed = failed->state == SELKIE_DOWN && (failed->flags & SELKIE_LEFT) == 0;
+        if (has_failed && start_time_of(failed) < start_time_of(live)) {
             return true;
         }
     }

@@ -21,8 +21,9 @@ int service_compare(const char *one, const char *other) {
 
 /* Every reading of member data comes here, and strspn is slow with so many characters. */
 static bool is_label_character(char character) {
-    return (lower(character) >= 'a' && lower(character) <= 'z') || (character >= '0' && character <= '9') ||
-           character == '-';
+    const bool is_letter = lower(character) >= 'a' && lower(character) <= 'z';
+    const bool is_digit = character >= '0' && character <= '9';
+    return is_letter || is_digit || character == '-';
 }
 
 size_t service_label_size(const char *text) {
@@ -30,7 +31,13 @@ size_t service_label_size(const char *text) {
     while (is_label_character(text[size])) {
         size++;
     }
-    return size > 0 && size <= SERVICE_NAME_MAX && text[0] != '-' && text[size - 1] != '-' ? size : 0;
+    if (size == 0 || size > SERVICE_NAME_MAX) {
+        return 0;
+    }
+    if (text[0] == '-' || text[size - 1] == '-') {
+        return 0;
+    }
+    return size;
 }
 
 bool service_is_name(const char *name) {
@@ -57,7 +64,10 @@ const char *service_list_check(const void *bytes, size_t size) {
     if (size == 0) { /* there may be no bytes at all */
         return "";
     }
-    const char *list = (const char *)bytes, *at = list, *end = list + size, *before = "";
+    const char *list = (const char *)bytes;
+    const char *end = list + size;
+    const char *at = list;
+    const char *before = ""; /* names must be in ascending order */
     while (at < end && *at != '\0') {
         const char *zero = (const char *)memchr(at, '\0', (size_t)(end - at));
         if (zero == NULL || end - zero < SERVICE_REST || !service_is_name(at) || service_compare(before, at) >= 0) {
@@ -94,7 +104,8 @@ enum { HAS_IPV4 = 16, HAS_IPV6 = 32, HAS_WEIGHT = 64, HAS_TAGS = 128 };
 /* Flags of the list. */
 enum { HAS_MAINTENANCE = 1, HAS_TRAILER = 2 };
 
-/* The trailer is a byte that cannot begin a name, a bitmap of marks, its size, and the digest. */
+/* The trailer is a byte that cannot begin a name, a bitmap of marks, the size of the bitmap, and the digest. An entry
+ * is *marked* if its instance also has a record in the store. */
 enum { TRAILER_START = '!', TRAILER_END_SIZE = 1 + 4 };
 
 static const uint8_t ipv4_mapped[12] = {[10] = 0xff, [11] = 0xff};
@@ -118,8 +129,14 @@ size_t instance_list_size(const char *list) {
 
 int instance_compare(const struct instance *one, const struct instance *other) {
     int order = service_compare(one->name, other->name);
-    order = order != 0 ? order : memcmp(one->ip, other->ip, sizeof one->ip);
-    return order != 0 ? order : one->port - other->port;
+    if (order != 0) {
+        return order;
+    }
+    order = memcmp(one->ip, other->ip, sizeof one->ip);
+    if (order != 0) {
+        return order;
+    }
+    return one->port - other->port;
 }
 
 bool instance_tags_are_valid(const char *tags) {
@@ -183,7 +200,8 @@ uint32_t instance_list_digest(const char *list) {
     return digest;
 }
 
-/* Returns the bit that marks the entry which ends at `end`. Entries have at least 4 bytes, so each has its own. */
+/* Returns the number of the bit for the entry that ends at `end`: the offset of that end among the entries, divided by
+ * 4. Entries have at least 4 bytes, so each has its own bit. */
 static size_t mark_of_entry(const char *list, const unsigned char *end) {
     const char *reason = list + SECTION_HEADER_SIZE + 1;
     const size_t reason_size = (list[SECTION_HEADER_SIZE] & HAS_MAINTENANCE) != 0 ? strlen(reason) + 1 : 0;
@@ -194,9 +212,14 @@ static bool is_entry_marked(const char *list, const unsigned char *end) {
     if (!has_trailer(list)) {
         return false;
     }
-    const unsigned char *size = (const unsigned char *)list + instance_list_size(list) - TRAILER_END_SIZE;
+    const unsigned char *bitmap_end = (const unsigned char *)list + instance_list_size(list) - TRAILER_END_SIZE;
+    const uint8_t bitmap_size = *bitmap_end;
+    if (bitmap_end - end <= bitmap_size) {
+        return false; /* the size is untrusted: the bitmap would overlap this entry */
+    }
+    const unsigned char *bitmap = bitmap_end - bitmap_size;
     const size_t bit = mark_of_entry(list, end);
-    return size - end > *size && bit / 8 < *size && ((size - *size)[bit / 8] >> bit % 8 & 1) != 0;
+    return bit / 8 < bitmap_size && (bitmap[bit / 8] >> bit % 8 & 1) != 0;
 }
 
 static bool get_instance_ip(struct selkie_reader *reader, unsigned flags, struct instance *instance) {
@@ -219,25 +242,38 @@ static bool get_instance(struct selkie_reader *reader, const char *previous_name
     }
     instance->flags = flags & SERVICE_FLAGS;
     if (*instance->name == '\0' && previous_name != NULL) {
-        instance->name = previous_name;
+        instance->name = previous_name; /* an empty name repeats the previous one */
     } else if (!service_is_name(instance->name)) {
         return false;
     }
-    return ((flags & (HAS_IPV4 | HAS_IPV6)) == 0 || get_instance_ip(reader, flags, instance)) &&
-           ((flags & HAS_WEIGHT) == 0 || (selkie_get_u16(reader, &instance->weight) && instance->weight > 0)) &&
-           ((flags & HAS_TAGS) == 0 ||
-            (get_list_string(reader, &instance->tags) && instance_tags_are_valid(instance->tags)));
+    if ((flags & (HAS_IPV4 | HAS_IPV6)) != 0 && !get_instance_ip(reader, flags, instance)) {
+        return false;
+    }
+    if ((flags & HAS_WEIGHT) != 0) {
+        if (!selkie_get_u16(reader, &instance->weight) || instance->weight == 0) {
+            return false;
+        }
+    }
+    if ((flags & HAS_TAGS) != 0) {
+        return get_list_string(reader, &instance->tags) && instance_tags_are_valid(instance->tags);
+    }
+    return true;
 }
 
 static bool next_in_full_form(const char *list, struct instance_cursor *cursor, struct instance *instance) {
     bool is_first = cursor->next == 0;
     struct selkie_reader reader = reader_at(list, is_first ? SECTION_HEADER_SIZE : cursor->next);
     const char *reason;
-    if ((is_first && !get_maintenance(&reader, &reason)) ||
-        !get_instance(&reader, is_first ? NULL : list + cursor->name, instance)) {
+    if (is_first && !get_maintenance(&reader, &reason)) {
         return false;
     }
-    instance->flags |= is_entry_marked(list, reader.next) ? SERVICE_HAS_RECORD : 0;
+    const char *previous_name = is_first ? NULL : list + cursor->name;
+    if (!get_instance(&reader, previous_name, instance)) {
+        return false;
+    }
+    if (is_entry_marked(list, reader.next)) {
+        instance->flags |= SERVICE_HAS_RECORD;
+    }
     cursor->name = (uint16_t)(instance->name - list);
     cursor->next = (uint16_t)((const char *)reader.next - list);
     return true;
@@ -269,11 +305,15 @@ bool instance_list_next_service(const char *list, struct instance_cursor *cursor
     struct instance_cursor ahead = *cursor;
     struct instance instance;
     bool is_found = false;
-    while (instance_list_next(list, &ahead, &instance) &&
-           (!is_found || service_compare(instance.name, service->name) == 0)) {
+    while (instance_list_next(list, &ahead, &instance)) {
+        if (is_found && service_compare(instance.name, service->name) != 0) {
+            break; /* the next service begins */
+        }
         *cursor = ahead;
-        if (!instance.has_ip &&
-            (!is_found || unusability(instance.flags, instance.port) < unusability(service->flags, service->port))) {
+        if (instance.has_ip) {
+            continue;
+        }
+        if (!is_found || unusability(instance.flags, instance.port) < unusability(service->flags, service->port)) {
             *service = (struct service){instance.name, instance.flags, instance.port};
             is_found = true;
         }
@@ -332,16 +372,19 @@ bool instance_builder_add(struct instance_builder *builder, const struct instanc
     if ((flags & HAS_TAGS) != 0) {
         selkie_put(&writer, instance->tags, strlen(instance->tags) + 1);
     }
-    if (!writer.failed && (flags & SERVICE_HAS_RECORD) != 0) {
+    if (writer.failed) {
+        return false;
+    }
+    if ((flags & SERVICE_HAS_RECORD) != 0) {
         const size_t bit = mark_of_entry((const char *)builder->bytes, writer.next);
         builder->marks[bit / 8] |= (uint8_t)(1u << bit % 8);
         builder->marks_size = (uint8_t)(bit / 8 + 1);
     }
-    if (!writer.failed) {
-        builder->name = *name != '\0' ? (const char *)builder->writer.next : builder->name;
-        builder->writer = writer;
+    if (*name != '\0') {
+        builder->name = (const char *)builder->writer.next; /* the copy that was just written */
     }
-    return !writer.failed;
+    builder->writer = writer;
+    return true;
 }
 
 const char *instance_builder_finish(struct instance_builder *builder) {

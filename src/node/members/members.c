@@ -193,7 +193,7 @@ void members_finish_notify(selkie_node *node, const struct selkie_notification *
     history_update_data(node, notification);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED && state != NULL) {
         name_index_remove(node, notification->member.slot);
-        *state = (struct member_slot){.name.head = state->name.head};
+        *state = (struct member_slot){.name.head = state->name.head}; /* the head belongs to the index of names */
     }
 }
 

@@ -6,17 +6,27 @@
 #include "base/versioned.h"
 #include "node/core/state.h"
 
-/* A program may have built the struct. */
+/* `services` can be NULL if a program has built the struct. */
 static const char *instance_list_of(const struct selkie_node_member *member) {
     return member->services != NULL ? member->services : "";
 }
 
+/* Returns 0 if the text is NULL or not a port. */
 static uint16_t read_port(const char *text) {
-    uint32_t port = 0;
-    for (; text != NULL && *text >= '0' && *text <= '9' && port <= UINT16_MAX; text++) {
-        port = 10 * port + (uint32_t)(*text - '0');
+    if (text == NULL) {
+        return 0;
     }
-    return text != NULL && *text == '\0' && port <= UINT16_MAX ? (uint16_t)port : 0;
+    uint32_t port = 0;
+    for (; *text != '\0'; text++) {
+        if (*text < '0' || *text > '9') {
+            return 0;
+        }
+        port = 10 * port + (uint32_t)(*text - '0');
+        if (port > UINT16_MAX) {
+            return 0;
+        }
+    }
+    return (uint16_t)port;
 }
 
 /* Reads the instance that the member's tags `service` and `port` describe. Returns false if there are no such tags, or
@@ -34,7 +44,7 @@ static bool services_read_tags(const struct selkie_node_member *member, struct i
             if (listed.port != 0) {
                 return false;
             }
-            *instance = listed;
+            *instance = listed; /* an entry with port 0 holds the state of the service in the tags */
         }
     }
     instance->name = name;
@@ -232,18 +242,29 @@ static unsigned count_selected(const char *list, const struct selection *selecti
     struct instance instance;
     unsigned count = 0;
     while (instance_list_next(list, &cursor, &instance)) {
-        count += is_selected(selection, &instance) && (instance.flags & flags) == flags;
+        if (is_selected(selection, &instance) && (instance.flags & flags) == flags) {
+            count++;
+        }
     }
     return count;
 }
 
 /* ---- Editing a list ---- */
 
-/* An entry for the service in the tags is left out while it has nothing to say. */
+/* Returns false if the entry does not fit. The entry for the service in the tags, with port 0, is omitted while all its
+ * fields have their defaults. */
 static bool add_entry(struct instance_builder *builder, const struct instance *entry) {
     bool is_empty =
         entry->port == 0 && entry->flags == 0 && entry->weight == INSTANCE_WEIGHT_DEFAULT && *entry->tags == '\0';
     return is_empty || instance_builder_add(builder, entry);
+}
+
+static void set_draining(struct instance *entry, bool is_draining) {
+    if (is_draining) {
+        entry->flags |= SERVICE_DRAINING;
+    } else {
+        entry->flags &= ~(unsigned)SERVICE_DRAINING;
+    }
 }
 
 /* Returns the edited list, or NULL if it is too large. */
@@ -251,24 +272,32 @@ static const char *edit_list(struct instance_builder *builder, const char *list,
     struct instance_cursor cursor = {0, 0};
     struct instance entry;
     const struct instance *added = edit->added;
-    bool fits = true;
     while (instance_list_next(list, &cursor, &entry)) {
-        int order = added != NULL ? instance_compare(added, &entry) : 1;
+        /* The list is sorted, so the added entry goes before the first entry that is not lower. */
+        const int order = added != NULL ? instance_compare(added, &entry) : 1;
         if (order <= 0) {
-            fits = fits && add_entry(builder, added);
+            if (!add_entry(builder, added)) {
+                return NULL;
+            }
             added = NULL;
         }
-        bool is_chosen = is_selected(&edit->selection, &entry);
-        if (is_chosen) {
-            entry.flags &= ~(unsigned)SERVICE_DRAINING;
-            entry.flags |= edit->action == EDIT_DRAIN ? SERVICE_DRAINING : 0;
+        if (order == 0) {
+            continue; /* the added entry replaces it */
         }
-        if (order != 0 && !(is_chosen && edit->action == EDIT_REMOVE)) {
-            fits = fits && add_entry(builder, &entry);
+        if (is_selected(&edit->selection, &entry)) {
+            if (edit->action == EDIT_REMOVE) {
+                continue;
+            }
+            set_draining(&entry, edit->action == EDIT_DRAIN);
+        }
+        if (!add_entry(builder, &entry)) {
+            return NULL;
         }
     }
-    fits = fits && (added == NULL || add_entry(builder, added));
-    return fits ? instance_builder_finish(builder) : NULL;
+    if (added != NULL && !add_entry(builder, added)) {
+        return NULL;
+    }
+    return instance_builder_finish(builder);
 }
 
 static int publish_list_and_state(selkie_node *node, const char *list, uint32_t record_state) {
@@ -306,7 +335,9 @@ static void forget_drained(selkie_node *node, const struct selection *selection)
     struct instance_builder builder;
     instance_builder_init(&builder, NULL);
     const char *list = edit_list(&builder, drained_before(node), &(struct list_edit){*selection, EDIT_REMOVE, NULL});
-    list = list != NULL ? list : ""; /* only a snapshot that no node wrote can grow by a removal */
+    if (list == NULL) {
+        list = ""; /* a removal can only enlarge a list from a snapshot that no node wrote */
+    }
     memcpy(node->own_services.drained, list, instance_list_size(list));
 }
 
@@ -333,8 +364,10 @@ void own_services_put_draining(const selkie_node *node, struct selkie_writer *wr
     struct instance entry;
     while (instance_list_next(list, &cursor, &entry)) {
         const struct selection service = select_instances(entry.name, NULL);
-        if ((entry.flags & SERVICE_DRAINING) != 0 && !entry.has_ip &&
-            (entry.port == 0 || count_selected(list, &service, 0) == 1)) {
+        if ((entry.flags & SERVICE_DRAINING) == 0 || entry.has_ip) {
+            continue;
+        }
+        if (entry.port == 0 || count_selected(list, &service, 0) == 1) {
             service_list_put(writer, &(struct service){entry.name, SERVICE_DRAINING, 0});
         }
     }
@@ -352,7 +385,9 @@ static unsigned add_drained(struct instance_builder *builder, const char *list) 
             entry.flags = SERVICE_DRAINING;
             entry.weight = INSTANCE_WEIGHT_DEFAULT;
             entry.tags = "";
-            count += instance_builder_add(builder, &entry);
+            if (instance_builder_add(builder, &entry)) {
+                count++;
+            }
         }
     }
     return count;
@@ -370,7 +405,8 @@ void own_services_put_drained_instances(const selkie_node *node, struct selkie_w
     }
 }
 
-/* Health changes often, and is not worth a write to the disk. */
+/* Hashes what the snapshot stores of our instances, to detect a change. That excludes health, which changes too often
+ * to be written to disk. */
 static uint64_t hash_stored_state(const selkie_node *node) {
     unsigned char bytes[2 * INSTANCE_LIST_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
@@ -381,7 +417,8 @@ static uint64_t hash_stored_state(const selkie_node *node) {
 
 /* ---- The host's calls ---- */
 
-/* Publishes the edited list. `superseded` says what the previous run's record of draining no longer applies to. */
+/* Publishes the edited list. For the instances in `superseded`, we forget that they were draining in the previous
+ * run. */
 static int apply_edit(selkie_node *node, const struct list_edit *edit, const struct selection *superseded) {
     const char *list = own_record(node).services;
     uint64_t stored = hash_stored_state(node);
@@ -409,15 +446,23 @@ int own_services_set(selkie_node *node, const char *name, uint16_t port, bool is
     bool is_draining = count > 0 && count_selected(list, &service, SERVICE_DRAINING) == count;
     struct instance added = service.key;
     added.port = port;
-    added.flags = (is_draining ? SERVICE_DRAINING : 0) | (is_passing ? 0 : SERVICE_FAILING);
+    added.flags = is_passing ? 0 : SERVICE_FAILING;
+    set_draining(&added, is_draining);
     return apply_edit(node, &(struct list_edit){service, EDIT_REMOVE, &added}, &service);
 }
 
 static bool is_valid_instance(const struct selkie_node_instance *given) {
-    return given->service != NULL && service_is_name(given->service) &&
-           (given->tags == NULL || instance_tags_are_valid(given->tags)) &&
-           (unsigned)given->health <= SELKIE_HEALTH_UNCHECKED &&
-           (selkie_inet_port(&given->address) != 0 || selkie_inet_is_unspecified(&given->address));
+    if (given->service == NULL || !service_is_name(given->service)) {
+        return false;
+    }
+    if (given->tags != NULL && !instance_tags_are_valid(given->tags)) {
+        return false;
+    }
+    if ((unsigned)given->health > SELKIE_HEALTH_UNCHECKED) {
+        return false;
+    }
+    /* An instance with its own address needs a port. */
+    return selkie_inet_port(&given->address) != 0 || selkie_inet_is_unspecified(&given->address);
 }
 
 int own_services_set_instance(selkie_node *node, const struct selkie_node_instance *instance) {
@@ -453,6 +498,7 @@ static bool selects_tags(const struct selkie_node_member *self, const struct sel
     if (!services_read_tags(self, entry)) {
         return false;
     }
+    /* The caller may name that instance by the port in the tag, or by port 0, which its entry has. */
     bool is_by_port = is_selected(selection, entry);
     entry->port = 0;
     return is_by_port || is_selected(selection, entry);
@@ -477,7 +523,7 @@ int own_services_drain(selkie_node *node, const char *name, const struct selkie_
     struct list_edit edit = {select_instances(name, address), is_draining ? EDIT_DRAIN : EDIT_UNDRAIN, NULL};
     struct instance tagged;
     if (selects_tags(&self, &edit.selection, &tagged)) {
-        tagged.flags = (tagged.flags & ~(unsigned)SERVICE_DRAINING) | (is_draining ? SERVICE_DRAINING : 0);
+        set_draining(&tagged, is_draining);
         edit.added = &tagged;
     } else if (count_selected(self.services, &edit.selection, 0) == 0) {
         return SELKIE_NODE_E_UNKNOWN_SERVICE;

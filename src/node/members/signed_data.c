@@ -97,7 +97,8 @@ static void report_refusal(selkie_node *node, const struct selkie_inet *identity
     }
 }
 
-/* P41.4: for our own identity, we renew it. Another member does that once it learns of the dispute. */
+/* P41.4: returns false if new data has another certified name than the data that we hold for its identity. If that is
+ * our own identity, we schedule its renewal. Another member renews its identity once it learns of the dispute. */
 static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *identity, const char *name) {
     struct signed_data held;
     if (!signed_data_find(node, identity, &held) || strcmp(held.certificate.name, name) == 0) {
@@ -111,7 +112,8 @@ static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *id
     return false;
 }
 
-/* P41.9: the engine answers such an item with our current data, and stores nothing. */
+/* P41.9: our own earlier data may be revoked. It is safe to accept, because the engine stores nothing, and answers with
+ * our current data. */
 static bool is_our_former_data(const selkie_node *node, const void *identity, uint32_t version) {
     return node_same_identity(identity, node_self(node)) && version < node->signing.version;
 }
@@ -146,12 +148,15 @@ bool signed_data_can_outbid(const selkie_node *node, const struct selkie_inet *i
     return selkie_inet_generation(identity) <= GENERATION_MARGIN + node_date(node, node->now);
 }
 
-/* An identity that has sent its own packets must still be able to fail and to leave. */
+/* Refuses gossip about an identity with an implausibly high generation. An identity that is already listed, because it
+ * has sent its own packets, must still be able to fail and to leave. */
 static bool check_update(void *ctx, const void *identity) {
     const selkie_node *node = ctx;
+    if (signed_data_can_outbid(node, identity) || node_same_identity(identity, node_self(node))) {
+        return true;
+    }
     struct selkie_member member;
-    return signed_data_can_outbid(node, identity) || node_same_identity(identity, node_self(node)) ||
-           (selkie_find(node->engine, identity, &member) && node_same_identity(member.identity, identity));
+    return selkie_find(node->engine, identity, &member) && node_same_identity(member.identity, identity);
 }
 
 void signed_data_set_hooks(selkie_node *node) {
@@ -179,9 +184,15 @@ bool signed_data_is_missing(const selkie_node *node, const struct selkie_member 
     if (signer == NULL) {
         return !trust_accepts_unsigned(node);
     }
-    size_t size; /* a member that returns has no data if memory was short when it failed */
-    return member->state != SELKIE_DOWN &&
-           (signer->is_revoked || (!trust_accepts_unsigned(node) && history_data(node, member, &size) == NULL));
+    if (member->state == SELKIE_DOWN) {
+        return false;
+    }
+    if (signer->is_revoked) {
+        return true;
+    }
+    /* A member that returns has a signer but no data, if memory was short when it failed. */
+    size_t size;
+    return !trust_accepts_unsigned(node) && history_data(node, member, &size) == NULL;
 }
 
 bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member *member) {
@@ -190,12 +201,19 @@ bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member 
            (history == NULL || node->now - history->known_since >= SIGNED_DATA_WAIT_US);
 }
 
-/* Returns NULL if the member has no signed data. For our own address, the engine would return our own data. */
+/* Returns NULL if the member has no signed data. */
 static const unsigned char *signed_data_of(const selkie_node *node, const struct selkie_member *member, size_t *size) {
     const struct data_signer *signer = signer_of(node, member->slot);
-    const bool is_signed = signer != NULL && (member->state == SELKIE_DOWN || !signer->is_revoked) &&
-                           !selkie_inet_same_address(member->identity, node_self(node));
-    return is_signed ? history_data(node, member, size) : NULL;
+    if (signer == NULL) {
+        return NULL;
+    }
+    if (signer->is_revoked && member->state != SELKIE_DOWN) {
+        return NULL; /* revoked data only serves to list a member that is down */
+    }
+    if (selkie_inet_same_address(member->identity, node_self(node))) {
+        return NULL; /* the engine would return our own data */
+    }
+    return history_data(node, member, size);
 }
 
 const char *signed_data_certified_name(const selkie_node *node, const struct selkie_member *member) {
@@ -227,13 +245,14 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
     return true;
 }
 
-/* P41.10. A certificate that a revocation has kept has its very serial. A member that started before this node did, and
- * that we see for the first time, has not just returned. */
+/* P41.10: warns if a revoked name is back with a newer certificate. A certificate that the revocation has explicitly
+ * kept has the serial `before`, and is no surprise. */
 static void report_return(selkie_node *node, const struct selkie_member *member, const struct certificate *certificate,
                           uint64_t former_serial) {
     const struct selkie_inet identity = node_identity_of(member);
     const struct held_revocation *held =
         revocation_set_find(&trust_find_authority(node, certificate->authority)->revocations, certificate->name);
+    /* If we see the member for the first time, it has only just returned if it started after this node. */
     const bool is_new = former_serial != 0 ? former_serial != certificate->serial
                                            : selkie_inet_generation(&identity) > node_date(node, node->created_at);
     if (held != NULL && certificate->serial > held->revocation.before && is_new) {
@@ -288,7 +307,7 @@ void signed_data_notify(selkie_node *node, const struct selkie_notification *not
     }
     const struct data_signer *signer = signer_of(node, member->slot);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA && node->trust != NULL) {
-        history_drop_data(node, member->slot); /* it is not verified, and would stand in for empty data */
+        history_drop_data(node, member->slot); /* the retained data is unverified, and would replace empty new data */
         note_signer(node, member);
     } else if (notification->kind == SELKIE_NOTIFY_RENAME && signer != NULL && !signer->is_revoked) {
         signed_data_forget(node, member); /* it was signed for the former identity */

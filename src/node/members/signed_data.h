@@ -71,7 +71,7 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member);
 /* Gives the engine its hooks. Without a credential they check nothing. */
 void signed_data_set_hooks(selkie_node *node);
 
-/* Returns true if this generation leaves so many higher ones that a member can always outbid it. */
+/* Returns true if this generation leaves so many higher ones that a later process can always exceed it. */
 bool signed_data_can_outbid(const selkie_node *node, const struct selkie_inet *identity);
 
 #endif

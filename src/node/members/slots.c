@@ -37,8 +37,12 @@ static void set_reporter(selkie_node *node, struct member_history *history, cons
     if (history->reported_by != NULL) {
         node_release(node, history->reported_by, strlen(history->reported_by) + 1);
     }
-    const size_t size = peer != NULL ? strlen(peer->certificate.name) + 1 : 0;
-    history->reported_by = size > 0 ? node_allocate(node, size) : NULL;
+    history->reported_by = NULL;
+    if (peer == NULL) {
+        return;
+    }
+    const size_t size = strlen(peer->certificate.name) + 1;
+    history->reported_by = node_allocate(node, size);
     if (history->reported_by != NULL) {
         memcpy(history->reported_by, peer->certificate.name, size);
     }
@@ -107,7 +111,8 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     history->earlier_us = 0;
     history->trust = MEMORY_TRUSTED;
     set_reporter(node, history, node->peer);
-    /* Once a member from the snapshot has returned, what this node knows about it is no longer a memory. */
+    /* known_since == created_at marks a member that is only known from the snapshot. That ends when the member
+     * returns. */
     const bool ends_restoration = history->known_since == node->created_at && member->state != SELKIE_DOWN;
     if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0 || ends_restoration) {
         history->known_since = node->now;
@@ -149,16 +154,21 @@ static struct data_summary summarize_data(const char *data, size_t size) {
         return (struct data_summary){0};
     }
     const struct selkie_reader store = tags_read_section(data, size, SECTION_KV);
-    return (struct data_summary){.data_size = (uint16_t)size,
-                                 .name = (uint16_t)(labels.name - data),
-                                 .tags = (uint16_t)(labels.tags - data),
-                                 .services = (uint16_t)(labels.services[0] != '\0' ? labels.services - data : 0),
-                                 .is_voter = tags_read_candidacy(data, size).can_lead ||
-                                             tags_read_section(data, size, SECTION_ELECTIONS).left > 0,
-                                 .accepts_messages = tags_accept_messages(data, size),
-                                 .availability = (uint8_t)tags_read_availability(data, size),
-                                 .has_store = store.left > 0,
-                                 .store_flags = store.left > 0 ? store.next[0] : 0};
+    struct data_summary summary = {.data_size = (uint16_t)size,
+                                   .name = (uint16_t)(labels.name - data),
+                                   .tags = (uint16_t)(labels.tags - data),
+                                   .is_voter = tags_read_candidacy(data, size).can_lead ||
+                                               tags_read_section(data, size, SECTION_ELECTIONS).left > 0,
+                                   .accepts_messages = tags_accept_messages(data, size),
+                                   .availability = (uint8_t)tags_read_availability(data, size)};
+    if (labels.services[0] != '\0') {
+        summary.services = (uint16_t)(labels.services - data);
+    }
+    if (store.left > 0) {
+        summary.has_store = true;
+        summary.store_flags = store.next[0];
+    }
+    return summary;
 }
 
 void summary_notify(const selkie_node *node, const struct selkie_notification *notification) {
@@ -207,6 +217,7 @@ uint32_t rtt_of(const selkie_node *node, uint32_t slot) {
     return state != NULL ? state->rtt.smoothed_us : 0;
 }
 
+/* Decodes the header if the payload is this message. `identities` gets the source, the destination and the peer. */
 static bool read_header(const void *payload, size_t size, enum selkie_message message, struct selkie_header *header,
                         struct selkie_inet identities[3]) {
     struct selkie_reader reader = {payload, size, false};
@@ -247,7 +258,8 @@ void rtt_note_received(selkie_node *node, const void *payload, size_t size) {
     struct member_slot *state =
         selkie_find(node->engine, &probe->target, &member) ? slots_reserve(node, member.slot) : NULL;
     if (state != NULL && took_us < UINT32_MAX / SMOOTHING) {
-        uint32_t sample = took_us > 0 ? (uint32_t)took_us : 1, before = state->rtt.smoothed_us;
+        const uint32_t sample = took_us > 0 ? (uint32_t)took_us : 1;
+        const uint32_t before = state->rtt.smoothed_us;
         state->rtt.smoothed_us = before == 0 ? sample : ((SMOOTHING - 1) * before + sample) / SMOOTHING;
     }
 }

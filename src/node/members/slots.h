@@ -74,10 +74,11 @@ struct data_summary {
 /* Follows the engine's data of the member. */
 void summary_notify(const selkie_node *node, const struct selkie_notification *notification);
 
-/* Returns NULL if the data has to be read: the engine has none, or the member has no name. */
+/* Returns NULL if there is no summary, because the engine has no data or the member has no name. The caller must then
+ * parse the data. */
 const struct data_summary *summary_of(const selkie_node *node, uint32_t slot);
 
-/* Sets the name, tags, services and is_impaired. Returns false if the data has to be read. */
+/* Sets the name, tags, services and is_impaired. Returns false if the caller must parse the data. */
 bool summary_get_labels(const selkie_node *node, const struct selkie_member *member, struct selkie_node_member *to);
 
 /* ---- Round-trip times ---- */

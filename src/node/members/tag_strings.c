@@ -17,8 +17,11 @@ bool tags_is_name(const char *name) {
 bool tags_match(const struct selkie_node_member *member, const char *wanted) {
     size_t size = strlen(wanted);
     for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
-        if (strcmp(tag, wanted) == 0 ||
-            (strchr(wanted, '=') == NULL && strncmp(tag, wanted, size) == 0 && tag[size] == '=')) {
+        if (strcmp(tag, wanted) == 0) {
+            return true;
+        }
+        const bool is_key = strchr(wanted, '=') == NULL;
+        if (is_key && strncmp(tag, wanted, size) == 0 && tag[size] == '=') {
             return true;
         }
     }

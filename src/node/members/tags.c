@@ -14,7 +14,7 @@ enum {
     VERSION = 1,
     KNOWS_EVENTS = 1,    /* always set, and never read */
     KNOWS_RECEIVERS = 2, /* always set */
-    KNOWS_MESSAGES = 4,  /* its program takes them */
+    KNOWS_MESSAGES = 4,  /* its program accepts messages */
     KNOWS_ANSWERS = 8,   /* over a message channel */
     CAN_LEAD = 16,
     CASTS_VOTES = 32, /* set with CAN_LEAD; version 0.4 reads it */
@@ -39,7 +39,7 @@ struct data_layout {
     struct selkie_reader sections;
 };
 
-/* Reads what follows the flags. Without a valid list of services, the place of the other parts is not known. */
+/* Reads what follows the flags. Without a valid list of services, the offsets of the other parts are unknown. */
 static void read_after_flags(struct data_layout *layout, const char *list, const char *end) {
     layout->labels.services = service_list_check(list, (size_t)(end - list));
     if (layout->labels.services != list) {
@@ -217,18 +217,25 @@ static void put_data_sections(struct selkie_writer *writer, const struct data_ta
 
 static bool is_tail_empty(const struct data_tail *tail) {
     struct instance first;
-    bool is_empty = tail->certificate == NULL && instance_list_is_plain(tail->services) &&
-                    !instance_list_next(tail->services, &(struct instance_cursor){0, 0}, &first);
-    for (unsigned kind = SECTION_INSTANCES + 1; kind < SECTION_KIND_COUNT; kind++) {
-        is_empty = is_empty && tail->sections[kind].left == 0;
+    if (tail->certificate != NULL || !instance_list_is_plain(tail->services)) {
+        return false;
     }
-    return is_empty;
+    if (instance_list_next(tail->services, &(struct instance_cursor){0, 0}, &first)) {
+        return false;
+    }
+    for (unsigned kind = SECTION_INSTANCES + 1; kind < SECTION_KIND_COUNT; kind++) {
+        if (tail->sections[kind].left > 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* Appends the flags, the services, the term and the sections. Unneeded parts are omitted, so that the name and tags
  * alone can fill all bytes, as the API promises. */
 static bool append_tail(struct tags *tags, const struct data_tail *tail) {
-    bool can_lead = tags->candidacy.can_lead, has_list = can_lead || !is_tail_empty(tail);
+    const bool can_lead = tags->candidacy.can_lead;
+    const bool has_list = can_lead || !is_tail_empty(tail);
     struct selkie_writer writer = {(unsigned char *)tags->data + tags->size, sizeof tags->data - tags->size, false};
     if (writer.left == 0 && !has_list && (tags->flags & KNOWS_MESSAGES) == 0) {
         return true;
@@ -257,7 +264,8 @@ static int complete_data(selkie_node *node, struct tags *tags, const struct data
     return 0;
 }
 
-/* P44.7: the program's data may fill all bytes, and no call must fail because this node is impaired. */
+/* Like complete_data, and adds the section that says that we are impaired, if it fits. The program's data may fill all
+ * bytes, and no call must fail because this node is impaired (P44.7). */
 static int complete_with_impairment(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
     static const unsigned char impaired = AVAILABILITY_IMPAIRED;
     if (!tags->is_impaired || tail->sections[SECTION_AVAILABILITY].left > 0) {
@@ -274,20 +282,24 @@ static int complete_with_impairment(selkie_node *node, struct tags *tags, const 
     return error;
 }
 
-/* Completes the data, and passes it to the engine. The engine's copy has the signature, so only we can tell that
- * nothing has changed. */
+/* Completes the data, and passes it to the engine. */
 static int publish(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
     int error = complete_with_impairment(node, tags, tail);
     if (error != 0) {
         return error;
     }
+    /* The engine's copy includes the signature, so only we can detect that nothing has changed. */
     const bool is_same = tags->size == node->tags.size && memcmp(tags->data, node->tags.data, tags->size) == 0;
-    error = is_same ? 0 : selkie_set_data(node->engine, tags->data, tags->size);
+    if (!is_same) {
+        error = selkie_set_data(node->engine, tags->data, tags->size);
+    }
     if (error != 0) {
         return error == SELKIE_E_NO_MEMORY ? SELKIE_NODE_E_NO_MEMORY : SELKIE_NODE_E_TOO_LARGE;
     }
-    const char *former = node->tags.certified_name, *name = tail->certificate != NULL ? tail->certificate->name : "";
-    if (former[0] != '\0' && name[0] != '\0' && strcmp(former, name) != 0) { /* P41.4 */
+    const char *former = node->tags.certified_name;
+    const char *name = tail->certificate != NULL ? tail->certificate->name : "";
+    /* P41.4: an identity keeps its certified name, so a new name needs a new identity. */
+    if (former[0] != '\0' && name[0] != '\0' && strcmp(former, name) != 0) {
         node->signing.disputed = *node_self(node);
     }
     snprintf(tags->certified_name, sizeof tags->certified_name, "%s", name);
@@ -300,7 +312,12 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
 int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
     struct tags tags = {.data = {VERSION}, .size = 1 + strlen(name) + 1 + 1};
     tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS | KNOWS_REQUESTS;
-    tags.flags |= (node_accepts_messages(node) ? KNOWS_MESSAGES : 0) | (runs_jobs ? 0 : RUNS_NO_JOBS);
+    if (node_accepts_messages(node)) {
+        tags.flags |= KNOWS_MESSAGES;
+    }
+    if (!runs_jobs) {
+        tags.flags |= RUNS_NO_JOBS;
+    }
     memcpy(tags.data + 1, name, strlen(name));
     const struct data_tail tail = tail_of(node);
     return publish(node, &tags, &tail);
@@ -322,7 +339,8 @@ static const char *name_under(const struct certificate *certificate, const char 
     return name;
 }
 
-/* Copies the name and tags, and sets one tag. A NULL value removes it. */
+/* Copies the name and tags, and sets one tag. A NULL value removes it, so the key "" with NULL changes no tag. Returns
+ * false if they do not fit. */
 static bool copy_with_tag(const struct tags *before, const struct data_tail *tail, struct tags *tags, const char *key,
                           const char *value) {
     const struct labels labels = tags_read(before->data, before->size);
@@ -333,29 +351,38 @@ static bool copy_with_tag(const struct tags *before, const struct data_tail *tai
     tags->flags = before->flags;
     tags->candidacy = before->candidacy;
     tags->is_impaired = before->is_impaired;
-    bool fits = append(tags, before->data, 1) && append(tags, name, strlen(name) + 1);
+    if (!append(tags, before->data, 1) || !append(tags, name, strlen(name) + 1)) { /* the version, and the name */
+        return false;
+    }
     for (const char *tag = labels.tags; *tag != '\0'; tag = next_string(tag)) {
-        if (strncmp(tag, key, size) != 0 || tag[size] != '=') {
-            fits = fits && append(tags, tag, strlen(tag) + 1);
+        const bool is_replaced = strncmp(tag, key, size) == 0 && tag[size] == '=';
+        if (!is_replaced && !append(tags, tag, strlen(tag) + 1)) {
+            return false;
         }
     }
     if (value != NULL) {
-        fits = fits && append(tags, key, size) && append(tags, "=", 1) && append(tags, value, strlen(value) + 1);
+        if (!append(tags, key, size) || !append(tags, "=", 1) || !append(tags, value, strlen(value) + 1)) {
+            return false;
+        }
     }
-    return fits && append(tags, "", 1);
+    return append(tags, "", 1);
 }
 
 int tags_set(selkie_node *node, const char *key, const char *value) {
     struct tags tags;
-    if (key[0] == '\0' || strchr(key, '=') != NULL || !tags_is_text(key) || (value != NULL && !tags_is_text(value))) {
+    const bool is_key_valid = key[0] != '\0' && strchr(key, '=') == NULL && tags_is_text(key);
+    const bool is_value_valid = value == NULL || tags_is_text(value);
+    if (!is_key_valid || !is_value_valid) {
         return SELKIE_NODE_E_INVALID;
     }
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     const struct data_tail tail = tail_of(node);
-    int error =
-        copy_with_tag(&node->tags, &tail, &tags, key, value) ? publish(node, &tags, &tail) : SELKIE_NODE_E_TOO_LARGE;
+    if (!copy_with_tag(&node->tags, &tail, &tags, key, value)) {
+        return SELKIE_NODE_E_TOO_LARGE;
+    }
+    int error = publish(node, &tags, &tail);
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));
     }
@@ -364,15 +391,20 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
 
 static int publish_tail(selkie_node *node, const struct data_tail *tail) {
     struct tags tags;
-    return copy_with_tag(&node->tags, tail, &tags, "", NULL) ? publish(node, &tags, tail) : SELKIE_NODE_E_TOO_LARGE;
+    if (!copy_with_tag(&node->tags, tail, &tags, "", NULL)) {
+        return SELKIE_NODE_E_TOO_LARGE;
+    }
+    return publish(node, &tags, tail);
 }
 
 int tags_validate_certificate(selkie_node *node, const struct certificate *certificate) {
     struct tags tags;
     struct data_tail tail = tail_of(node);
     tail.certificate = certificate;
-    const int error = copy_with_tag(&node->tags, &tail, &tags, "", NULL) ? complete_data(node, &tags, &tail)
-                                                                         : SELKIE_NODE_E_TOO_LARGE;
+    if (!copy_with_tag(&node->tags, &tail, &tags, "", NULL)) {
+        return SELKIE_NODE_E_TOO_LARGE;
+    }
+    const int error = complete_data(node, &tags, &tail);
     if (error != 0) {
         return error;
     }

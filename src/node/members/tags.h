@@ -21,8 +21,8 @@ struct candidacy {
 /* The first byte of SECTION_AVAILABILITY. */
 enum availability {
     AVAILABLE,
-    AVAILABILITY_STALLED, /* its program does not read, so the next owners take over what it has got */
-    AVAILABILITY_LEAVING, /* it finishes what it has got */
+    AVAILABILITY_STALLED, /* its program does not read, so the next owners take over its messages */
+    AVAILABILITY_LEAVING, /* it finishes the messages that it has, and takes no new keys */
     AVAILABILITY_IMPAIRED /* impairment/impairment.h */
 };
 
