@@ -89,7 +89,9 @@ void outcome_enqueue(selkie_node *node, struct delivery_queue *queue, struct del
     const struct message *message = delivery->message;
     delivery_queue_push(queue, delivery);
     node->messages.queued[message->kind]++;
-    node->stats.messages_sent += message->kind == FRAME_MESSAGE;
+    if (message->kind == FRAME_MESSAGE) {
+        node->stats.messages_sent++;
+    }
     if (wire_channel_of(message->kind) == CHANNEL_ANSWERS) {
         node->messages.answer_bytes += message_cost(message);
     }
@@ -109,8 +111,11 @@ struct delivery *outcome_dequeue(selkie_node *node, struct delivery_queue *queue
 
 void outcome_handled(selkie_node *node, struct delivery *delivery) {
     delivery->message->is_handled = true;
-    node->messages.has_link_progress |= delivery->message->kind == FRAME_LINK;
-    node->stats.messages_handled += delivery->message->kind == FRAME_MESSAGE;
+    if (delivery->message->kind == FRAME_LINK) {
+        node->messages.has_link_progress = true;
+    } else if (delivery->message->kind == FRAME_MESSAGE) {
+        node->stats.messages_handled++;
+    }
     if (delivery->message->route != NULL) {
         routes_finish(node, delivery->message);
     }
@@ -125,17 +130,24 @@ void outcome_report(selkie_node *node, struct delivery *delivery, int why) {
     delivery_queue_push(&node->messages.lost, delivery);
 }
 
-/* A message to all was not meant for a member that accepts no messages (P34.10), or that the host did not know (P41.5).
- * BUSY also stands for later messages. */
+/* Returns true if a message to all was not meant for this receiver, so that its loss is not reported. */
 static bool is_unintended(const struct delivery *delivery, int why) {
-    return delivery->message->is_for_all &&
-           (why == SELKIE_NODE_E_NO_MESSAGES || (delivery->is_to_hidden && why != SELKIE_NODE_E_BUSY));
+    if (!delivery->message->is_for_all) {
+        return false;
+    }
+    if (why == SELKIE_NODE_E_NO_MESSAGES) { /* P34.10 */
+        return true;
+    }
+    /* P41.5: the host did not know the receiver. BUSY is still reported, because it also stands for later messages. */
+    return delivery->is_to_hidden && why != SELKIE_NODE_E_BUSY;
 }
 
 /* An answer is not reported, because its query keeps it for retransmission. */
 void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived) {
     const struct message *message = delivery->message;
-    node->stats.messages_lost += message->kind == FRAME_MESSAGE;
+    if (message->kind == FRAME_MESSAGE) {
+        node->stats.messages_lost++;
+    }
     if (message->kind == FRAME_REQUEST || message->kind == FRAME_RESPONSE) {
         delivery->why = why;
         delivery->may_have_arrived = may_have_arrived;

@@ -64,15 +64,18 @@ static bool is_after_newest_acked(const struct flight *flight, uint64_t number) 
     return sent_at != flight->newest_sent_at ? sent_at > flight->newest_sent_at : number > flight->newest_acked;
 }
 
-/* `echo_before`: a retransmission after this time cannot have been acked yet, so its earlier copy has arrived. That
- * says nothing about the segments that were sent between the two. */
+/* `echo_before`: a retransmission after this time cannot have been acked yet, so the ack is for its earlier copy. Such
+ * an ack must not advance `newest_acked`, or the segments that were sent between the two copies would count as lost. */
 static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_before, struct newly_acked *newly) {
     struct segment *segment = flight_at(flight, number);
     if (segment->state == SEGMENT_ACKED) {
         return;
     }
-    flight->in_flight -= segment->state == SEGMENT_IN_FLIGHT;
-    flight->lost -= segment->state == SEGMENT_LOST;
+    if (segment->state == SEGMENT_IN_FLIGHT) {
+        flight->in_flight--;
+    } else {
+        flight->lost--;
+    }
     segment->state = SEGMENT_ACKED;
     newly->count++;
     newly->bytes += segment->size;
@@ -80,9 +83,11 @@ static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_bef
         flight->newest_acked = number;
         flight->newest_sent_at = segment->sent_at;
     }
-    if (segment->sent_at >= newly->sent_at) {
-        newly->is_retransmit = segment->is_retransmit || (newly->is_retransmit && segment->sent_at == newly->sent_at);
+    if (segment->sent_at > newly->sent_at) {
         newly->sent_at = segment->sent_at;
+        newly->is_retransmit = segment->is_retransmit;
+    } else if (segment->sent_at == newly->sent_at && segment->is_retransmit) {
+        newly->is_retransmit = true;
     }
 }
 

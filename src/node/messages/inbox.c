@@ -54,7 +54,7 @@ struct inbox {
 
     uint32_t unacked;     /* segments since the last ack */
     uint64_t received_at; /* when the last new segment arrived */
-    uint64_t awaited_at;  /* since when we have waited for the rest of a message, without a sign of the sender */
+    uint64_t awaited_at;  /* since when the sender has been silent while a message is incomplete */
     uint64_t round;       /* the last interval in which it sent segments */
 };
 
@@ -282,17 +282,18 @@ static bool find_channel(selkie_node *node, struct inbox *inbox, const struct se
 
 /* ---- Memory that failed senders hold ---- */
 
-/* The rest of a message always gets a window, so a sender that is silent for so long has probably given up. */
+/* Returns true if the sender is down, or has left a message incomplete for the whole timeout. The rest of a message
+ * always gets a window, so such a sender has probably given up. */
 static bool has_sender_gone(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    return (inbox->unfinished != NULL && node->now - inbox->awaited_at >= node->messages.timeout_us) ||
-           (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
+    const bool has_given_up = inbox->unfinished != NULL && node->now - inbox->awaited_at >= node->messages.timeout_us;
+    return has_given_up || (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
 }
 
 /* Returns the memory of the sender's incomplete message and buffered segments, or 0 unless the sender has gone. */
 static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox) {
-    if (inbox == NULL || (inbox->unfinished == NULL && list_is_empty(&inbox->buffered)) ||
-        !has_sender_gone(node, inbox)) {
+    const bool holds_memory = inbox != NULL && (inbox->unfinished != NULL || !list_is_empty(&inbox->buffered));
+    if (!holds_memory || !has_sender_gone(node, inbox)) {
         return 0;
     }
     size_t bytes = inbox->unfinished != NULL ? intake_cost(node, inbox->unfinished) : 0;
@@ -331,7 +332,7 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     if (!is_needed || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
         return;
     }
-    const bool may_have_paused = node->now - intake->reclaimed_at > SELKIE_S(2);
+    const bool may_have_paused = node->now - intake->reclaimed_at > SELKIE_S(2); /* then the silence may be ours */
     intake->reclaimed_at = node->now;
     for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
@@ -375,8 +376,8 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     if (previous != NULL && previous->number == head->number) {
         return false;
     }
-    /* Senders that wait for the queue leave some of the limit to those whose messages will free it. Otherwise each
-     * reordered segment of these would cost a timeout. */
+    /* Part of the limit is reserved for senders in the middle of a message, because finishing those frees the intake.
+     * Otherwise blocked senders could fill the buffer, and each reordered segment would cost a timeout. */
     size_t limit = node->messages.incoming_max / 4;
     if (intake->buffered_bytes + buffered_cost(size) > (inbox->unfinished != NULL ? limit : limit - limit / 4)) {
         return false;
@@ -392,8 +393,8 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     return true;
 }
 
-/* Processes the next segment in order. If its hash does not match, the sender's machine was restored to an earlier
- * state, or the segment is for our predecessor at this address and the sender will soon learn of us. */
+/* Processes the next segment in order. If its hash does not match, either the sender's machine was restored to an
+ * earlier state, or this first segment is for our predecessor at this address, and the sender will soon learn of us. */
 static enum progress process_segment(selkie_node *node, struct inbox *inbox, uint32_t before,
                                      const unsigned char *bytes, size_t size) {
     if (before != inbox->hash) { /* P34.5 */
@@ -452,7 +453,8 @@ static void receive_segment(selkie_node *node, struct inbox *inbox, const struct
     } else if (++inbox->unacked >= ACK_LATEST) {
         send_ack(node, inbox);
     } else {
-        schedule_ack(node, inbox, inbox->unacked >= ACK_EVERY || !is_next || has_gap ? 0 : ACK_DELAY);
+        const bool is_urgent = inbox->unacked >= ACK_EVERY || !is_next || has_gap;
+        schedule_ack(node, inbox, is_urgent ? 0 : ACK_DELAY);
     }
     inbox_reclaim(node, inbox->kind);
 }
@@ -477,8 +479,7 @@ static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sen
     return inbox;
 }
 
-/* P42.16: a channel survives a new certificate and a migration, but no other name may continue it. The member's name is
- * looked up only when it may have changed. */
+/* P42.16: a channel survives a new certificate and a migration, but no other name may continue it. */
 static void note_certificate(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     struct certified_sender *certified = &inbox->certified;
     if (node->peer == NULL) {
@@ -490,9 +491,12 @@ static void note_certificate(selkie_node *node, struct inbox *inbox, const struc
     if (has_other_name && certified->certificate_name[0] != '\0') {
         close_channel(node, inbox);
     }
-    if (has_other_name || certified->serial != certificate->serial || certified->authority != certificate->authority ||
-        certified->name[0] == '\0' || certified->name[0] == '*' || head->channel != inbox->channel ||
-        !node_same_identity(&head->sender, &inbox->sender)) {
+    /* Looking up the member's name is slow, so do it only if the result may differ. */
+    const bool has_other_certificate =
+        has_other_name || certified->serial != certificate->serial || certified->authority != certificate->authority;
+    const bool lacks_member_name = certified->name[0] == '\0' || certified->name[0] == '*';
+    const bool is_new_channel = head->channel != inbox->channel || !node_same_identity(&head->sender, &inbox->sender);
+    if (has_other_certificate || lacks_member_name || is_new_channel) {
         *certified = certified_sender_of(node, certificate, &head->sender);
     }
 }
@@ -517,8 +521,8 @@ void inbox_review(selkie_node *node) {
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
         for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
             struct inbox *inbox = messages->peers[slot].inboxes[kind];
-            if (inbox != NULL && (inbox->head_size > 0 || !list_is_empty(&inbox->buffered)) &&
-                certified_sender_is_revoked(node, &inbox->certified)) {
+            const bool is_idle = inbox == NULL || (inbox->head_size == 0 && list_is_empty(&inbox->buffered));
+            if (!is_idle && certified_sender_is_revoked(node, &inbox->certified)) {
                 close_channel(node, inbox);
             }
         }
@@ -563,7 +567,7 @@ void inbox_resume(selkie_node *node, enum channel_kind kind) {
     }
 }
 
-/* Counts the messages that are handled without a gap. An ack has room for the last 64 outcomes, so the count stops
+/* Counts the messages that are handled without a gap. An ack holds the last 64 outcomes, so the count stops
  * before it would push out a rejection that the sender has not seen. */
 static void remove_handled(selkie_node *node, struct inbox *inbox) {
     LIST_EACH_SAFE (received, &inbox->received, struct received, inbox_link) {
@@ -634,8 +638,8 @@ void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsi
         receive_close(node, &head);
         return;
     }
-    if ((head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node)) ||
-        (head.kind == CHANNEL_LINKS && node->kv == NULL)) {
+    const bool is_unwanted_message = head.kind == CHANNEL_MESSAGES && !node_accepts_messages(node);
+    if (is_unwanted_message || (head.kind == CHANNEL_LINKS && node->kv == NULL)) {
         return;
     }
     struct inbox *inbox = find_inbox(node, &head.sender, head.kind);

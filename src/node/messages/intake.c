@@ -26,7 +26,7 @@ static size_t size_of_received(const selkie_node *node, enum frame_kind kind) {
     return sizeof(struct received) + (kind == FRAME_MESSAGE || kind == FRAME_REQUEST ? node->messages.scratch_size : 0);
 }
 
-/* Only messages from sessions have space for the sender, so a shared key does not pay for it. */
+/* Only messages from pairwise sessions have space for the sender, so messages under a shared key need less memory. */
 static size_t sender_offset(const selkie_node *node, enum frame_kind kind) {
     const size_t alignment = _Alignof(struct certified_sender);
     return (size_of_received(node, kind) + alignment - 1) / alignment * alignment;
@@ -244,12 +244,15 @@ void receive_window_count_sender(selkie_node *node, uint64_t *round) {
         messages->senders = 0;
         messages->round = current;
     }
-    messages->senders += *round != current;
-    *round = current;
+    if (*round != current) {
+        *round = current;
+        messages->senders++;
+    }
 }
 
 uint16_t receive_window_size(const selkie_node *node, enum channel_kind kind, bool is_in_message) {
-    size_t max = node->messages.incoming_max, bytes = node->messages.intakes[kind].bytes;
+    const size_t max = node->messages.incoming_max;
+    const size_t bytes = node->messages.intakes[kind].bytes;
     size_t window = bytes < max ? (max - bytes) / PAYLOAD_MAX + 1 : 0;
     if (is_in_message && window < SEGMENTS_TO_FINISH) {
         return SEGMENTS_TO_FINISH;

@@ -25,7 +25,7 @@ struct received {
     enum frame_kind kind;
     uint32_t number;
     bool is_for_all, is_handled, is_rejected;
-    bool is_retained;  /* the host still uses it, so it outlives its place in the queue */
+    bool is_retained;  /* the host still uses it, so it stays allocated after it leaves the queue */
     bool is_certified; /* a struct certified_sender follows the scratch area */
     uint8_t redeliveries;
     uint32_t size; /* of name, zero and payload, excluding the final zero */
@@ -50,7 +50,7 @@ bool intake_append(selkie_node *node, struct received *received, const unsigned 
 /* Frees a message that is not in the queue. */
 void intake_free_message(selkie_node *node, struct received *received);
 
-/* Returns the room, after the scratch area, for the struct that a host with confirms_messages may keep until it
+/* Returns the space, after the scratch area, for the struct that a host with confirms_messages may keep until it
  * confirms the message. */
 struct selkie_node_message *intake_description(const selkie_node *node, struct received *received);
 

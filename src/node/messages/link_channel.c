@@ -9,7 +9,10 @@ bool link_channel_send(selkie_node *node, const struct selkie_member *member, ui
     const struct frame_header head = {.size = (uint32_t)(1 + size), .number = number};
     struct selkie_writer body;
     struct outbox *outbox = outbox_for(node, member, CHANNEL_LINKS);
-    struct message *message = outbox != NULL ? message_new(node, (struct message){0}, &head, &body) : NULL;
+    if (outbox == NULL) {
+        return false;
+    }
+    struct message *message = message_new(node, (struct message){0}, &head, &body);
     if (message == NULL) {
         return false;
     }
@@ -18,10 +21,11 @@ bool link_channel_send(selkie_node *node, const struct selkie_member *member, ui
     selkie_put(&body, bytes, size);
     struct delivery *delivery = delivery_new(node, message, &outbox->to);
     message_release(node, message);
-    if (delivery != NULL) {
-        outbox_push(node, outbox, delivery);
+    if (delivery == NULL) {
+        return false;
     }
-    return delivery != NULL;
+    outbox_push(node, outbox, delivery);
+    return true;
 }
 
 static struct outbox *find_link_outbox(const selkie_node *node, const struct selkie_member *member) {
@@ -43,12 +47,13 @@ void link_channel_reset(selkie_node *node, const struct selkie_member *member) {
 
 bool link_channel_next_dropped(selkie_node *node, struct selkie_inet *to, uint32_t *number) {
     struct delivery *delivery = delivery_queue_pop(&node->messages.dropped_links);
-    if (delivery != NULL) {
-        *to = delivery->to;
-        *number = wire_get_frame(delivery->message->frame).number;
-        delivery_free(node, delivery);
+    if (delivery == NULL) {
+        return false;
     }
-    return delivery != NULL;
+    *to = delivery->to;
+    *number = wire_get_frame(delivery->message->frame).number;
+    delivery_free(node, delivery);
+    return true;
 }
 
 struct received *link_channel_next_received(selkie_node *node, struct selkie_reader *body) {

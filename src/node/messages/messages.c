@@ -55,10 +55,13 @@ static struct message *make_message(const selkie_node *node, const struct selkie
     const struct frame_header head = {.size = (uint32_t)(name_size + given->payload_size),
                                       .is_for_all = receivers->is_for_all,
                                       .number = given->number};
-    const struct message fields = {.created_at = node->now,
-                                   .key_size = (uint32_t)receivers->key_size,
-                                   .among_size = receivers->among != NULL ? (uint32_t)strlen(receivers->among) + 1 : 0,
-                                   .owners_max = receivers->is_for_owner ? node->messages.deliveries_max : 0};
+    struct message fields = {.created_at = node->now, .key_size = (uint32_t)receivers->key_size};
+    if (receivers->among != NULL) {
+        fields.among_size = (uint32_t)strlen(receivers->among) + 1;
+    }
+    if (receivers->is_for_owner) {
+        fields.owners_max = node->messages.deliveries_max;
+    }
     struct selkie_writer body;
     struct message *message = message_new(node, fields, &head, &body);
     if (message != NULL) {
@@ -74,7 +77,9 @@ int messages_validate(const selkie_node *node, const struct selkie_node_message 
     if (given == NULL || !versioned_take(copy, sizeof *copy, given, VERSIONED_ANY)) {
         return SELKIE_NODE_E_INVALID;
     }
-    copy->name = copy->name != NULL ? copy->name : "";
+    if (copy->name == NULL) {
+        copy->name = "";
+    }
     if (!tags_is_text(copy->name) || (copy->payload == NULL && copy->payload_size > 0)) {
         return SELKIE_NODE_E_INVALID;
     }
@@ -158,6 +163,7 @@ static int hold_until_joined(selkie_node *node, struct message *message) {
     return 0;
 }
 
+/* Sends the messages that were held while this node was joining; with `only_for_all`, only the messages to all. */
 static void release_early(selkie_node *node, bool only_for_all) {
     struct messages *messages = &node->messages;
     for (size_t left = messages->early.count; left > 0; left--) {
@@ -197,7 +203,8 @@ static int send_to_self(selkie_node *node, struct message *message) {
     return 0;
 }
 
-/* P41.5. A hidden member that is alive may be a newcomer whose data is on its way. */
+/* P41.5: returns true for a suspect member without valid data, which the host does not list. Such a member that is
+ * alive still gets messages, because it may be a newcomer whose data is in flight. */
 static bool is_failed_for_host(const selkie_node *node, const struct selkie_member *member) {
     return member->state == SELKIE_SUSPECT && changes_is_hidden(node, member);
 }
@@ -220,7 +227,10 @@ int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct 
 
 int messages_send(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *given) {
     struct message *message;
-    int error = to != NULL ? copy_message(node, given, &(struct receivers){0}, &message) : SELKIE_NODE_E_INVALID;
+    if (to == NULL) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    int error = copy_message(node, given, &(struct receivers){0}, &message);
     if (error == 0) {
         error = messages_send_frame(node, to, message);
         message_release(node, message);
@@ -267,7 +277,9 @@ static void close_outboxes(selkie_node *node, const struct peer *peer, const str
 void messages_notify(selkie_node *node, const struct selkie_notification *notification) {
     uint32_t slot = notification->member.slot;
     struct peer *peer = peers_find(node, slot);
-    node->messages.is_takeover_due |= notification->kind == SELKIE_NOTIFY_MEMBER_DATA;
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) { /* the member may have become unavailable */
+        node->messages.is_takeover_due = true;
+    }
     if (peer == NULL) {
         return;
     }
@@ -315,7 +327,9 @@ uint64_t messages_count_pending(const selkie_node *node) {
     uint64_t count = messages->early.count + messages->queued[FRAME_MESSAGE] + messages->routes.returned.count +
                      messages->routes.held_count;
     LIST_EACH (outbox, &messages->outboxes, struct outbox, link) {
-        count += outbox->missed != NULL;
+        if (outbox->missed != NULL) {
+            count++;
+        }
     }
     return count;
 }
@@ -343,8 +357,8 @@ static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) 
     return false;
 }
 
-/* Otherwise each key with an unconfirmed message would wait for the stalled member. A message cannot be taken out of a
- * channel, so the whole channel ends. */
+/* Reroutes the unconfirmed messages of stalled members to the next owners. Otherwise each key with such a message would
+ * wait for the stalled member. A single message cannot be removed from a channel, so the whole channel ends. */
 static void take_over_from_stalled(selkie_node *node) {
     LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
         if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) { /* P37.7 */
@@ -410,8 +424,9 @@ static void deliver_received(selkie_node *node, struct received *received) {
     delivered.id = received->id;
     delivered.redeliveries = received->redeliveries;
     delivered.scratch = node->messages.scratch_size > 0 ? received->scratch : NULL;
-    if (node->host.message == NULL) { /* the program takes only requests */
-        inbox_confirm(node, delivered.id, !delivered.is_for_all);
+    if (node->host.message == NULL) {                   /* the program takes only requests */
+        const bool is_rejected = !delivered.is_for_all; /* a message to all was not meant for such a program */
+        inbox_confirm(node, delivered.id, is_rejected);
         return;
     }
     node->stats.messages_received++;
@@ -425,13 +440,16 @@ static void deliver_received(selkie_node *node, struct received *received) {
 
 bool messages_deliver(selkie_node *node) {
     struct delivery *lost = delivery_queue_pop(&node->messages.lost);
-    struct received *received = lost == NULL ? intake_next_undelivered(node, FRAME_MESSAGE) : NULL;
     if (lost != NULL) {
         deliver_lost(node, lost);
-    } else if (received != NULL) {
-        deliver_received(node, received);
+        return true;
     }
-    return lost != NULL || received != NULL;
+    struct received *received = intake_next_undelivered(node, FRAME_MESSAGE);
+    if (received != NULL) {
+        deliver_received(node, received);
+        return true;
+    }
+    return false;
 }
 
 void messages_free(selkie_node *node) {

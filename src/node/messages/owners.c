@@ -55,10 +55,14 @@ static INLINE uint64_t score_finish(struct sip *s) {
 /* The score is the highest of one hash per unit of weight. So changing a member's weight moves no key between other
  * members. */
 static INLINE uint64_t score_of_size(const struct score_key *key, const struct score_input *input, size_t size) {
-    const uint64_t *word = input->words, *unit_word = word + size / 8;
-    bool skips_zero = word < unit_word && *word == 0;
-    struct sip shared = skips_zero ? key->after_zero : key->start;
-    for (word += skips_zero; word < unit_word; word++) {
+    const uint64_t *word = input->words;
+    const uint64_t *unit_word = word + size / 8; /* the words before it are the same for all units */
+    struct sip shared = key->start;
+    if (word < unit_word && *word == 0) {
+        shared = key->after_zero;
+        word++;
+    }
+    for (; word < unit_word; word++) {
         score_absorb(&shared, *word);
     }
     uint64_t highest = 0;
@@ -89,7 +93,8 @@ static struct score_key score_key_of(const void *key, size_t size) {
     return result;
 }
 
-/* `name` is an address or an ID. The result points into `words`. */
+/* Splits an address or an ID into SipHash's words, with a zero byte for the unit of weight, and SipHash's length byte.
+ * The result points into `words`. */
 static struct score_input score_input_of(const void *name, size_t size, unsigned weight,
                                          uint64_t words[SCORE_WORDS_MAX]) {
     const uint8_t *bytes = name;
@@ -135,8 +140,10 @@ static bool is_among(const struct selkie_node_member *member, const char *among)
     if (among == NULL) {
         return true;
     }
-    return strncmp(among, service, sizeof service - 1) == 0 ? has_passing_service(member, among + sizeof service - 1)
-                                                            : tags_match(member, among);
+    if (strncmp(among, service, sizeof service - 1) == 0) {
+        return has_passing_service(member, among + sizeof service - 1);
+    }
+    return tags_match(member, among);
 }
 
 bool candidate_is_among(const selkie_node *node, const struct selkie_member *member, const char *among) {
@@ -181,6 +188,7 @@ static bool is_available(const selkie_node *node, const struct selkie_node_membe
     return availability_of(node, &member->address) == AVAILABLE;
 }
 
+/* Returns true if this node and the member are both leaving, so that the member must not inherit our messages. */
 static bool is_passed_over(const selkie_node *node, const struct selkie_node_member *member) {
     struct selkie_member found;
     if (!node_is_leaving(node) || member->is_self || !selkie_find(node->engine, &member->address, &found)) {
@@ -203,17 +211,29 @@ static const char *rights_of(const selkie_node *node, const struct selkie_inet *
 /* P41.12 */
 static bool has_right_to_own(const selkie_node *node, const struct selkie_inet *address,
                              const struct candidate_filter *filter) {
-    const char *rights = node->trust != NULL && !filter->is_any ? rights_of(node, address) : NULL;
+    if (node->trust == NULL || filter->is_any) {
+        return true;
+    }
+    const char *rights = rights_of(node, address);
     return rights == NULL || rights_allow(rights, filter->is_job ? RIGHT_JOB : RIGHT_OWNER, filter->job);
 }
 
 /* Returns the member's weight, or 0 if it cannot own the key (P35.4). */
 static unsigned eligible_weight(const selkie_node *node, const struct selkie_node_member *member,
                                 const struct candidate_filter *filter) {
-    bool can_own = member_is_live(member) && is_among(member, filter->among) &&
-                   (!filter->is_job || has_flag(node, member, tags_run_jobs)) &&
-                   has_right_to_own(node, &member->address, filter);
-    return can_own && !(filter->is_for_message && is_passed_over(node, member)) ? weight_of(member) : 0;
+    if (!member_is_live(member) || !is_among(member, filter->among)) {
+        return 0;
+    }
+    if (filter->is_job && !has_flag(node, member, tags_run_jobs)) {
+        return 0;
+    }
+    if (!has_right_to_own(node, &member->address, filter)) {
+        return 0;
+    }
+    if (filter->is_for_message && is_passed_over(node, member)) {
+        return 0;
+    }
+    return weight_of(member);
 }
 
 bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_member *member, const char *among) {
@@ -226,10 +246,15 @@ static void describe_candidate(const selkie_node *node, const struct selkie_node
     struct selkie_member found;
     bool is_other = !member->is_self && selkie_find(node->engine, &member->address, &found);
     const struct data_summary *summary = is_other ? summary_of(node, found.slot) : NULL;
-    bool takes_messages =
-        !filter->is_job && (summary != NULL ? summary->accepts_messages : has_flag(node, member, tags_accept_messages));
-    bool is_ready =
-        filter->is_job || (summary != NULL ? summary->availability == AVAILABLE : is_available(node, member));
+    bool takes_messages = false; /* neither of these two matters for a job */
+    bool is_ready = true;
+    if (!filter->is_job && summary != NULL) {
+        takes_messages = summary->accepts_messages;
+        is_ready = summary->availability == AVAILABLE;
+    } else if (!filter->is_job) {
+        takes_messages = has_flag(node, member, tags_accept_messages);
+        is_ready = is_available(node, member);
+    }
     candidate->address = member->address;
     candidate->tier = (uint8_t)(2 * takes_messages + is_ready); /* P35.5 */
     candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;
@@ -364,16 +389,19 @@ static int compare_score_inputs(const void *one, const void *other) {
     return memcmp(first->words, second->words, score_word_count(first) * sizeof *first->words);
 }
 
-/* Spares lookups the search for a later member with the same ID (P35.10). Sorting by size also makes the branches of
- * score_of predictable. */
+/* Clears may_share_id where the ID is unique, which saves lookups the search for a later member with the same ID
+ * (P35.10). Sorting by size also makes the branches of score_of predictable. */
 static void find_unique_ids(struct candidate_list *list) {
     struct candidate *all = list->candidates;
     if (list->count > 1) {
         qsort(all, list->count, sizeof *all, compare_score_inputs);
     }
     for (uint32_t i = 0; i < list->count; i++) {
-        all[i].may_share_id &= (i > 0 && compare_score_inputs(&all[i - 1], &all[i]) == 0) ||
-                               (i + 1 < list->count && compare_score_inputs(&all[i], &all[i + 1]) == 0);
+        const bool equals_previous = i > 0 && compare_score_inputs(&all[i - 1], &all[i]) == 0;
+        const bool equals_next = i + 1 < list->count && compare_score_inputs(&all[i], &all[i + 1]) == 0;
+        if (!equals_previous && !equals_next) {
+            all[i].may_share_id = false;
+        }
     }
 }
 
@@ -398,7 +426,9 @@ static bool fill_candidate_list(const selkie_node *node, struct candidate_list *
         if (!append_candidate(node, list, &candidate)) {
             return false;
         }
-        has_ids |= candidate.may_share_id;
+        if (candidate.may_share_id) {
+            has_ids = true;
+        }
     }
     point_to_words(list);
     if (has_ids) {
@@ -452,7 +482,9 @@ static const struct candidate_list *candidate_cache_get(const selkie_node *node,
             list->last_use = ++cache->uses;
             return list;
         }
-        oldest = list->last_use < oldest->last_use ? list : oldest;
+        if (list->last_use < oldest->last_use) {
+            oldest = list;
+        }
     }
     free_candidate_list(node, oldest);
     if (!fill_candidate_list(node, oldest, filter)) {
@@ -485,7 +517,9 @@ static bool outranks(uint8_t tier, uint64_t score, const struct owner *other) {
 }
 
 static void insert_owner(struct ranking *ranking, const struct candidate *candidate, uint64_t score) {
-    ranking->count += ranking->count < ranking->capacity;
+    if (ranking->count < ranking->capacity) { /* otherwise the last owner drops out */
+        ranking->count++;
+    }
     size_t index = ranking->count - 1;
     for (; index > 0 && outranks(candidate->tier, score, &ranking->owners[index - 1]); index--) {
         ranking->owners[index] = ranking->owners[index - 1];
@@ -506,7 +540,9 @@ static void rank_candidates(const selkie_node *node, struct ranking *ranking, co
         if (is_listed && !(candidate->may_share_id && candidate_is_superseded(node, candidate, ranking->filter))) {
             insert_owner(ranking, candidate, score);
         }
-        ranking->alive += candidate->is_alive;
+        if (candidate->is_alive) {
+            ranking->alive++;
+        }
     }
 }
 
@@ -580,6 +616,7 @@ size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t j
 /* This runs in every call. The engine's digest is cheap, and changes whenever a member or its data does. */
 bool owner_changes_deliver(selkie_node *node) {
     struct messages *messages = &node->messages;
+    /* Leaving and being revoked also change the owners, but not the engine's digest. */
     uint64_t digest = selkie_view_digest(node->engine) + node_is_leaving(node) + (trust_is_revoked(node) ? 2 : 0);
     if (node_is_joining(node)) {
         messages->are_owners_reported = false;
@@ -589,8 +626,8 @@ bool owner_changes_deliver(selkie_node *node) {
         return false;
     }
     uint64_t hash = node->host.owners_changed != NULL ? candidates_hash(node) : 0;
-    bool is_due =
-        node->host.owners_changed != NULL && (hash != messages->owners_hash || !messages->are_owners_reported);
+    const bool has_changed = hash != messages->owners_hash || !messages->are_owners_reported;
+    const bool is_due = node->host.owners_changed != NULL && has_changed;
     messages->view_digest = digest;
     messages->owners_hash = hash;
     messages->are_owners_reported = true;

@@ -88,8 +88,8 @@ static void expire_period(struct throttle *throttle, uint64_t now) {
     }
 }
 
-/* Returns true if the fate of a segment counts. Losses show later than acks, so a period begins only when nothing
- * earlier is reported any more. */
+/* Returns true if the ack or loss of a segment counts for the current period. Losses are detected later than acks, so
+ * the period restarts for as long as segments from before `ignore_until` are still being reported. */
 static bool is_in_period(struct throttle *throttle, uint64_t sent_at, uint64_t now) {
     expire_period(throttle, now);
     if (sent_at < throttle->ignore_until) {
@@ -161,9 +161,11 @@ bool pacer_allows(selkie_node *node) {
 }
 
 bool pacer_consume(selkie_node *node) {
-    bool is_allowed = pacer_allows(node);
-    node->messages.pacer.burst_left -= is_allowed;
-    return is_allowed;
+    if (!pacer_allows(node)) {
+        return false;
+    }
+    node->messages.pacer.burst_left--;
+    return true;
 }
 
 void pacer_on_ack(selkie_node *node, uint32_t segments, uint64_t sent_at) {

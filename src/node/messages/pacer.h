@@ -12,7 +12,7 @@ struct throttle {
     enum throttle_state state;
     uint64_t rate;         /* bytes per second */
     uint64_t ready_at;     /* the next segment may be sent at this time */
-    uint64_t ignore_until; /* segments that were sent before this time say nothing about the present rate */
+    uint64_t ignore_until; /* segments that were sent before this time say nothing about the current rate */
     uint32_t loss_max;     /* per mille: a period with more has too much loss */
     uint32_t increases;    /* of the rate, since the trial */
     struct throttle_period {
@@ -51,7 +51,7 @@ bool pacer_allows(selkie_node *node);
 bool pacer_consume(selkie_node *node);
 
 /* Segments were acked, the newest of which was sent at `sent_at`. They have left all buffers, so if that was in this
- * interval, others may take their place. */
+ * interval, they no longer count against its burst. */
 void pacer_on_ack(selkie_node *node, uint32_t segments, uint64_t sent_at);
 
 #endif

@@ -31,8 +31,9 @@ bool routes_is_earlier_owner(const selkie_node *node, struct message *message, c
     return false;
 }
 
-/* A process that moves or renews its identity looks like a new member, and only that process knows better. A member
- * that was known before the message existed is no such successor of an owner that received the message. */
+/* Returns true if this member may be an earlier owner of the message under a new identity. A process that moves or
+ * renews its identity looks like a new member, and only that process can tell. A member that we knew before the message
+ * existed cannot be such a process. */
 static bool may_be_renamed_owner(const selkie_node *node, const struct message *message,
                                  const struct selkie_member *member) {
     const struct member_history *history = history_find(node, member->slot);
@@ -69,7 +70,9 @@ static int dispatch(selkie_node *node, struct delivery *delivery) {
         outbox_push(node, outbox, delivery);
     }
     route->in_flight++;
-    node->stats.messages_redelivered += message->owner_count > 0;
+    if (message->owner_count > 0) {
+        node->stats.messages_redelivered++;
+    }
     return 0;
 }
 
@@ -89,8 +92,13 @@ static bool has_capacity(const selkie_node *node, const struct selkie_inet *owne
     const struct messages *messages = &node->messages;
     const struct routes *routes = &messages->routes;
     size_t members = (size_t)selkie_active_count(node->engine) + 1;
-    return routes->bytes / members < messages->outgoing_max && has_capacity_at(node, owner, cost) &&
-           (!must_wait || routes->held_bytes < messages->outgoing_max);
+    if (routes->bytes / members >= messages->outgoing_max) {
+        return false;
+    }
+    if (must_wait && routes->held_bytes >= messages->outgoing_max) {
+        return false;
+    }
+    return has_capacity_at(node, owner, cost);
 }
 
 static int admit(selkie_node *node, struct route *route, struct delivery *delivery, bool is_accepted) {

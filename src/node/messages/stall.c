@@ -13,7 +13,10 @@ void stall_restart(struct stall *stall, uint64_t now) {
 
 void stall_measure(struct stall *stall, uint64_t now, bool skips_pauses) {
     uint64_t elapsed_us = now - stall->measured_at;
-    stall->duration_us += skips_pauses && elapsed_us > PAUSE_MIN ? PAUSE_MIN : elapsed_us;
+    if (skips_pauses) {
+        elapsed_us = min_u64(elapsed_us, PAUSE_MIN);
+    }
+    stall->duration_us += elapsed_us;
     stall->measured_at = now;
 }
 

@@ -39,8 +39,13 @@ bool wire_get_segment(struct selkie_reader *reader, struct segment_header *head)
     }
     head->is_at_start = (flags & SEGMENT_AT_START) != 0;
     head->is_close = (flags & SEGMENT_CLOSE) != 0;
-    head->kind = (flags & SEGMENT_OF_ANSWERS) != 0 ? CHANNEL_ANSWERS : CHANNEL_MESSAGES;
-    head->kind = (flags & SEGMENT_OF_LINKS) != 0 ? CHANNEL_LINKS : head->kind;
+    if ((flags & SEGMENT_OF_LINKS) != 0) {
+        head->kind = CHANNEL_LINKS;
+    } else if ((flags & SEGMENT_OF_ANSWERS) != 0) {
+        head->kind = CHANNEL_ANSWERS;
+    } else {
+        head->kind = CHANNEL_MESSAGES;
+    }
     return codec_get_identity(reader, &head->sender, (flags & SEGMENT_V6) != 0) &&
            selkie_get_u64(reader, &head->channel) && selkie_get_u64(reader, &head->number) &&
            selkie_get_u32(reader, &head->before);
@@ -89,10 +94,15 @@ bool wire_get_ack(struct selkie_reader *reader, struct ack *ack) {
     selkie_get_u32(reader, &ack->hash);
     selkie_get_u64(reader, &ack->handled);
     selkie_get_u16(reader, &ack->window);
-    return selkie_get_u32(reader, &ack->delay_us) &&
-           ((flags & ACK_HAS_REJECTED) == 0 || selkie_get_u64(reader, &ack->rejected)) &&
-           ((flags & ACK_HAS_SHARE) == 0 || selkie_get_u8(reader, &ack->share)) &&
-           selkie_get(reader, ack->sack, min_size(reader->left, sizeof ack->sack));
+    selkie_get_u32(reader, &ack->delay_us);
+    if ((flags & ACK_HAS_REJECTED) != 0) {
+        selkie_get_u64(reader, &ack->rejected);
+    }
+    if ((flags & ACK_HAS_SHARE) != 0) {
+        selkie_get_u8(reader, &ack->share);
+    }
+    /* After a failed read all reads fail, so only the last one needs a check. */
+    return selkie_get(reader, ack->sack, min_size(reader->left, sizeof ack->sack));
 }
 
 /* ---- Hashes: the lower half of SipHash-2-4, keyed with the previous hash ---- */
@@ -109,9 +119,10 @@ uint32_t wire_hash_init(const struct selkie_inet *receiver) {
 
 void wire_put_frame(unsigned char bytes[FRAME_HEAD], const struct frame_header *head) {
     struct selkie_writer writer = {bytes, FRAME_HEAD, false};
-    unsigned flags = (head->is_for_all ? FRAME_FOR_ALL : 0u) | (head->may_be_renamed ? FRAME_MAY_BE_RENAMED : 0u) |
-                     ((unsigned)head->kind & FRAME_KIND_MASK) << FRAME_KIND_SHIFT |
-                     (unsigned)head->redeliveries << FRAME_REDELIVERIES_SHIFT;
+    unsigned flags = ((unsigned)head->kind & FRAME_KIND_MASK) << FRAME_KIND_SHIFT;
+    flags |= (unsigned)head->redeliveries << FRAME_REDELIVERIES_SHIFT;
+    flags |= head->is_for_all ? FRAME_FOR_ALL : 0u;
+    flags |= head->may_be_renamed ? FRAME_MAY_BE_RENAMED : 0u;
     selkie_put_u32(&writer, head->size);
     selkie_put_u8(&writer, (uint8_t)flags);
     selkie_put_u32(&writer, head->number);
