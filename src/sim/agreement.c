@@ -14,8 +14,10 @@ struct agreement {
 };
 
 static bool should_know(const selkie_sim *sim, const struct agreement *agreement, uint32_t observer, uint32_t member) {
-    return member != observer && selkie_sim_is_live(sim, member) &&
-           (!agreement->own_side || sim->hosts[member].side == sim->hosts[observer].side);
+    if (member == observer || !selkie_sim_is_live(sim, member)) {
+        return false;
+    }
+    return !agreement->own_side || sim->hosts[member].side == sim->hosts[observer].side;
 }
 
 static bool is_current(const selkie_sim *sim, uint32_t member, const void *identity) {

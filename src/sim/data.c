@@ -28,7 +28,10 @@ void selkie_sim_set_data(selkie_sim *sim, uint32_t member, const void *data, siz
 static bool has_latest(const selkie_sim *sim, uint32_t observer, const struct host *owner) {
     size_t size;
     const void *held = selkie_member_data(sim->hosts[observer].engine, selkie_identity(owner->engine), &size);
-    return owner->data == NULL || (size == owner->data_size && (size == 0 || memcmp(held, owner->data, size) == 0));
+    if (owner->data == NULL) {
+        return true;
+    }
+    return size == owner->data_size && (size == 0 || memcmp(held, owner->data, size) == 0);
 }
 
 uint32_t data_lacked_by(const selkie_sim *sim, uint32_t observer, uint32_t from) {

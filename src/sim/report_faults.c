@@ -12,7 +12,11 @@
 /* ---- Lists ---- */
 
 static void begin_item(FILE *out, uint64_t shown, const char *what) {
-    fprintf(out, "%s%s", shown == 0 ? "    " : ", ", shown == 0 ? what : "");
+    if (shown == 0) {
+        fprintf(out, "    %s", what);
+    } else {
+        fputs(", ", out);
+    }
 }
 
 static void end_list(FILE *out, uint64_t count) {
@@ -100,8 +104,9 @@ static uint64_t report_link(const selkie_sim *sim, FILE *out, uint32_t from, uin
     const struct link *link = sim->links.rows[from] == NULL ? NULL : sim->links.rows[from][to];
     char names[2][16];
     if (link != NULL && shown < SHOWN) {
-        fprintf(out, "    link %s > %s: ", sim_name_of(from == sim->links.members ? SELKIE_SIM_ALL : from, names[0]),
-                sim_name_of(to == sim->links.members ? SELKIE_SIM_ALL : to, names[1]));
+        const uint32_t sender = from == sim->links.members ? SELKIE_SIM_ALL : from;
+        const uint32_t receiver = to == sim->links.members ? SELKIE_SIM_ALL : to;
+        fprintf(out, "    link %s > %s: ", sim_name_of(sender, names[0]), sim_name_of(receiver, names[1]));
         print_link(&link->is, out);
     }
     return link != NULL;

@@ -212,6 +212,8 @@ static bool speaks_of(const selkie_sim *sim, const void *bytes, size_t size, uin
 }
 
 bool trace_concerns(const selkie_sim *sim, const struct journal_entry *entry, const void *bytes, uint32_t member) {
-    return entry->kind == JOURNAL_SCENARIO || entry->member == member || entry->other == member ||
-           (entry->kind == JOURNAL_SENT && speaks_of(sim, bytes, entry->size, member));
+    if (entry->kind == JOURNAL_SCENARIO || entry->member == member || entry->other == member) {
+        return true;
+    }
+    return entry->kind == JOURNAL_SENT && speaks_of(sim, bytes, entry->size, member);
 }

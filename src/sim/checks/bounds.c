@@ -35,8 +35,12 @@ struct slowest {
     double adapted_periods; /* for up to twice as many members, because a member may not have adapted yet */
 };
 
+/* Returns the longer of two intervals, where 0 means never. */
 static uint64_t slower(uint64_t every_us, uint64_t than_us) {
-    return every_us == 0 || than_us == 0 ? 0 : every_us > than_us ? every_us : than_us;
+    if (every_us == 0 || than_us == 0) {
+        return 0;
+    }
+    return every_us > than_us ? every_us : than_us;
 }
 
 static uint64_t times(uint64_t duration_us, uint64_t count) {

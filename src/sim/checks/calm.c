@@ -16,9 +16,13 @@ static uint64_t shortest_rtt(const selkie_sim *sim) {
 
 /* Returns the longest time that a packet can take, or UINT64_MAX if it can take any time or get lost. */
 static uint64_t longest_us(const struct link *link) {
-    uint64_t most_us = link->is.latency == SELKIE_SIM_CONSTANT ? link->is.latency_us : link->is.latency_high_us;
-    bool is_sure = link->is.loss_ppm == 0 && link->is.latency != SELKIE_SIM_LOG_NORMAL;
-    return is_sure ? sim_later(most_us, link->is.reorder_ppm > 0 ? link->is.reorder_by_us : 0) : UINT64_MAX;
+    if (link->is.loss_ppm != 0 || link->is.latency == SELKIE_SIM_LOG_NORMAL) {
+        return UINT64_MAX;
+    }
+    const uint64_t latency_us =
+        link->is.latency == SELKIE_SIM_CONSTANT ? link->is.latency_us : link->is.latency_high_us;
+    const uint64_t reordering_us = link->is.reorder_ppm > 0 ? link->is.reorder_by_us : 0;
+    return sim_later(latency_us, reordering_us);
 }
 
 /* Returns true if a Ping and its Ack always arrive within this time, also from another region. */

@@ -55,7 +55,7 @@ static void probe_failed(void *own, struct host *host, const struct selkie_membe
     }
 }
 
-/* In a Share a member accuses another one that is down for it, as if its own probe had failed. */
+/* The sender of a Share accuses a member that it considers down, as if its own probe had failed. */
 static bool accuses_in_share(const struct host *host, const struct selkie_member *said) {
     struct selkie_member held;
     return host->sim->sent.header.message == SELKIE_SHARE && !holds_active(host, said->identity, &held) &&

@@ -121,10 +121,11 @@ static void check_known(const struct detection *detection, selkie_sim *sim, cons
             held.state == SELKIE_DOWN) {
             continue;
         }
+        const char *state = held.state == SELKIE_SUSPECT ? "Suspect" : "Alive";
+        const char *fate = ended->engine == NULL ? "ended" : "went Down";
         check_failed(sim, SELKIE_SIM_CHECK_DETECTION, observer, ended->number,
                      "m%" PRIu32 " holds m%" PRIu32 " for %s at %u, although that %s at %" PRIu64 " us", observer,
-                     ended->number, held.state == SELKIE_SUSPECT ? "Suspect" : "Alive", held.incarnation,
-                     ended->engine == NULL ? "ended" : "went Down", detection->of[ended->number].ended_us);
+                     ended->number, state, held.incarnation, fate, detection->of[ended->number].ended_us);
         return;
     }
 }

@@ -22,8 +22,11 @@ static bool is_second_hand(const struct host *host) {
     const struct call *call = &host->sim->call;
     struct selkie_config config;
     selkie_get_config(host->engine, &config);
-    return call->kind == CALL_PACKET && (call->parsed.header.message == SELKIE_SHARE ||
-                                         (call->parsed.header.message == SELKIE_FEED && config.repair));
+    if (call->kind != CALL_PACKET) {
+        return false;
+    }
+    const uint8_t message = call->parsed.header.message;
+    return message == SELKIE_SHARE || (message == SELKIE_FEED && config.repair);
 }
 
 /* A member that may forget others drops their updates. */

@@ -32,8 +32,10 @@ static void scenario_called(void *own, struct host *host) {
  * member that it is suspect or down itself. */
 static bool is_gossip(const selkie_sim *sim, const struct parsed_packet *packet, const struct selkie_member *update) {
     int message = packet->header.message;
-    return message != SELKIE_FEED && message != SELKIE_SHARE &&
-           (update->state == SELKIE_ALIVE || !same_address(sim, update->identity, packet->header.destination));
+    if (message == SELKIE_FEED || message == SELKIE_SHARE) {
+        return false;
+    }
+    return update->state == SELKIE_ALIVE || !same_address(sim, update->identity, packet->header.destination);
 }
 
 /* Returns a hash that does not depend on the order of the updates. 0: there are none. */

@@ -71,11 +71,19 @@ static struct item a_member(struct conform *conform, uint8_t state, bool left, b
 /* The items to test: headers of all messages, members in all states, and what else the codec can carry. */
 enum { KINDS = (int)SELKIE_MESSAGE_COUNT + (int)SELKIE_DOWN + 1 + 3 };
 
+/* Returns the SELKIE_CAN flag that a codec needs for this message, or 0. */
+static uint32_t capability_for(unsigned message) {
+    if (message == SELKIE_NACK) {
+        return SELKIE_CAN_NACK;
+    }
+    return message > SELKIE_NACK ? SELKIE_CAN_SYNC : 0;
+}
+
 static bool an_item(struct conform *conform, unsigned kind, struct item *item) {
     unsigned state = kind - SELKIE_MESSAGE_COUNT; /* only looked at if kind is that large */
     if (kind < SELKIE_MESSAGE_COUNT) {
         *item = a_header(conform, (uint8_t)kind);
-        uint32_t needs = kind == SELKIE_NACK ? SELKIE_CAN_NACK : kind > SELKIE_NACK ? SELKIE_CAN_SYNC : 0;
+        uint32_t needs = capability_for(kind);
         return (conform->codec.can & needs) == needs;
     } else if (state <= SELKIE_DOWN) {
         *item = a_member(conform, (uint8_t)state, false, false);
@@ -303,7 +311,12 @@ static void fill_with_junk(struct conform *conform, struct bench *bench) {
     uint32_t shape = conform_random(conform, 3);
     for (size_t i = 0; i < bench->room; i++) {
         uint32_t byte = conform_random(conform, 256);
-        bench->bytes[i] = (unsigned char)(shape == 0 ? byte : shape == 1 ? byte % 4 : 0xff - byte % 4);
+        if (shape == 1) {
+            byte = byte % 4; /* near 0 */
+        } else if (shape == 2) {
+            byte = 0xff - byte % 4; /* near 255 */
+        }
+        bench->bytes[i] = (unsigned char)byte;
     }
 }
 

@@ -26,7 +26,13 @@ static void make_any(struct conform *conform, uint32_t number, unsigned char *id
     unsigned char *tail = identity + addr_size;
     unsigned shape = number % LIVES;
     for (size_t i = 0; i < tail_size; i++) {
-        tail[i] = shape < 4 ? 0 : shape < 8 ? 0xff : (unsigned char)conform_random(conform, 256);
+        if (shape < 4) {
+            tail[i] = 0;
+        } else if (shape < 8) {
+            tail[i] = 0xff;
+        } else {
+            tail[i] = (unsigned char)conform_random(conform, 256);
+        }
     }
     if (tail_size > 0 && shape < 8) {
         tail[tail_size - 1] = (unsigned char)(tail[tail_size - 1] + shape % 4);

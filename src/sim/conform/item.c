@@ -54,7 +54,8 @@ bool item_is_same(const struct conform *conform, const struct item *expected, co
     static const char *const header_names[] = {"source", "destination", "peer"};
     static const char *const member_names[] = {"identity", "accuser", "accuser"};
     bool is_member = expected->is_member;
-    if (!is_same_number(is_member ? "state" : "message", expected->kind, got->kind, difference) ||
+    const char *kind_name = is_member ? "state" : "message";
+    if (!is_same_number(kind_name, expected->kind, got->kind, difference) ||
         !is_same_number("incarnation", expected->incarnation, got->incarnation, difference) ||
         !is_same_number("probe_number", expected->number, got->number, difference) ||
         !is_same_number("flags", expected->flags, got->flags, difference)) {

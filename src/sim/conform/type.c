@@ -84,9 +84,10 @@ static bool try_circle(struct conform *conform, const unsigned char *winner, con
 
 static bool try_winner_of(struct conform *conform, uint32_t i, uint32_t j, const uint16_t *victories) {
     const unsigned char *a = conform_sample(conform, i), *b = conform_sample(conform, j);
-    bool first = ask_wins(conform, a, b);
-    uint32_t winner = first ? i : j, loser = first ? j : i;
-    return victories[winner] > victories[loser] || try_circle(conform, first ? a : b, first ? b : a);
+    if (ask_wins(conform, a, b)) {
+        return victories[i] > victories[j] || try_circle(conform, a, b);
+    }
+    return victories[j] > victories[i] || try_circle(conform, b, a);
 }
 
 /* Tests all pairs of samples with the same address. */
@@ -138,8 +139,10 @@ static bool try_renewed(struct conform *conform, const unsigned char *old, const
     if (!try_wins(conform, renewed, old, &over) || !try_wins(conform, old, renewed, &under)) {
         return false;
     }
-    return (over && !under) ||
-           conform_wrong(conform, "renew: the result %s; after the address it went from %s to %s",
+    if (over && !under) {
+        return true;
+    }
+    return conform_wrong(conform, "renew: the result %s; after the address it went from %s to %s",
                          over ? "and what it replaces win over each other" : "does not win over what it replaces",
                          tail_hex(conform, old, before), tail_hex(conform, renewed, after));
 }
