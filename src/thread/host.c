@@ -214,10 +214,10 @@ static void on_request(void *ctx, const struct selkie_node_message *request) {
 }
 
 static struct notification *describe_response(const struct selkie_node_response *response) {
-    struct notification *item =
-        format_notification(SELKIE_THREAD_NOTIFY_RESPONSE, response->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING,
-                            response->payload_size + 1, "request %" PRIu64 ": %s", response->request,
-                            response->error == 0 ? "answered" : selkie_node_strerror(response->error));
+    const enum selkie_log_level level = response->error == 0 ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING;
+    const char *outcome = response->error == 0 ? "answered" : selkie_node_strerror(response->error);
+    struct notification *item = format_notification(SELKIE_THREAD_NOTIFY_RESPONSE, level, response->payload_size + 1,
+                                                    "request %" PRIu64 ": %s", response->request, outcome);
     if (item != NULL) {
         char *cursor = item->bytes;
         item->response = *response;
@@ -270,16 +270,21 @@ static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
     notifications_add(&thread_of(ctx)->queue, item);
 }
 
-static void on_election(void *ctx, const struct selkie_node_election *election) {
-    char address[SELKIE_INET_TEXT_SIZE];
+static struct notification *format_election(const struct selkie_node_election *election) {
     const char *space = election->name[0] != '\0' ? " " : "";
-    struct notification *item =
-        election->term != 0 ? format_notification(SELKIE_THREAD_NOTIFY_ELECTION, SELKIE_LOG_INFO, 0,
-                                                  "election%s%s: %s %s, term %" PRIu64, space, election->name,
-                                                  selkie_inet_format(&election->leader, address),
-                                                  election->must_stop ? "is stepping down" : "leads", election->term)
-                            : format_notification(SELKIE_THREAD_NOTIFY_ELECTION, SELKIE_LOG_INFO, 0,
-                                                  "election%s%s: there is no leader", space, election->name);
+    if (election->term == 0) {
+        return format_notification(SELKIE_THREAD_NOTIFY_ELECTION, SELKIE_LOG_INFO, 0,
+                                   "election%s%s: there is no leader", space, election->name);
+    }
+    char address[SELKIE_INET_TEXT_SIZE];
+    const char *action = election->must_stop ? "is stepping down" : "leads";
+    return format_notification(SELKIE_THREAD_NOTIFY_ELECTION, SELKIE_LOG_INFO, 0, "election%s%s: %s %s, term %" PRIu64,
+                               space, election->name, selkie_inet_format(&election->leader, address), action,
+                               election->term);
+}
+
+static void on_election(void *ctx, const struct selkie_node_election *election) {
+    struct notification *item = format_election(election);
     if (item != NULL) {
         item->election = *election;
         item->visible.election = &item->election;

@@ -91,7 +91,8 @@ uint64_t stall_check(selkie_thread *thread) {
                           notification_new(SELKIE_THREAD_NOTIFY_HEARTBEAT, SELKIE_LOG_INFO, "heartbeat", 0));
     }
     bool must_retry = update_availability(thread) != 0;
-    if (must_retry || stall->state == READER_STALLED || (stall->state == READER_PENDING && stall->releases)) {
+    const bool awaits_read = stall->state == READER_STALLED || (stall->state == READER_PENDING && stall->releases);
+    if (must_retry || awaits_read) {
         return RECHECK_US;
     }
     uint64_t duration_us = duration_of_state(stall);

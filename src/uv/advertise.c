@@ -41,8 +41,8 @@ struct search {
 /* Returns true if the search is over. */
 static bool consider(struct search *search, const struct selkie_inet *to) {
     struct selkie_inet source;
-    if (selkie_inet_port(to) == 0 || (search->family == AF_INET && !selkie_inet_is_v4(to)) ||
-        !interfaces_source(to, &source)) {
+    const bool has_usable_family = search->family != AF_INET || selkie_inet_is_v4(to);
+    if (selkie_inet_port(to) == 0 || !has_usable_family || !interfaces_source(to, &source)) {
         return false;
     }
     if (search->present != NULL && is_same_ip(&source, search->present)) {

@@ -38,8 +38,11 @@ static void flush_batch(struct send_batch *batch) {
 
 /* A full-size datagram that follows another is part of a stream. A shorter datagram can end a batch that has begun. */
 static bool joins_batch(const struct send_batch *batch, const struct selkie_inet *to, size_t size) {
-    bool fits = size > 0 && (size == batch->datagram_size || (size < batch->datagram_size && batch->size > 0));
-    return batch->is_corked && fits && selkie_inet_same_address(to, &batch->to);
+    if (!batch->is_corked || size == 0 || !selkie_inet_same_address(to, &batch->to)) {
+        return false;
+    }
+    const bool ends_batch = size < batch->datagram_size && batch->size > 0;
+    return size == batch->datagram_size || ends_batch;
 }
 
 int datagrams_send(struct send_batch *batch, const struct selkie_inet *to, const void *bytes, size_t size) {
@@ -47,7 +50,8 @@ int datagrams_send(struct send_batch *batch, const struct selkie_inet *to, const
         flush_batch(batch);
         int error = selkie_inet_send(batch->socket, to, bytes, size) ? 0 : errno;
         batch->to = *to;
-        batch->datagram_size = error == 0 && batch->has_offload && size >= BATCH_DATAGRAM_MIN ? size : 0;
+        const bool may_start_stream = error == 0 && batch->has_offload && size >= BATCH_DATAGRAM_MIN;
+        batch->datagram_size = may_start_stream ? size : 0;
         return error;
     }
     SELKIE_ASSERT(size <= sizeof batch->bytes - batch->size);

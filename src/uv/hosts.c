@@ -43,9 +43,11 @@ static bool read_port(const char *host, size_t *length, uint16_t *port) {
         colon--;
     }
     *port = 0;
-    if (colon == host || colon[-1] == ']' ||
-        (host[0] != '[' && memchr(host, ':', (size_t)(colon - 1 - host)) != NULL)) {
-        return true; /* a name, or an IPv6 address, without a port */
+    if (colon == host || colon[-1] == ']') {
+        return true; /* there is no port */
+    }
+    if (host[0] != '[' && memchr(host, ':', (size_t)(colon - 1 - host)) != NULL) {
+        return true; /* an IPv6 address without brackets, and so without a port */
     }
     char *rest;
     unsigned long number = strtoul(colon, &rest, 10);

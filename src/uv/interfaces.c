@@ -52,9 +52,12 @@ static bool search(const uint8_t *ip, int family, struct local_address *best) {
         return false;
     }
     for (int i = 0; i < count; i++) {
-        bool usable = convert(&all[i], &local) && (family != AF_INET || selkie_inet_is_v4(&local.address)) &&
-                      (ip == NULL || memcmp(ip, local.address.ip, sizeof local.address.ip) == 0);
-        if (usable && rate(&local) > rating) {
+        if (!convert(&all[i], &local)) {
+            continue;
+        }
+        const bool has_family = family != AF_INET || selkie_inet_is_v4(&local.address);
+        const bool has_ip = ip == NULL || memcmp(ip, local.address.ip, sizeof local.address.ip) == 0;
+        if (has_family && has_ip && rate(&local) > rating) {
             rating = rate(&local);
             *best = local;
         }

@@ -43,9 +43,11 @@ static bool configure(int opened, int family) {
 static int open_socket(int family) {
     struct selkie_inet at;
     struct sockaddr_storage address;
-    socklen_t size = selkie_inet_parse(&at, family == AF_INET ? "0.0.0.0:0" : "[::]:0") ? (socklen_t)sizeof address : 0;
-    selkie_inet_set_port(&at, LAN_PORT);
-    size = size > 0 ? selkie_inet_to_sockaddr(&at, family, &address) : 0;
+    socklen_t size = 0;
+    if (selkie_inet_parse(&at, family == AF_INET ? "0.0.0.0:0" : "[::]:0")) {
+        selkie_inet_set_port(&at, LAN_PORT);
+        size = selkie_inet_to_sockaddr(&at, family, &address);
+    }
     int opened = socket_open(family);
     if (opened >= 0 && (!configure(opened, family) || !socket_bind(opened, &address, size))) {
         socket_close(opened);
@@ -118,8 +120,10 @@ static bool send_v4(const struct selkie_uv_inner *inner, const uv_interface_addr
 static bool is_usable(const struct selkie_uv_inner *inner, const uv_interface_address_t *at, bool is_last_resort) {
     struct local_address local = {.interface_name = ""};
     if (at->is_internal ||
-        !selkie_inet_from_sockaddr(&local.address, (const struct sockaddr *)&at->address, sizeof at->address) ||
-        (inner->family == AF_INET && !selkie_inet_is_v4(&local.address))) {
+        !selkie_inet_from_sockaddr(&local.address, (const struct sockaddr *)&at->address, sizeof at->address)) {
+        return false;
+    }
+    if (inner->family == AF_INET && !selkie_inet_is_v4(&local.address)) {
         return false;
     }
     strncat(local.interface_name, at->name, sizeof local.interface_name - 1);

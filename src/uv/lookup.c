@@ -71,8 +71,11 @@ static void resolve_host(struct lookup *lookup, const struct host *host) {
         keep_addresses(lookup, found, host->port);
         freeaddrinfo(found);
     } else if (lookup->error == NULL) {
-        snprintf(lookup->reason, sizeof lookup->reason, "%s%s%s", lookup->is_list ? host->name : "",
-                 lookup->is_list ? ": " : "", gai_strerror(error));
+        if (lookup->is_list) {
+            snprintf(lookup->reason, sizeof lookup->reason, "%s: %s", host->name, gai_strerror(error));
+        } else {
+            snprintf(lookup->reason, sizeof lookup->reason, "%s", gai_strerror(error));
+        }
         lookup->error = lookup->reason;
     }
 }

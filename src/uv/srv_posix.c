@@ -85,8 +85,13 @@ static const char *query_records(struct hosts *hosts, const char *name) {
         return "out of memory";
     }
     int size = res_query(name, ns_c_in, ns_t_srv, answer, ANSWER_SIZE);
-    const char *error = size < 0 ? resolver_error_text(h_errno)
-                                 : srv_read_answer(hosts, answer, size < ANSWER_SIZE ? (size_t)size : ANSWER_SIZE);
+    const char *error;
+    if (size < 0) {
+        error = resolver_error_text(h_errno);
+    } else {
+        /* res_query returns the full size of an answer that it has truncated. */
+        error = srv_read_answer(hosts, answer, size < ANSWER_SIZE ? (size_t)size : ANSWER_SIZE);
+    }
     free(answer);
     return error;
 }

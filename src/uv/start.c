@@ -70,8 +70,8 @@ static int open_socket(struct selkie_uv_inner *inner, const char *bind, struct s
         options->seed_port = SELKIE_UV_PORT; /* seeds do not listen on this node's ephemeral port */
     }
     inner->socket = selkie_inet_open(&at);
-    if (inner->socket < 0 && errno == EAFNOSUPPORT && (bind == NULL || bind[0] == ':') &&
-        address_read(&at, "0.0.0.0")) {
+    const bool has_default_ip = bind == NULL || bind[0] == ':';
+    if (inner->socket < 0 && errno == EAFNOSUPPORT && has_default_ip && address_read(&at, "0.0.0.0")) {
         inner->socket = selkie_inet_open(&at); /* a machine without IPv6 */
     }
     if (inner->socket < 0) {
