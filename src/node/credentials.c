@@ -24,7 +24,10 @@ int credentials_init(selkie_node *node, const char *text, const char *revocation
     const int error = trust_set_credential(node, &credential);
     signed_data_set_hooks(node);
     sodium_memzero(&credential, sizeof credential);
-    return error == 0 && revocations != NULL ? revocations_from_options(node, revocations) : error;
+    if (error != 0 || revocations == NULL) {
+        return error;
+    }
+    return revocations_from_options(node, revocations);
 }
 
 /* Returns the error for a change to this certificate, which may be empty. */
@@ -33,7 +36,8 @@ static int validate_change(selkie_node *node, const struct certificate *certific
         return SELKIE_NODE_E_LEAVING;
     }
     if (certificate->bytes == NULL) {
-        const bool would_be_open = node->keys.count == 0 && trust_own(node) != NULL;
+        const bool would_be_open =
+            node->keys.count == 0 && trust_own(node) != NULL; /* with neither a key nor a certificate */
         return would_be_open ? SELKIE_NODE_E_INSECURE : 0;
     }
     if (node->max_payload_size + ENVELOPE_MAX < CREDENTIALS_DATAGRAM_MIN) {

@@ -12,15 +12,21 @@
 /* Returns the length of the label at the start of `text`, or 0 if it is not valid. */
 static size_t label_length(const char *text) {
     const size_t length = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-_");
-    return length > 0 && text[0] != '-' && text[length - 1] != '-' ? length : 0;
+    if (length == 0 || text[0] == '-' || text[length - 1] == '-') {
+        return 0;
+    }
+    return length;
 }
 
 /* Returns the number of labels, or 0 if this is no host name. */
 static unsigned count_labels(const char *name) {
     for (unsigned count = 1;; count++) {
         const size_t length = label_length(name);
-        if (length == 0 || name[length] != '.') {
-            return length > 0 && name[length] == '\0' ? count : 0;
+        if (length == 0) {
+            return 0;
+        }
+        if (name[length] != '.') {
+            return name[length] == '\0' ? count : 0;
         }
         name += length + 1;
     }
@@ -37,7 +43,7 @@ bool certified_name_is_valid(const char *name) {
     if (is_group(name)) {
         return count_labels(name + strlen(GROUP_PREFIX)) == 1;
     }
-    return count_labels(name) == 1 || count_labels(name) > 2;
+    return count_labels(name) == 1 || count_labels(name) > 2; /* names with two labels belong to groups */
 }
 
 bool certified_name_covers(const char *name, const char *member) {

@@ -68,9 +68,12 @@ int revocation_set_add(selkie_node *node, struct revocation_set *set, const stru
     struct held_revocation *held = find_by_name(set, revocation->name);
     if (held == NULL) {
         const int error = reserve_items(node, set, set->count + 1);
-        held = error == 0 ? node_allocate(node, sizeof *held) : NULL;
+        if (error != 0) {
+            return error;
+        }
+        held = node_allocate(node, sizeof *held);
         if (held == NULL) {
-            return error != 0 ? error : SELKIE_NODE_E_NO_MEMORY;
+            return SELKIE_NODE_E_NO_MEMORY;
         }
         add_item(node, set, held, revocation->name);
     }
@@ -81,7 +84,9 @@ int revocation_set_add(selkie_node *node, struct revocation_set *set, const stru
 int revocation_set_reserve(selkie_node *node, struct revocation_set *set, const struct revocation_set *other) {
     uint32_t count = set->count;
     for (uint32_t i = 0; i < other->count; i++) {
-        count += revocation_set_find(set, other->items[i]->revocation.name) == NULL;
+        if (revocation_set_find(set, other->items[i]->revocation.name) == NULL) {
+            count++;
+        }
     }
     return count > set->count ? reserve_items(node, set, count) : 0;
 }

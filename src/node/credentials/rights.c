@@ -74,8 +74,11 @@ static bool is_prefix_pattern(struct pattern pattern) {
 static bool matches(struct pattern pattern, enum pattern_kind kind, const char *subject) {
     const bool is_prefix = is_prefix_pattern(pattern);
     const size_t size = is_prefix ? pattern.size - 1 : pattern.size;
-    if (pattern.size == 0 || (kind == PATTERN_WHOLE && is_prefix && size > 0)) {
+    if (pattern.size == 0) {
         return false;
+    }
+    if (kind == PATTERN_WHOLE && is_prefix && size > 0) {
+        return false; /* this right takes a whole name, or `*` alone */
     }
     for (size_t i = 0; i < size; i++) {
         const bool is_same = kind == PATTERN_ANY_CASE ? lower_case(pattern.text[i]) == lower_case(subject[i])
@@ -95,8 +98,10 @@ static bool is_too_wide(struct pattern pattern, enum right right, const char *su
 static bool lists_right(const char *rights, enum right right, const char *subject) {
     struct pattern pattern;
     while (rights_next_pattern(&rights, right, &pattern)) {
-        if (subject == NULL || kinds[right].pattern == PATTERN_NONE ||
-            (matches(pattern, kinds[right].pattern, subject) && !is_too_wide(pattern, right, subject))) {
+        if (subject == NULL || kinds[right].pattern == PATTERN_NONE) {
+            return true;
+        }
+        if (matches(pattern, kinds[right].pattern, subject) && !is_too_wide(pattern, right, subject)) {
             return true;
         }
     }
@@ -107,6 +112,7 @@ bool rights_allow(const char *rights, enum right right, const char *subject) {
     if (lists_right(rights, RIGHT_ALL, NULL) || lists_right(rights, right, subject)) {
         return true;
     }
+    /* Any right to write implies the right to read. */
     return right == RIGHT_STORE_READ &&
            (lists_right(rights, RIGHT_STORE, NULL) || lists_right(rights, RIGHT_JOB, NULL));
 }

@@ -119,7 +119,7 @@ static void add_bucket(selkie_node *node, struct reply *reply, const struct auth
     }
 }
 
-/* P42.3: a reply is limited, so it starts at a random place. Hostile peers can use up the large replies, but every peer
+/* P42.3: a reply is limited, so it starts at a random index. Hostile peers can use up the large replies, but every peer
  * still gets one datagram. */
 static void send_differing_buckets(selkie_node *node, const struct selkie_inet *to, const struct authority *authority,
                                    const uint32_t sums[REVOCATION_BUCKETS]) {

@@ -17,8 +17,11 @@ static struct authority *issuer_of(const selkie_node *node, const struct revocat
 static void report_damage(selkie_node *node, const char *text, const char *end) {
     char details[64];
     size_t number = 1;
-    for (; text + 1 < end && node->stats.revocations_ignored == 0; text++) { /* only the first one is logged */
-        number += *text == '\n';
+    const bool is_logged = node->stats.revocations_ignored == 0; /* only the first one is, so only it needs a number */
+    for (; is_logged && text + 1 < end; text++) {
+        if (*text == '\n') {
+            number++;
+        }
     }
     snprintf(details, sizeof details, "line %zu of the stored revocations is damaged", number);
     problem_report(node, PROBLEM_REVOCATION, NULL, details);
@@ -61,19 +64,22 @@ static int stage_lines(selkie_node *node, const char *text, struct revocation_se
         }
         has_trusted = true;
         struct revocation_set *set = &staged[authority - node->trust->authorities];
-        if (revocation_set_lacks(&authority->revocations, &line.revocation) &&
-            revocation_set_lacks(set, &line.revocation)) {
-            const bool is_authentic = revocation_is_signed_by(&line.revocation, authority->keys->key);
-            const int error =
-                is_authentic ? revocation_set_add(node, set, &line.revocation) : SELKIE_NODE_E_BAD_CREDENTIAL;
-            if (error != 0) {
-                return error;
-            }
+        if (!revocation_set_lacks(&authority->revocations, &line.revocation) ||
+            !revocation_set_lacks(set, &line.revocation)) {
+            continue;
+        }
+        if (!revocation_is_signed_by(&line.revocation, authority->keys->key)) {
+            return SELKIE_NODE_E_BAD_CREDENTIAL;
+        }
+        const int error = revocation_set_add(node, set, &line.revocation);
+        if (error != 0) {
+            return error;
         }
     }
     return has_untrusted && !has_trusted ? SELKIE_NODE_E_BAD_CREDENTIAL : 0;
 }
 
+/* Reserves the memory for all authorities first, so that a failure changes nothing. */
 static int merge_staged(selkie_node *node, struct revocation_set staged[SELKIE_AUTHORITIES_MAX]) {
     struct trust *trust = node->trust;
     for (uint32_t i = 0; i < trust->authority_count; i++) {
@@ -152,11 +158,15 @@ static bool next_to_report(selkie_node *node, struct report *report, struct selk
 static bool report_lines(selkie_node *node, bool has_repeats) {
     struct report report = {.has_repeats = has_repeats};
     struct selkie_revocation next;
-    bool are_stored = true, has_more = next_to_report(node, &report, &next);
+    bool are_stored = true;
+    bool has_more = next_to_report(node, &report, &next);
     while (has_more && !node->freed) {
         struct selkie_revocation current = next;
-        current.has_more = has_more = next_to_report(node, &report, &next);
-        are_stored = node->host.revoked(node->host.ctx, &current) && are_stored;
+        has_more = next_to_report(node, &report, &next);
+        current.has_more = has_more;
+        if (!node->host.revoked(node->host.ctx, &current)) {
+            are_stored = false;
+        }
     }
     return are_stored && !node->needs_review; /* otherwise the callback may have reordered the authorities */
 }

@@ -25,7 +25,7 @@ bool revocation_batch_add(const selkie_node *node, struct revocation_batch *batc
 
 /* ---- Sending ---- */
 
-/* Of many revocations, the last ones are announced. */
+/* If the announcement is full, it starts again with this revocation: of many, only the last ones are announced. */
 void revocations_announce(selkie_node *node, const struct authority *authority, const struct held_revocation *held) {
     struct revocations *revocations = &node->revocations;
     if (!revocation_batch_add(node, &revocations->announcement, authority, held)) {
@@ -35,7 +35,7 @@ void revocations_announce(selkie_node *node, const struct authority *authority, 
     revocations->announced = (struct selkie_cursor){0};
 }
 
-/* P42.2: the revoked member may have declared the others failed or left. */
+/* P42.2: includes members that are down, because the revoked member may have declared them failed or left. */
 static void announce_to_next_members(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
     struct selkie_member member;
@@ -49,19 +49,29 @@ static void announce_to_next_members(selkie_node *node) {
     }
 }
 
+/* Adds the revocations that have not been gossiped yet, until the batch is full. */
+static void add_new_to_batch(const selkie_node *node, struct revocation_batch *batch) {
+    for (uint32_t i = 0; i < node->trust->authority_count; i++) {
+        const struct authority *authority = &node->trust->authorities[i];
+        for (uint32_t left = authority->revocations.count; left > 0; left--) {
+            const struct held_revocation *held = authority->revocations.items[left - 1];
+            const bool is_new = held->number > node->revocations.passed;
+            if (is_new && !revocation_batch_add(node, batch, authority, held)) {
+                return;
+            }
+        }
+    }
+}
+
 /* P42.1: sends one datagram at most, because a newcomer must not flood the members that it got its revocations from. */
 static void pass_on_new(selkie_node *node) {
     struct revocation_batch batch = {.size = 0};
     struct selkie_inet to;
-    bool fits = true;
-    for (uint32_t i = 0; i < node->trust->authority_count; i++) {
-        const struct authority *authority = &node->trust->authorities[i];
-        for (uint32_t left = authority->revocations.count; left > 0 && fits; left--) {
-            const struct held_revocation *held = authority->revocations.items[left - 1];
-            fits = held->number <= node->revocations.passed || revocation_batch_add(node, &batch, authority, held);
-        }
+    add_new_to_batch(node, &batch);
+    if (batch.size == 0) {
+        return;
     }
-    for (unsigned i = 0; i < FAN_OUT && batch.size > 0 && node_pick_active(node, &to); i++) {
+    for (unsigned i = 0; i < FAN_OUT && node_pick_active(node, &to); i++) {
         envelope_send(node, &to, batch.payload, batch.size);
     }
 }
