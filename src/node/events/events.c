@@ -69,8 +69,8 @@ static void event_queue_pop(selkie_node *node) {
     node_release(node, queued, sizeof *queued + queued->draft.text_size);
 }
 
-/* The budget grows by what was spent in the previous interval: the others have seen those events by now. The first
- * event of an interval always passes, because a share in a large cluster may be smaller than one event. */
+/* The budget grows by what was spent in the previous interval, because the other members have seen those events by now.
+ * The first event of an interval always passes, because a share in a large cluster may be smaller than one event. */
 bool event_queue_spend_budget(selkie_node *node, size_t size) {
     struct event_queue *queue = &node->events.queue;
     uint64_t elapsed_us = node->now - queue->interval_start;
@@ -153,17 +153,19 @@ static bool is_alone(const selkie_node *node) {
     return selkie_active_count(node->engine) == 0;
 }
 
+/* Returns true for a time above the ceiling up to which a node with only credentials follows other clocks (P42.14). */
 static bool is_out_of_reach(const selkie_node *node, uint64_t time) {
     return !trust_accepts_unsigned(node) && time > node->events.clock &&
            time > CLOCK_CEILING + node_date(node, node->now) * 1000;
 }
 
-/* Our base says nothing about the times of a clock that we do not follow. */
+/* Returns true if an event with this time may have been sent before we joined. Our base says nothing about the times of
+ * a clock that we do not follow. */
 static bool may_predate_join(const selkie_node *node, uint64_t time) {
     return (node->events.knows_clock && time <= node->events.base) || is_out_of_reach(node, time);
 }
 
-/* Its sender may say that it is new (P42.22). */
+/* We hold back an event that may predate our join. Schedules asking its sender, who may say that it is new (P42.22). */
 static void note_held_event(selkie_node *node) {
     if (event_senders_are_asked(node)) {
         node->events.holds_until = node->now + EVENT_RETENTION;
@@ -176,19 +178,23 @@ static uint8_t signer_bucket(const struct event_header *head) {
     return name != NULL ? (uint8_t)(1 + certified_name_hash(name) % (SIGNER_BUCKETS - 1)) : 0;
 }
 
-/* A malicious member could move the clock to its maximum, after which no event can be sent. With rate-limited leaps
- * that takes a year. Other members follow a clock that is far ahead as fast as it got there. A node that has just
- * joined has no clock yet, and accepts any.
+/* Advances our Lamport clock to a received time. Returns false if we do not follow that time.
  *
- * With credentials, a hostile member could use up the leaps, and keep clocks apart for good. A ceiling that rises with
- * the wall clock cannot be used up (P42.14). */
+ * A malicious member could move the clock to its maximum, after which no event can be sent. So large leaps are
+ * rate-limited, and that takes a year. Other members follow a clock that is far ahead as fast as it got there. A node
+ * that has just joined has no clock yet, and accepts any time.
+ *
+ * With credentials, a hostile member could use up the leaps, and keep clocks apart forever. So the limit is a ceiling
+ * that rises with the wall clock instead (P42.14). */
 bool events_advance_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
     if (!trust_accepts_unsigned(node)) {
-        const bool is_followed = !is_out_of_reach(node, clock);
-        events->clock += is_followed ? ahead : 0;
-        return is_followed;
+        if (is_out_of_reach(node, clock)) {
+            return false;
+        }
+        events->clock += ahead;
+        return true;
     }
     if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
         if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) { /* P32.16 */
@@ -212,7 +218,10 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
         return SELKIE_KNOWN;
     }
     const bool may_be_evicted = event_log_is_below_watermark(&events->log, event);
-    if (may_be_evicted ? !trust_accepts_unsigned(node) : may_predate_join(node, head->time)) {
+    /* If we cannot tell whether the event is new, its sender can. For an event that we may have evicted, we only
+     * believe a sender with a certificate. */
+    const bool needs_confirmation = may_be_evicted ? !trust_accepts_unsigned(node) : may_predate_join(node, head->time);
+    if (needs_confirmation) {
         event->is_confirmed = event_sender_confirms(node, head);
     }
     if (may_be_evicted && !event->is_confirmed) {
@@ -226,7 +235,11 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
         problem_report(node, PROBLEM_NOT_ALLOWED, NULL, "a member without an event right sends too many queries");
         return SELKIE_KNOWN;
     }
-    return events_advance_clock(node, head->time) || !trust_accepts_unsigned(node) ? SELKIE_NEW : SELKIE_REFUSED;
+    const bool is_time_followed = events_advance_clock(node, head->time);
+    if (!is_time_followed && trust_accepts_unsigned(node)) { /* signed events count whatever their times are */
+        return SELKIE_REFUSED;
+    }
+    return SELKIE_NEW;
 }
 
 enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
@@ -280,7 +293,8 @@ static bool is_gossip_congested(const selkie_node *node) {
     return count >= BACKLOG_COUNT_MAX || (count > 0 && node->events.backlog_bytes >= BACKLOG_BYTES_MAX);
 }
 
-/* Every call ends in events_next, so no pause goes unnoticed. A false alarm costs the next event one round trip. */
+/* After a pause our clock may be behind, so it is checked before the next event. Every call ends in events_next, so no
+ * pause goes unnoticed. An unnecessary check delays the next event by one round trip. */
 static void notice_own_pause(selkie_node *node) {
     if (node->last != NEVER && node->now - node->last >= OWN_PAUSE_MIN) {
         node->events.clock_check.is_needed = true;
@@ -292,15 +306,16 @@ bool events_is_clock_check_overdue(const selkie_node *node) {
     return check->started_at != 0 && node->now - check->started_at >= EVENTS_ASK_INTERVAL;
 }
 
-/* A query does not wait long: its sender learns who missed it, and a node that is cut off must still answer itself. */
+/* Returns true while an event has to wait for the check of our clock. A query stops waiting once the check is overdue:
+ * its sender learns who missed it, and a node that is cut off must still answer itself. */
 static bool waits_for_clock(const selkie_node *node, const struct event_draft *draft) {
     return node->events.clock_check.is_needed &&
            !(draft->kind == EVENT_KIND_QUERY && events_is_clock_check_overdue(node));
 }
 
 /* Returns true if an event may be published now. Otherwise starts what it has to wait for. */
-static bool clear_to_publish(selkie_node *node, const struct event_draft *draft) {
-    bool is_last_chance = node_is_leaving(node) && !node->leave.delays_announcement;
+static bool prepare_to_publish(selkie_node *node, const struct event_draft *draft) {
+    bool is_last_chance = node_is_leaving(node) && !node->leave.delays_announcement; /* the leave is announced */
     if (events_await_clock(&node->events) && !is_last_chance) {
         return false;
     }
@@ -362,8 +377,15 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
 static int validate_draft(selkie_node *node, const struct event_draft *draft) {
     const size_t limit = min_size(selkie_broadcast_limit(node->engine), EVENT_MAX);
     const int error = event_require_right(node, draft->kind, draft->text);
-    return error == 0 && event_size_for(node, draft->text_size) > limit ? SELKIE_NODE_E_EVENT_TOO_LARGE
-                                                                        : error; /* P32.5 */
+    if (error != 0) {
+        return error;
+    }
+    return event_size_for(node, draft->text_size) > limit ? SELKIE_NODE_E_EVENT_TOO_LARGE : 0; /* P32.5 */
+}
+
+/* Returns false if the event has to stay in the queue. */
+static bool try_to_publish(selkie_node *node, const struct event_draft *draft) {
+    return prepare_to_publish(node, draft) && publish(node, draft);
 }
 
 /* A query that has timed out in the queue is dropped: nobody is waiting for its answers. */
@@ -372,7 +394,7 @@ static void publish_queued(selkie_node *node) {
     while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
         if (validate_draft(node, draft) != 0) { /* the credential has changed */
             node->stats.events_dropped++;
-        } else if (draft->ends_at > node->now && !(clear_to_publish(node, draft) && publish(node, draft))) { /* P32.8 */
+        } else if (draft->ends_at > node->now && !try_to_publish(node, draft)) { /* P32.8 */
             uint64_t interval_ends = node->events.queue.interval_start + EVENT_PACING_INTERVAL;
             node_lower_deadline(node, DEADLINE_ORDER,
                                 interval_ends > node->now ? interval_ends : node->now + EVENT_PACING_INTERVAL);
@@ -382,7 +404,8 @@ static void publish_queued(selkie_node *node) {
     }
 }
 
-/* Gossip sends new events first, so after a while the backlog holds only those of other members. */
+/* Returns true while our events are queued or being gossiped. Gossip sends new events first, so 2 s after our last
+ * event the backlog holds only events of other members. */
 bool events_are_in_flight(const selkie_node *node) {
     const struct events *events = &node->events;
     bool is_gossiping = events->published_at != 0 && node->now - events->published_at < SELKIE_S(2) &&
@@ -411,12 +434,13 @@ int events_send(selkie_node *node, enum event_kind kind, const void *text, size_
         return SELKIE_NODE_E_BUSY;
     }
     notice_own_pause(node);
-    bool is_next = queue->count == 0 && clear_to_publish(node, &draft);
+    bool is_next = queue->count == 0 && prepare_to_publish(node, &draft);
     bool is_accepted = is_next ? publish(node, &draft) : event_queue_push(node, &draft);
     return is_accepted ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
-/* No host gets the empty event, so it does not matter if members ignore it. */
+/* Publishes an empty event if the clock is still 0. No host gets that event, so it does not matter if members ignore
+ * it. */
 bool events_start_clock(selkie_node *node) {
     const struct event_draft empty = {.kind = EVENT_KIND_EMPTY, .ends_at = NEVER, .text = ""};
     return node->events.clock > 0 || publish(node, &empty);
@@ -485,6 +509,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
     struct events *events = &node->events;
     const struct member_history *history = history_find(node, notification->member.slot);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP && history != NULL && history->silent_since != 0) {
+        /* A member is back, so repair looks further back by the time that it was away. */
         uint64_t absence_us = node->now - history->silent_since;
         if (absence_us > events->absence_us || node->now >= events->absence_until) {
             events->absence_us = absence_us;
@@ -545,7 +570,9 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     if (follows_gap) {
         events_note_missing(node);
     }
-    events->delivered_time = max_u64(events->delivered_time, is_ordered ? event->time : 0);
+    if (is_ordered) {
+        events->delivered_time = max_u64(events->delivered_time, event->time);
+    }
     event_log_mark_delivered(&events->log, event);
     next->ends_at = event->ends_at;
     memcpy(next->bytes, event->bytes, event->size);
@@ -553,8 +580,9 @@ bool events_next(selkie_node *node, struct event_copy *next) {
         return false;
     }
     next->head.certificate.authority = event->authority;
-    next->bytes[(size_t)(next->head.text - next->bytes) + next->head.text_size] =
-        '\0'; /* or the certificate's version */
+    /* Terminate the text. In a signed event this overwrites the certificate's version, which has been read. */
+    const size_t text_end = (size_t)(next->head.text - next->bytes) + next->head.text_size;
+    next->bytes[text_end] = '\0';
     return true;
 }
 

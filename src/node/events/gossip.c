@@ -50,14 +50,16 @@ static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t siz
     if (selkie_broadcasts_backlog(node->engine) == 0) { /* events that the engine could not queue were counted, too */
         node->events.backlog_bytes = 0;
     }
-    if (verdict == SELKIE_NEW) {
-        node->events.backlog_bytes += is_marker ? 0 : size;
-        schedule_rounds(node, ROUNDS);
+    if (verdict != SELKIE_NEW) {
+        return verdict;
     }
-    if (verdict == SELKIE_NEW && is_marker) {
+    if (is_marker) {
         node->events.marker_rounds = MARKER_ROUNDS;
+    } else {
+        node->events.backlog_bytes += size;
     }
-    return verdict;
+    schedule_rounds(node, ROUNDS);
+    return SELKIE_NEW;
 }
 
 static void on_done(void *ctx, const void *key, enum selkie_broadcast_end end) {

@@ -44,7 +44,8 @@ bool event_head_read_fields(const void *bytes, size_t size, struct event_header 
     head->text = reader.next;
     head->text_size = reader.left;
     head->certificate = (struct certificate){0};
-    return head->kind / EVENT_KIND_SIGNED != 1 || read_signed_body(&reader, head);
+    const bool is_signed = head->kind / EVENT_KIND_SIGNED == 1; /* higher kinds belong to later versions */
+    return !is_signed || read_signed_body(&reader, head);
 }
 
 bool event_head_read(const void *bytes, size_t size, struct event_header *head) {

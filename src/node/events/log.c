@@ -58,18 +58,25 @@ static void free_event(selkie_node *node, struct event *event) {
 
 /* ---- Eviction ---- */
 
+/* Records that an event is gone from the log. Later copies at or below the watermark count as duplicates. */
 static void raise_watermark(selkie_node *node, const struct event *event) {
     struct event_log *log = &node->events.log;
     if (!trust_accepts_unsigned(node)) { /* P42.13 */
         log->signer_times[event->signer] = max_u64(log->signer_times[event->signer], event->time);
-        log->evicted_time = max_u64(log->evicted_time, event->time <= node->events.clock ? event->time : 0);
+        if (event->time <= node->events.clock) {
+            log->evicted_time = max_u64(log->evicted_time, event->time);
+        }
     } else if (is_above_watermark(log, event)) {
         log->last_time = event->time;
         log->last_id = event->id;
     }
     log->evicted_at = max_u64(log->evicted_at, event->received_at);
-    log->own_evicted_time = max_u64(log->own_evicted_time, event->is_own ? event->time : 0);
-    node->stats.events_dropped += event->delivered ? 0 : 1;
+    if (event->is_own) {
+        log->own_evicted_time = max_u64(log->own_evicted_time, event->time);
+    }
+    if (!event->delivered) {
+        node->stats.events_dropped++;
+    }
 }
 
 /* Returns NULL if the log is empty. */
@@ -95,8 +102,10 @@ static void evict_first(selkie_node *node) {
 
 static bool may_evict_first(const selkie_node *node, uint64_t retention_us) {
     const struct event *first = first_to_evict(node);
-    return first != NULL && first->delivered &&
-           (first->received_at == 0 || node->now - first->received_at >= retention_us);
+    if (first == NULL || !first->delivered) {
+        return false;
+    }
+    return first->received_at == 0 || node->now - first->received_at >= retention_us;
 }
 
 static bool fits_capacity(const struct event_log *log, uint32_t count, size_t bytes) {
@@ -127,8 +136,8 @@ static bool reserve_slot(selkie_node *node) {
     return events != NULL;
 }
 
-/* With a shared key, it evicts only events that sort before the new one, which would otherwise fall below the
- * watermark. Returns its index. */
+/* Evicts events to make space for a new one, and returns the index for it. With a shared key, only events that sort
+ * before the new event are evicted, because it would otherwise fall below the watermark. */
 static uint32_t evict_for(selkie_node *node, const struct event *event) {
     const struct event_log *log = &node->events.log;
     size_t bytes = event_log_footprint(event->size);
@@ -159,6 +168,7 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
     }
     *copy = *event;
     if (index < log->count && !log->events[index]->delivered && !trust_accepts_unsigned(node)) { /* P42.13 */
+        /* It sorts before an event that is already waiting, and must not restart that wait. */
         const uint64_t late_us = node->now - event_log_waiting_since(log->events[index]);
         copy->late_ms = (uint16_t)min_u64((late_us + 999) / 1000, UINT16_MAX);
     }
@@ -169,12 +179,15 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
     list_insert_after(&log->by_arrival, event->received_at != 0 ? log->by_arrival.last : NULL, &copy->by_arrival);
     log->count++;
     log->bytes += footprint;
-    log->undelivered += event->delivered ? 0 : 1;
+    if (!event->delivered) {
+        log->undelivered++;
+    }
     return EVENT_ADDED;
 }
 
 /* ---- Delivery ---- */
 
+/* Searches from the end, because undelivered events are usually the latest. */
 struct event *event_log_next_undelivered(const struct event_log *log) {
     struct event *first = NULL;
     for (uint32_t i = log->count, left = log->undelivered; left > 0; i--) {

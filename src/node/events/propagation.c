@@ -139,8 +139,8 @@ void propagation_receive(selkie_node *node, const struct selkie_inet *from, cons
 
 /* ---- Receiving markers ---- */
 
-/* Of two concurrent markers, all members choose the same. After MARKER_LIFETIME their wall-clock times are ignored,
- * because clocks can be wrong. */
+/* Returns true if a marker supersedes the latest one. Of two concurrent markers, all members choose the same. After
+ * MARKER_LIFETIME their wall-clock times are ignored, because clocks can be wrong. */
 static bool is_new(const struct marker *marker, const struct marker *latest) {
     if (latest->seen_at == NEVER || marker->seen_at - latest->seen_at >= MARKER_LIFETIME) {
         return marker->id != latest->id;
@@ -166,8 +166,10 @@ enum selkie_verdict propagation_receive_marker(selkie_node *node, struct event_h
                                                size_t size) {
     const struct marker marker = {
         .id = head->id, .wall_ms = selkie_inet_generation(&head->sender), .seen_at = node->now};
-    const enum selkie_verdict verdict =
-        is_new(&marker, &node->propagation.latest) ? event_verify(node, head, bytes, size) : SELKIE_KNOWN;
+    if (!is_new(&marker, &node->propagation.latest)) {
+        return SELKIE_KNOWN;
+    }
+    const enum selkie_verdict verdict = event_verify(node, head, bytes, size);
     if (verdict != SELKIE_NEW) {
         return verdict;
     }

@@ -20,7 +20,7 @@ enum {
     REPLY_BYTES_MAX = 32768 /* bytes of events in reply to one Want */
 };
 
-/* ---- Whom a joiner believes (P42.15) ---- */
+/* ---- Which members a joining node trusts for its base (P42.15) ---- */
 
 /* Chooses a random active member with an `event` right. Returns false if there is none, or if a shared key counts. */
 static bool pick_event_sender(const selkie_node *node, struct selkie_inet *chosen) {
@@ -34,12 +34,15 @@ static bool pick_event_sender(const selkie_node *node, struct selkie_inet *chose
             may_send_events(&data.certificate)) {
             node_random(node, &random, sizeof random);
             count++;
-            *chosen = random % count == 0 ? identity : *chosen;
+            if (random % count == 0) { /* reservoir sampling */
+                *chosen = identity;
+            }
         }
     }
     return count > 0;
 }
 
+/* A peer without an `event` right may only give us our base if no member has that right. */
 static bool may_give_base(const selkie_node *node) {
     struct selkie_inet better = {0};
     return node->peer == NULL || may_send_events(&node->peer->certificate) || !pick_event_sender(node, &better);
@@ -105,12 +108,14 @@ static void receive_base(selkie_node *node, uint64_t base, bool is_guess) {
         events_learn_clock(node, base);
         return;
     }
-    events->answered_at = events->answered_at == 0 ? node->now : events->answered_at;
+    if (events->answered_at == 0) {
+        events->answered_at = node->now;
+    }
     events->answered_base = max_u64(events->answered_base, base);
 }
 
-/* The member that came up last has one EVENTS_ASK_INTERVAL to answer. Then any member will do, because that member may
- * be gone. */
+/* At first only the answer of the member that came up last counts. After one EVENTS_ASK_INTERVAL any answer counts,
+ * because that member may be gone. */
 static void finish_clock_check(selkie_node *node, const struct selkie_inet *from) {
     struct clock_check *check = &node->events.clock_check;
     if (events_is_clock_check_overdue(node) || selkie_inet_same_address(from, &check->member)) {
@@ -278,10 +283,11 @@ void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from,
         }
         return;
     }
-    bool is_authoritative =
-        node->events.knows_clock && node->events.joined_at <= joined_at; /* else our base may be too high */
-    send_known(node, from, is_authoritative ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS, clock_at(node, joined_at),
-               flags & ASK_ALL ? 0 : recent_since(node), 0);
+    /* If we joined after the asker, our base may be too high for it. */
+    const bool is_authoritative = node->events.knows_clock && node->events.joined_at <= joined_at;
+    const uint8_t answer_flags = is_authoritative ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS;
+    const uint64_t since = (flags & ASK_ALL) != 0 ? 0 : recent_since(node);
+    send_known(node, from, answer_flags, clock_at(node, joined_at), since, 0);
 }
 
 /* ---- Timers ---- */
@@ -290,8 +296,8 @@ void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from,
 static void sync_clock_on_join(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other = {0};
-    if ((events->answered_at != 0 && node->now - events->answered_at >= ANSWER_WAIT) ||
-        node->now - events->joined_at >= JOIN_WAIT_MAX) {
+    const bool accepts_guess = events->answered_at != 0 && node->now - events->answered_at >= ANSWER_WAIT;
+    if (accepts_guess || node->now - events->joined_at >= JOIN_WAIT_MAX) {
         events_learn_clock(node, events->answered_base);
         return;
     }
@@ -313,17 +319,19 @@ static void check_clock(selkie_node *node) {
         check->started_at = 0;
         return;
     }
-    if (check->started_at == 0 || node->now - node->events.asked_at >= EVENTS_ASK_INTERVAL) {
+    if (check->started_at == 0) {
         send_ask(node, &check->member);
-        for (unsigned i = 0; check->started_at != 0 && i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
+        check->started_at = node->now;
+    } else if (node->now - node->events.asked_at >= EVENTS_ASK_INTERVAL) {
+        send_ask(node, &check->member);
+        for (unsigned i = 0; i < ASK_MEMBERS && node_pick_active(node, &other); i++) { /* that member may be gone */
             send_ask(node, &other);
         }
-        check->started_at = check->started_at != 0 ? check->started_at : node->now;
     }
 }
 
-/* Waiting for another member's round of repair would take several seconds per attempt, and events are retained for only
- * 20 s. */
+/* Asks random members for their events after a sign that we have missed one. Waiting for their own rounds of repair
+ * would take several seconds per attempt, and events are retained for only 20 s. */
 static void pull_missing(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other;

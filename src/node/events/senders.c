@@ -28,13 +28,16 @@ static struct event_sender *find_sender(const selkie_node *node, const struct se
         !node_same_identity(member.identity, identity) || slots_find(node, member.slot) == NULL) {
         return NULL;
     }
-    const bool is_strict = !trust_accepts_unsigned(node);
-    const char *name = is_strict ? signed_data_certified_name(node, &member) : "";
-    if (is_strict && (name == NULL || certified_name == NULL || strcmp(name, certified_name) != 0)) {
-        return NULL;
+    const char *name = "";
+    if (!trust_accepts_unsigned(node)) {
+        name = signed_data_certified_name(node, &member);
+        if (name == NULL || certified_name == NULL || strcmp(name, certified_name) != 0) {
+            return NULL;
+        }
     }
     struct event_sender *sender = &slots_find(node, member.slot)->event_sender;
     const uint64_t hash = sender_hash(node, identity, name);
+    /* The state belongs to an earlier identity in this slot. */
     if (sender->hash != hash) {
         *sender = (struct event_sender){.hash = hash};
     }
@@ -54,10 +57,14 @@ static uint64_t look_back_us(const selkie_node *node) {
 
 /* Returns true if it has sent an Ask. */
 static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const struct selkie_inet *identity) {
-    if (sender->asked_at == NEVER || (sender->asked_at != 0 && node->now - sender->asked_at < EVENTS_PULL_INTERVAL)) {
+    if (sender->asked_at == NEVER) {
+        return false; /* it has answered */
+    }
+    if (sender->asked_at == 0) {
+        sender->first_asked_at = node->now;
+    } else if (node->now - sender->asked_at < EVENTS_PULL_INTERVAL) {
         return false;
     }
-    sender->first_asked_at = sender->asked_at == 0 ? node->now : sender->first_asked_at;
     sender->asked_at = node->now;
     unsigned char payload[2 + 8 + 8 + 8] = {PAYLOAD_ASK, ASK_FLOOR};
     struct selkie_writer writer = {payload + 2, sizeof payload - 2, false};
@@ -84,9 +91,10 @@ bool event_sender_confirms(selkie_node *node, const struct event_header *head) {
 static struct event_sender *sender_of_held(const selkie_node *node, const struct event *event,
                                            struct event_header *head) {
     const bool is_held = event->received_at == 0 && event->ends_at > node->now;
-    return is_held && event_head_read_fields(event->bytes, event->size, head)
-               ? find_sender(node, &head->sender, head->certificate.name)
-               : NULL;
+    if (!is_held || !event_head_read_fields(event->bytes, event->size, head)) {
+        return NULL;
+    }
+    return find_sender(node, &head->sender, head->certificate.name);
 }
 
 void event_senders_ask_again(selkie_node *node) {
@@ -99,13 +107,16 @@ void event_senders_ask_again(selkie_node *node) {
         events->floors_asked_at = node->now;
         for (uint32_t i = events->log.count, asks = 0; i > 0 && asks < ASKS_AT_ONCE; i--) {
             struct event_sender *sender = sender_of_held(node, events->log.events[i - 1], &head);
-            asks += sender != NULL && ask_for_floor(node, sender, &head.sender);
+            if (sender != NULL && ask_for_floor(node, sender, &head.sender)) {
+                asks++;
+            }
         }
     }
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, events->floors_asked_at + EVENTS_PULL_INTERVAL);
 }
 
-/* The answer to an Ask from before we forgot the floor would be below the events that we have evicted since. */
+/* Returns true if an answer belongs to a recent Ask of the current series. The floor in an answer to an earlier Ask
+ * could be below events that we have evicted since, which would then be delivered twice. */
 static bool is_awaited(const selkie_node *node, const struct event_sender *sender, uint64_t asked_at) {
     return sender->asked_at != NEVER && sender->asked_at != 0 && asked_at >= sender->first_asked_at &&
            asked_at <= sender->asked_at && node->now - asked_at < ANSWER_WITHIN;
@@ -135,7 +146,8 @@ void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from,
 
 /* ---- Floors ---- */
 
-/* The sender need not be active: it may come back with its identity. A revoked event cannot come again. */
+/* Raises the sender's floor to an evicted event, so that a later copy is not delivered again. The sender need not be
+ * active, because it may come back with its identity. A revoked event cannot arrive again. */
 void event_sender_note_eviction(selkie_node *node, const struct event *event) {
     struct event_header head;
     struct selkie_member member;

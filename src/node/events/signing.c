@@ -31,7 +31,10 @@ int event_require_right(selkie_node *node, uint8_t kind, const char *name) {
         return trust_is_revoked(node) ? SELKIE_NODE_E_REVOKED : 0;
     }
     const int error = trust_require(node, right, name);
-    return error == 0 && is_key_query_without_key(node, kind, name) ? SELKIE_NODE_E_INVALID : error;
+    if (error != 0) {
+        return error;
+    }
+    return is_key_query_without_key(node, kind, name) ? SELKIE_NODE_E_INVALID : 0;
 }
 
 bool may_send_events(const struct certificate *certificate) {
