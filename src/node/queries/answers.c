@@ -64,7 +64,9 @@ bool answers_is_within_share(selkie_node *node) {
     unsigned count = 0;
     answers_retransmit(node);
     LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
-        count += query->is_restricted;
+        if (query->is_restricted) {
+            count++;
+        }
     }
     return count < INCOMING_QUERIES_MAX / 2;
 }
@@ -88,8 +90,8 @@ static size_t datagram_capacity(const selkie_node *node) {
 
 size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool assume_datagram) {
     enum answer_transport kind = transport_for(node, asker);
-    return kind == VIA_DATAGRAM || (kind == VIA_UNKNOWN && assume_datagram) ? datagram_capacity(node)
-                                                                            : SELKIE_NODE_MESSAGE_MAX;
+    const bool uses_datagram = kind == VIA_DATAGRAM || (kind == VIA_UNKNOWN && assume_datagram);
+    return uses_datagram ? datagram_capacity(node) : SELKIE_NODE_MESSAGE_MAX;
 }
 
 /* ---- Answers in datagrams ---- */
@@ -152,8 +154,8 @@ static struct message *new_answer_message(const selkie_node *node, uint64_t quer
     return message;
 }
 
-/* If we hold the only reference, the answer is not in an outbox: it was never queued, or was dropped because the asker
- * was considered failed. */
+/* Queues the answer unless it is already in an outbox, which would hold a second reference. It is in none if it was
+ * never queued, or was dropped because the asker was considered failed. */
 static void send_in_channel(selkie_node *node, const struct incoming_query *query) {
     struct selkie_member asker;
     if (query->answer->references == 1 && selkie_find(node->engine, &query->asker, &asker) &&
@@ -196,7 +198,8 @@ static void send_answer(selkie_node *node, struct incoming_query *query) {
     node_lower_deadline(node, DEADLINE_QUERY, query->transmit_at);
 }
 
-/* P32.41: half of the query's remaining time is left for retransmissions. */
+/* P32.41: returns a random delay, which spreads the answers of many members so that they do not flood the asker. Half
+ * of the query's remaining time is left for retransmissions. */
 static uint64_t draw_delay(const selkie_node *node, const struct incoming_query *query) {
     if (query->target_count <= ANSWERS_AT_ONCE || query->ends_at <= node->now) {
         return 0;
@@ -204,7 +207,8 @@ static uint64_t draw_delay(const selkie_node *node, const struct incoming_query 
     const bool has_sessions = trust_own(node) != NULL && certified_sender_name(&query->signer) != NULL;
     uint64_t spread_us = has_sessions ? query->target_count * HANDSHAKE_INTERVAL_US /* P42.10 */
                                       : (query->target_count - ANSWERS_AT_ONCE) * ANSWER_INTERVAL_US;
-    uint64_t limit_us = (query->ends_at - node->now) / 2, random;
+    const uint64_t limit_us = (query->ends_at - node->now) / 2;
+    uint64_t random;
     node_random(node, &random, sizeof random);
     return random % (1 + min_u64(spread_us, limit_us));
 }

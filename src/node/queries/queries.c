@@ -30,17 +30,26 @@ static size_t size_of_list(const char *texts) {
     return (size_t)(end - texts) + 1;
 }
 
+static bool has_string(const char *texts, const char *wanted) {
+    for (const char *text = texts; *text != '\0'; text = next_string(text)) {
+        if (strcmp(text, wanted) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if the member is a target: it has one of the names, if any are given, and all of the tags. */
 static bool query_text_selects(const struct query_text *query, const struct selkie_node_member *member) {
-    const char *names = query->names, *tags = query->tags;
-    bool is_selected = *names == '\0';
-    for (; *names != '\0' && !is_selected; names = next_string(names)) {
-        is_selected = strcmp(names, member->name) == 0;
+    if (query->names[0] != '\0' && !has_string(query->names, member->name)) {
+        return false;
     }
-    for (; *tags != '\0' && is_selected; tags = next_string(tags)) {
-        is_selected = tags_match(member, tags);
+    for (const char *tag = query->tags; *tag != '\0'; tag = next_string(tag)) {
+        if (!tags_match(member, tag)) {
+            return false;
+        }
     }
-    return is_selected;
+    return true;
 }
 
 void query_text_put(struct selkie_writer *writer, const struct query_text *query) {
@@ -157,8 +166,10 @@ static int send_query(selkie_node *node, const struct query_text *query, uint64_
     unsigned char text[1 + EVENT_TEXT_MAX];
     struct selkie_writer writer = {text, sizeof text, false};
     query_text_put(&writer, query);
-    return writer.failed ? SELKIE_NODE_E_EVENT_TOO_LARGE
-                         : events_send(node, EVENT_KIND_QUERY, text, sizeof text - writer.left, lifetime_us);
+    if (writer.failed) {
+        return SELKIE_NODE_E_EVENT_TOO_LARGE;
+    }
+    return events_send(node, EVENT_KIND_QUERY, text, sizeof text - writer.left, lifetime_us);
 }
 
 static int start_query(selkie_node *node, struct query_text *text, uint64_t lifetime_us, uint64_t *id) {
@@ -196,7 +207,10 @@ static bool is_builtin(const char *name) {
 }
 
 static bool is_valid_name(const char *name) {
-    return name != NULL && name[0] != '\0' && tags_is_name(name) && (!query_is_reserved(name) || is_builtin(name));
+    if (name == NULL || name[0] == '\0' || !tags_is_name(name)) {
+        return false;
+    }
+    return !query_is_reserved(name) || is_builtin(name);
 }
 
 int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
@@ -208,14 +222,15 @@ int queries_send(selkie_node *node, const struct selkie_node_query *query, uint6
     if (error != 0) {
         return error;
     }
-    struct query_text text = {.name = given.name,
-                              .names = given.names != NULL ? given.names : "",
-                              .tags = given.tags != NULL ? given.tags : "",
-                              .payload = given.payload,
-                              .payload_size = given.payload_size};
-    return start_query(node, &text, given.timeout_us != 0 ? given.timeout_us : LIFETIME_DEFAULT, number);
+    const char *names = given.names != NULL ? given.names : "";
+    const char *tags = given.tags != NULL ? given.tags : "";
+    const uint64_t lifetime_us = given.timeout_us != 0 ? given.timeout_us : LIFETIME_DEFAULT;
+    struct query_text text = {
+        .name = given.name, .names = names, .tags = tags, .payload = given.payload, .payload_size = given.payload_size};
+    return start_query(node, &text, lifetime_us, number);
 }
 
+/* Searches the targets by slot. The address is compared too, because another member may have taken over the slot. */
 static struct query_target *find_target(struct query *query, uint32_t slot, const struct selkie_inet *address) {
     uint32_t begin = 0, end = query->count;
     while (begin < end) {
@@ -228,6 +243,13 @@ static struct query_target *find_target(struct query *query, uint32_t slot, cons
     }
     bool found = begin < query->count && selkie_inet_same_address(&query->targets[begin].address, address);
     return found ? &query->targets[begin] : NULL;
+}
+
+static bool is_truncated(size_t size, unsigned flags) {
+    if ((flags & ANSWER_CUT) != 0) {
+        return true;
+    }
+    return size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0;
 }
 
 static void deliver_reply(selkie_node *node, const struct selkie_node_reply *reply) {
@@ -264,15 +286,14 @@ static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_i
     SELKIE_ASSERT(query->pending > 0);
     target->answered = true;
     query->pending--;
-    deliver_reply(node, &(struct selkie_node_reply){
-                            .struct_size = sizeof(struct selkie_node_reply),
-                            .query = id,
-                            .kind = flags & ANSWER_NONE ? SELKIE_REPLY_NONE : SELKIE_REPLY_ANSWER,
-                            .member = *member,
-                            .answer = answer,
-                            .answer_size = size,
-                            .is_truncated = (flags & ANSWER_CUT) != 0 ||
-                                            (size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0)});
+    const struct selkie_node_reply reply = {.struct_size = sizeof reply,
+                                            .query = id,
+                                            .kind = flags & ANSWER_NONE ? SELKIE_REPLY_NONE : SELKIE_REPLY_ANSWER,
+                                            .member = *member,
+                                            .answer = answer,
+                                            .answer_size = size,
+                                            .is_truncated = is_truncated(size, flags)};
+    deliver_reply(node, &reply);
 }
 
 /* Handles an answer from the channel for answers. */
@@ -395,7 +416,9 @@ static void receive_key_query(selkie_node *node, struct incoming_query *incoming
 static void retry_key_query(selkie_node *node) {
     struct incoming_query *oldest = NULL;
     LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
-        oldest = query->waits_for_keys ? query : oldest;
+        if (query->waits_for_keys) {
+            oldest = query; /* the list has the newest first */
+        }
     }
     if (oldest != NULL) {
         node_lower_deadline(node, DEADLINE_QUERY, node->now + KEYS_RETRY); /* for the next one */
@@ -405,8 +428,10 @@ static void retry_key_query(selkie_node *node) {
 
 /* Answers a reserved query. A new member, whose data has not arrived, gets an answer that fits into a datagram. */
 static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_query *incoming) {
-    size_t limit = answers_capacity(node, &incoming->sender, true), size = 0;
-    char *bytes = node_allocate(node, limit), *answer = bytes;
+    const size_t limit = answers_capacity(node, &incoming->sender, true);
+    char *bytes = node_allocate(node, limit);
+    const char *answer = bytes;
+    size_t size = 0;
     if (bytes == NULL) {
         return;
     }
@@ -427,7 +452,8 @@ static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_
     node_release(node, bytes, limit);
 }
 
-/* Reads the member list only if a filter may have reduced a large number. */
+/* Returns how many members will answer, or an upper bound. It reads the member list only if the query has a filter and
+ * the cluster is large enough for the number to matter. */
 static uint32_t count_targets(const selkie_node *node, const struct query_text *text) {
     uint32_t members = selkie_active_count(node->engine) + 1;
     bool has_filter = text->names[0] != '\0' || text->tags[0] != '\0';
@@ -438,7 +464,9 @@ static uint32_t count_targets(const selkie_node *node, const struct query_text *
     struct selkie_node_member member;
     uint32_t count = 0;
     while (selkie_node_next(node, &cursor, &member)) {
-        count += is_target(text, &member);
+        if (is_target(text, &member)) {
+            count++;
+        }
     }
     return count;
 }
@@ -447,8 +475,10 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
     struct query_text text;
     struct selkie_cursor cursor = {0};
     struct selkie_node_member self;
-    if (ends_at <= node->now || !query_text_read(&text, head->text, head->text_size) ||
-        !selkie_node_next(node, &cursor, &self) || !query_text_selects(&text, &self)) {
+    if (ends_at <= node->now || !query_text_read(&text, head->text, head->text_size)) {
+        return;
+    }
+    if (!selkie_node_next(node, &cursor, &self) || !query_text_selects(&text, &self)) {
         return;
     }
     const struct certified_sender sender = certified_sender_of(node, event_signer(head), &head->sender);

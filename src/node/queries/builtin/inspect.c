@@ -47,18 +47,23 @@ size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incomi
 static size_t format_member_hash(const selkie_node *node, const char *text, char *answer, size_t capacity) {
     struct selkie_inet address;
     size_t size;
-    const void *data =
-        selkie_inet_parse(&address, text) ? selkie_member_data(selkie_node_engine(node), &address, &size) : NULL;
-    return (size_t)(data != NULL ? snprintf(answer, capacity, "%08" PRIx32, fnv_add(FNV_INIT, data, size))
-                                 : snprintf(answer, capacity, "unknown"));
+    const void *data = NULL;
+    if (selkie_inet_parse(&address, text)) {
+        data = selkie_member_data(selkie_node_engine(node), &address, &size);
+    }
+    if (data == NULL) {
+        return (size_t)snprintf(answer, capacity, "unknown");
+    }
+    return (size_t)snprintf(answer, capacity, "%08" PRIx32, fnv_add(FNV_INIT, data, size));
 }
 
 size_t view_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                          size_t capacity) {
     const char *address = incoming->payload;
-    return *address != '\0'
-               ? format_member_hash(node, address, answer, capacity)
-               : (size_t)snprintf(answer, capacity, "%016" PRIx64, selkie_view_digest(selkie_node_engine(node)));
+    if (*address != '\0') {
+        return format_member_hash(node, address, answer, capacity);
+    }
+    return (size_t)snprintf(answer, capacity, "%016" PRIx64, selkie_view_digest(selkie_node_engine(node)));
 }
 
 /* ---- selkie:version ---- */
@@ -86,7 +91,9 @@ static size_t put_line(char *line, size_t capacity, const char *service, const c
         return 0;
     }
     for (size_t i = 0; i + 1 < size; i++) {
-        line[i] = line[i] == '\n' ? ' ' : line[i];
+        if (line[i] == '\n') {
+            line[i] = ' ';
+        }
     }
     return size;
 }
@@ -96,7 +103,9 @@ static bool has_other_instances(const struct selkie_node_member *self, const cha
     struct selkie_node_instance instance;
     unsigned count = 0;
     while (selkie_node_next_instance(self, &cursor, &instance)) {
-        count += service_compare(instance.service, service) == 0;
+        if (service_compare(instance.service, service) == 0) {
+            count++;
+        }
     }
     return count > 1;
 }
@@ -129,8 +138,9 @@ size_t service_query_answer(const selkie_node *node, char *answer, size_t capaci
         if (instance.health != SELKIE_HEALTH_PASSING) {
             write_instance_label(&self, &instance, label);
             const char *reason = node->host.explain_service(node->host.ctx, label);
-            size +=
-                reason != NULL ? put_line(answer + size, capacity - size, label, reason, capacity / REASON_SHARE) : 0;
+            if (reason != NULL) {
+                size += put_line(answer + size, capacity - size, label, reason, capacity / REASON_SHARE);
+            }
         }
     }
     return size;
@@ -147,7 +157,8 @@ static const char *describe_set(const selkie_node *node, const struct revocation
     return "stored";
 }
 
-/* Of the members with this certified name, describes one that the revocation misses, or else any. */
+/* Of the members with this certified name, describes one whose certificate the revocation does not cover, or else
+ * any. */
 static size_t describe_holder(const selkie_node *node, uint64_t authority, const char *name, uint64_t before,
                               char *text, size_t capacity) {
     struct selkie_cursor cursor = {0};
@@ -161,8 +172,9 @@ static size_t describe_holder(const selkie_node *node, uint64_t authority, const
             continue;
         }
         const uint64_t issuer = strtoull(info.authority, NULL, 16);
-        is_missed = !info.is_revoked && trust_find_authority(node, issuer) != NULL &&
-                    (issuer != authority || info.serial > before);
+        const bool is_valid = !info.is_revoked && trust_find_authority(node, issuer) != NULL;
+        const bool is_covered = issuer == authority && info.serial <= before;
+        is_missed = is_valid && !is_covered;
         if (is_missed || size == 0) {
             size = (size_t)snprintf(text, capacity, "holder %s %s %s %s %" PRIu64 "\n", is_missed ? "missed" : "known",
                                     selkie_inet_format(&member.address, address),
@@ -185,9 +197,10 @@ static size_t describe_revocation(const selkie_node *node, const char *payload, 
     }
     const uint64_t before = strtoull(word + length, NULL, 10);
     const struct held_revocation *held = revocation_set_find(&authority->revocations, name);
-    const char *state = held == NULL || held->revocation.before < before ? "missing"
-                        : revocation_is_stored(node, held)               ? "stored"
-                                                                         : "held";
+    const char *state = "missing";
+    if (held != NULL && held->revocation.before >= before) {
+        state = revocation_is_stored(node, held) ? "stored" : "held";
+    }
     const size_t size = (size_t)snprintf(text, capacity, "revocation %s\n", state);
     return size + describe_holder(node, authority->id, name, before, text + size, capacity - size);
 }

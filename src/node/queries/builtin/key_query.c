@@ -214,18 +214,23 @@ static const struct action *find_action(const char *name) {
 
 static void log_change(const selkie_node *node, const struct action *action, const unsigned char *key,
                        const struct selkie_inet *sender, const char *error) {
-    char line[900], what[40], fingerprint[SELKIE_FINGERPRINT_SIZE], address[SELKIE_INET_TEXT_SIZE];
+    char line[900], who[600], fingerprint[SELKIE_FINGERPRINT_SIZE], address[SELKIE_INET_TEXT_SIZE];
     struct selkie_node_member member = {.name = ""};
     if (node->host.log == NULL) {
         return;
     }
     (void)selkie_node_find(node, sender, &member);
-    snprintf(what, sizeof what, error != NULL ? "cannot %s the key" : "%s",
-             error != NULL ? action->name : action->done);
-    snprintf(line, sizeof line, "%s %s, which %s%s%s asked for%s%s", what, selkie_key_fingerprint(key, fingerprint),
-             member.name, member.name[0] != '\0' ? " " : "", selkie_inet_format(sender, address),
-             error != NULL ? ": " : "", error != NULL ? error : "");
-    node->host.log(node->host.ctx, error != NULL ? SELKIE_LOG_ERROR : SELKIE_LOG_INFO, line);
+    snprintf(who, sizeof who, "%s%s%s", member.name, member.name[0] != '\0' ? " " : "",
+             selkie_inet_format(sender, address));
+    selkie_key_fingerprint(key, fingerprint);
+    if (error != NULL) {
+        snprintf(line, sizeof line, "cannot %s the key %s, which %s asked for: %s", action->name, fingerprint, who,
+                 error);
+        node->host.log(node->host.ctx, SELKIE_LOG_ERROR, line);
+    } else {
+        snprintf(line, sizeof line, "%s %s, which %s asked for", action->done, fingerprint, who);
+        node->host.log(node->host.ctx, SELKIE_LOG_INFO, line);
+    }
 }
 
 static bool is_pending(const char *error) {
@@ -285,7 +290,8 @@ static void put_string(struct selkie_writer *writer, const char *text) {
         if (*c == '"' || *c == '\\') {
             put(writer, "\\");
         }
-        selkie_put_u8(writer, is_clean || (*c >= ' ' && *c < 0x7f) ? (uint8_t)*c : '?');
+        const bool is_printable = *c >= ' ' && *c < 0x7f;
+        selkie_put_u8(writer, is_clean || is_printable ? (uint8_t)*c : '?');
     }
     put(writer, "\"");
 }

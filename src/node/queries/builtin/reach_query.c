@@ -107,7 +107,9 @@ bool reach_run(selkie_node *node) {
             budget--;
         }
     }
-    reach->waited += reach->next == reach->size;
+    if (reach->next == reach->size) {
+        reach->waited++;
+    }
     node_set_deadline(node, DEADLINE_REACH, TICK);
     return false;
 }
