@@ -23,10 +23,13 @@ struct message *frames_new_request(const selkie_node *node, uint64_t id, const s
         .size = (uint32_t)(name_size + FRAME_REQUEST_FIELDS + target->key_size + request->payload_size),
         .kind = FRAME_REQUEST,
         .number = request->number};
-    const struct message fields = {.created_at = node->now,
-                                   .key_size = (uint32_t)target->key_size,
-                                   .among_size = target->among != NULL ? (uint32_t)strlen(target->among) + 1 : 0,
-                                   .owners_max = is_for_owner ? node->messages.deliveries_max : 0};
+    struct message fields = {.created_at = node->now, .key_size = (uint32_t)target->key_size};
+    if (target->among != NULL) {
+        fields.among_size = (uint32_t)strlen(target->among) + 1;
+    }
+    if (is_for_owner) {
+        fields.owners_max = node->messages.deliveries_max;
+    }
     struct selkie_writer body;
     struct message *message = message_new(node, fields, &head, &body);
     if (message == NULL) {

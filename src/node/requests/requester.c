@@ -186,10 +186,14 @@ static int start_request(selkie_node *node, const struct request_target *target,
     }
     bool fits = list_is_empty(&requests->outgoing_by_age) ||
                 requests->outgoing_bytes + request_cost(message) <= node->messages.outgoing_max;
-    struct outgoing_request *request = fits ? add_request(node, message, id, node->now + timeout_us) : NULL;
+    if (!fits) {
+        message_release(node, message);
+        return SELKIE_NODE_E_BUSY;
+    }
+    struct outgoing_request *request = add_request(node, message, id, node->now + timeout_us);
     message_release(node, message);
     if (request == NULL) {
-        return fits ? SELKIE_NODE_E_NO_MEMORY : SELKIE_NODE_E_BUSY;
+        return SELKIE_NODE_E_NO_MEMORY;
     }
     if (target->address != NULL) {
         request->to = *target->address;
@@ -197,17 +201,19 @@ static int start_request(selkie_node *node, const struct request_target *target,
     int error = dispatch_request(node, request);
     if (error == MUST_WAIT) {
         requests_retry_later(&node->requests, node->now);
-    } else if (error != 0) {
+        return 0;
+    }
+    if (error != 0) {
         remove_request(node, request);
     }
-    return error == MUST_WAIT ? 0 : error;
+    return error;
 }
 
 int requester_send(selkie_node *node, const struct request_target *target, const struct selkie_node_message *given,
                    uint64_t timeout_us, uint64_t *id) {
     struct selkie_node_message copy;
-    if (node->host.response == NULL || timeout_us > SELKIE_NODE_REQUEST_TIMEOUT_MAX ||
-        (target->key == NULL && target->key_size > 0)) {
+    const bool lacks_key = target->key == NULL && target->key_size > 0;
+    if (node->host.response == NULL || timeout_us > SELKIE_NODE_REQUEST_TIMEOUT_MAX || lacks_key) {
         return SELKIE_NODE_E_INVALID;
     }
     if (target->key_size > SELKIE_NODE_MESSAGE_MAX) {
@@ -219,23 +225,32 @@ int requester_send(selkie_node *node, const struct request_target *target, const
     }
     uint64_t new_id = next_request_id(node);
     error = start_request(node, target, &copy, timeout_us != 0 ? timeout_us : REQUEST_TIMEOUT_DEFAULT, new_id);
-    if (error == 0 && id != NULL) {
+    if (error != 0) {
+        return error;
+    }
+    if (id != NULL) {
         *id = new_id;
     }
-    node->stats.requests_sent += error == 0;
-    return error;
+    node->stats.requests_sent++;
+    return 0;
+}
+
+/* Returns true if the process that the request was sent to can still get a frame. */
+static bool can_reach_receiver(const selkie_node *node, const struct outgoing_request *request) {
+    struct selkie_member member;
+    if (request->is_local) {
+        return true;
+    }
+    return find_receiver(node, &request->to, &member) == 0 && node_same_identity(member.identity, &request->to);
 }
 
 /* If the notice cannot be sent, the receiver finds out at the deadline. */
 void requester_cancel(selkie_node *node, uint64_t id) {
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, id));
-    struct selkie_member member;
     if (request == NULL || request->state == REQUEST_FAILED) {
         return;
     }
-    bool is_reachable =
-        request->state == REQUEST_SENT && (request->is_local || (find_receiver(node, &request->to, &member) == 0 &&
-                                                                 node_same_identity(member.identity, &request->to)));
+    const bool is_reachable = request->state == REQUEST_SENT && can_reach_receiver(node, request);
     struct message *notice = is_reachable ? frames_new_cancel(node, id) : NULL;
     if (notice != NULL) {
         (void)messages_send_frame(node, request->is_local ? node_self(node) : &request->to, notice);
@@ -267,7 +282,9 @@ static void give_up_on_receiver(selkie_node *node, struct outgoing_request *requ
         SELKIE_ASSERT(message->owner_count < message->owners_max);
         request->owner_names[message->owner_count] = request->to_name;
         message_owners(message)[message->owner_count++] = request->to;
-        message->was_local |= request->is_local;
+        if (request->is_local) {
+            message->was_local = true;
+        }
     }
     request->state = REQUEST_WAITING;
     request->error = why;
@@ -326,7 +343,9 @@ static void end_request(selkie_node *node, struct outgoing_request *request, str
     response.struct_size = sizeof response;
     response.request = request->entry.by_id.hash;
     response.number = wire_get_frame(request->message->frame).number;
-    node->stats.requests_failed += response.error != 0;
+    if (response.error != 0) {
+        node->stats.requests_failed++;
+    }
     remove_request(node, request);
     node->host.response(node->host.ctx, &response);
 }
@@ -335,14 +354,17 @@ static void end_with_error(selkie_node *node, struct outgoing_request *request, 
     end_request(node, request, (struct selkie_node_response){.error = error, .responder = request->to, .payload = ""});
 }
 
-/* Without a name, we asked another member while we had a shared key, which we may have removed since. */
+/* Returns true if the response comes from `receiver`. `name` is the hash of its certified name, or 0 if it had none. */
 static bool was_asked(const selkie_node *node, const struct received *received, const struct selkie_inet *receiver,
                       uint64_t name) {
     if (!node_same_identity(&received->sender, receiver)) {
         return false;
     }
-    return name != 0 ? certified_sender_was_asked(node, intake_sender(node, received), name)
-                     : !selkie_inet_same_address(receiver, node_self(node));
+    if (name == 0) {
+        /* Either we asked ourselves, or we asked another member under a shared key, which may be removed by now. */
+        return !selkie_inet_same_address(receiver, node_self(node));
+    }
+    return certified_sender_was_asked(node, intake_sender(node, received), name);
 }
 
 /* P42.21: any member can guess an ID. Under a shared key it could claim any identity as well. */
@@ -360,39 +382,47 @@ static bool is_from_receiver(const selkie_node *node, const struct outgoing_requ
     return has_receiver && was_asked(node, received, &request->to, request->to_name);
 }
 
-/* The response of an earlier owner is as good as any, but its refusal is out of date. `received` is NULL for our own
- * response. */
+/* Accepts a response from any owner that was asked, but a refusal (SELKIE_NODE_E_LEAVING) only from the latest one.
+ * `received` is NULL for our own response. */
 static void receive_response(selkie_node *node, const struct selkie_inet *sender, const struct received *received,
                              struct selkie_node_response response) {
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, response.request));
     const bool is_local = received == NULL;
-    if (request == NULL || request->state == REQUEST_FAILED ||
-        (!is_local && !is_from_receiver(node, request, received))) {
+    if (request == NULL || request->state == REQUEST_FAILED) {
+        return;
+    }
+    if (!is_local && !is_from_receiver(node, request, received)) {
         return;
     }
     if (response.error != SELKIE_NODE_E_LEAVING) {
         response.responder = *sender;
         end_request(node, request, response);
-    } else if (request->state == REQUEST_SENT &&
-               (is_local ? request->is_local : node_same_identity(sender, &request->to))) {
+        return;
+    }
+    const bool is_from_latest_receiver = is_local ? request->is_local : node_same_identity(sender, &request->to);
+    if (request->state == REQUEST_SENT && is_from_latest_receiver) {
         give_up_on_receiver(node, request, SELKIE_NODE_E_LEAVING, false); /* P38.10 */
     }
 }
 
+/* Handles one response, local ones first. Returns false if there is none. */
 static bool deliver_response(selkie_node *node) {
     struct delivery *local = delivery_queue_pop(&node->requests.local);
-    struct received *received = local == NULL ? intake_next_undelivered(node, FRAME_RESPONSE) : NULL;
     if (local != NULL) {
         const unsigned char *frame = local->message->frame;
         const struct frame_header head = wire_get_frame(frame);
         receive_response(node, &local->to, NULL, frames_read_response(frame + FRAME_HEAD, head.size, head.number));
         delivery_free(node, local);
-    } else if (received != NULL) {
-        receive_response(node, &received->sender, received,
-                         frames_read_response(received->bytes, received->size, received->number));
-        inbox_finish(node, received);
+        return true;
     }
-    return local != NULL || received != NULL;
+    struct received *received = intake_next_undelivered(node, FRAME_RESPONSE);
+    if (received == NULL) {
+        return false;
+    }
+    receive_response(node, &received->sender, received,
+                     frames_read_response(received->bytes, received->size, received->number));
+    inbox_finish(node, received);
+    return true;
 }
 
 bool requester_deliver(selkie_node *node) {

@@ -8,7 +8,7 @@
 
 /* ---- Responses ---- */
 
-/* Sends responses, each to the very process that asked. While that process is not a live member here, as just after its
+/* Sends responses, each only to the process that asked. While that process is not a live member here, as just after its
  * restart or a false positive of the failure detector, the response waits until the request's deadline. */
 
 enum presence { REQUESTER_LIVE, REQUESTER_ABSENT, REQUESTER_GONE };
@@ -39,7 +39,7 @@ static size_t backlog_of(const selkie_node *node, const struct selkie_inet *iden
 }
 
 /* Bare errors may exceed the limit by a quarter, so that requesters learn why their responses are missing. */
-static bool has_room(const selkie_node *node, size_t backlog, bool is_bare_error) {
+static bool has_capacity(const selkie_node *node, size_t backlog, bool is_bare_error) {
     size_t max = node->messages.outgoing_max;
     return backlog < max || (is_bare_error && backlog - max < max / 4); /* P38.9 */
 }
@@ -50,7 +50,7 @@ static void drop_response(selkie_node *node, struct delivery *delivery) {
 }
 
 static void keep_for_later(selkie_node *node, struct delivery *delivery) {
-    if (has_room(node, node->requests.unsent.bytes, true)) {
+    if (has_capacity(node, node->requests.unsent.bytes, true)) {
         delivery_queue_push(&node->requests.unsent, delivery);
         requests_retry_later(&node->requests, node->now);
     } else {
@@ -69,7 +69,7 @@ static void forward_response(selkie_node *node, struct delivery *delivery) {
         drop_response(node, delivery);
         return;
     }
-    bool can_send = presence == REQUESTER_LIVE && has_room(node, backlog_of(node, &delivery->to), true);
+    bool can_send = presence == REQUESTER_LIVE && has_capacity(node, backlog_of(node, &delivery->to), true);
     struct outbox *outbox = can_send ? outbox_for(node, &member, CHANNEL_ANSWERS) : NULL;
     if (outbox != NULL) {
         outbox_push(node, outbox, delivery);
@@ -80,7 +80,7 @@ static void forward_response(selkie_node *node, struct delivery *delivery) {
 
 static int queue_response(selkie_node *node, const struct requester *requester, int error, const void *payload,
                           size_t size) {
-    if (!requester->is_local && !has_room(node, backlog_of(node, &requester->identity), error != 0 && size == 0)) {
+    if (!requester->is_local && !has_capacity(node, backlog_of(node, &requester->identity), error != 0 && size == 0)) {
         return SELKIE_NODE_E_BUSY;
     }
     struct message *message = frames_new_response(node, requester->id, error, payload, size);
@@ -179,7 +179,9 @@ static bool add_incoming(selkie_node *node, struct received *received, uint64_t 
 }
 
 static void remove_incoming(selkie_node *node, struct incoming_request *request) {
-    node->requests.awaited -= request->entry.due != NEVER;
+    if (request->entry.due != NEVER) {
+        node->requests.awaited--;
+    }
     request_table_remove(node, &node->requests.incoming, &request->entry);
     intake_release(node, request->received);
     node_release(node, request, sizeof *request);
