@@ -158,7 +158,8 @@ bool remembered_is_hearsay(const selkie_node *node, const struct remembered *for
  * after it had failed, or left long ago. */
 static bool describe_member(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
     const struct member_history *history = history_find(node, member->slot);
-    bool is_down = member->state == SELKIE_DOWN, has_left = member_has_left(node, member);
+    const bool is_down = member->state == SELKIE_DOWN;
+    const bool has_left = member_has_left(node, member);
     const uint64_t age_ms = is_down ? history_status_age(history, node->now) / 1000 : 0;
     const uint64_t now_ms = node_wall_clock_ms(node);
     memcpy(&described->identity, member->identity, sizeof described->identity);
@@ -179,7 +180,8 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
     return !has_left || age_ms < REMEMBERED_FOR_MS; /* P33.8 */
 }
 
-/* P33.8: otherwise a restart during the wait for absent members would lose their data. */
+/* P33.8: returns true if the previous snapshot knows more about this member than the engine does. Its entry is then
+ * stored again, or a restart during the wait for absent members would lose their data. */
 static bool keeps_former_entry(const selkie_node *node, const struct selkie_member *present) {
     struct remembered former;
     return !member_has_left(node, present) && remembered_find_former(node, present->identity, &former) &&
@@ -195,6 +197,18 @@ static bool is_self(const selkie_node *node, const struct remembered *member) {
     return selkie_inet_same_address(&member->identity, node_self(node));
 }
 
+/* Returns true if a member from the former snapshot belongs in the next one. */
+static bool should_keep_former(const selkie_node *node, const struct remembered *member) {
+    if (is_self(node, member) || is_known(node, member)) {
+        return false;
+    }
+    if (member->status == SELKIE_MEMBER_LEFT) {
+        return true;
+    }
+    const bool has_moved = duplicate_names_is_in_use(node, tags_read(member->data, member->data_size).name);
+    return !has_moved && node->now - node->created_at < SELKIE_MS(REMEMBERED_FOR_MS);
+}
+
 bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, struct remembered *member) {
     struct selkie_member present;
     while (!cursor->present_done && selkie_next(node->engine, &cursor->present, &present)) {
@@ -204,10 +218,7 @@ bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, 
     }
     cursor->present_done = true;
     while (remembered_next_former(node, &cursor->former, member)) {
-        const bool has_moved = member->status != SELKIE_MEMBER_LEFT &&
-                               duplicate_names_is_in_use(node, tags_read(member->data, member->data_size).name);
-        if (!is_self(node, member) && !is_known(node, member) && !has_moved &&
-            (member->status == SELKIE_MEMBER_LEFT || node->now - node->created_at < SELKIE_MS(REMEMBERED_FOR_MS))) {
+        if (should_keep_former(node, member)) {
             return true;
         }
     }
