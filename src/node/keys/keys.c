@@ -70,15 +70,22 @@ _Static_assert(NONCE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "a nonce o
 /* ---- Checks of the configuration ---- */
 
 static bool is_hexadecimal(unsigned char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+    const bool is_digit = c >= '0' && c <= '9';
+    const bool is_lower_case = c >= 'a' && c <= 'f';
+    const bool is_upper_case = c >= 'A' && c <= 'F';
+    return is_digit || is_lower_case || is_upper_case;
 }
 
 /* The chance that 32 random bytes look like that is 1 in 10^13. */
 bool keys_is_file_text(const unsigned char *key) {
-    bool is_comment = key[0] == '#', is_text = true;
+    const bool is_comment = key[0] == '#';
+    bool is_text = true;
     for (size_t i = 0; i < SELKIE_KEY_SIZE; i++) {
-        bool is_space = key[i] == ' ' || (key[i] >= '\t' && key[i] <= '\r');
-        is_text &= is_space || is_hexadecimal(key[i]) || (is_comment && key[i] > ' ' && key[i] <= '~');
+        const bool is_space = key[i] == ' ' || (key[i] >= '\t' && key[i] <= '\r');
+        const bool is_comment_text = is_comment && key[i] > ' ' && key[i] <= '~';
+        if (!is_space && !is_hexadecimal(key[i]) && !is_comment_text) {
+            is_text = false;
+        }
     }
     return is_text;
 }
@@ -200,6 +207,7 @@ int keys_remove(selkie_node *node, const void *key) {
     if (found == keys->count) {
         return SELKIE_NODE_E_UNKNOWN_KEY;
     }
+    /* The primary key can only be removed if it is the last key, and a certificate replaces it. */
     if (found == 0 && (keys->count > 1 || trust_own(node) == NULL)) { /* P31.11 */
         return SELKIE_NODE_E_KEY_IN_USE;
     }
@@ -208,7 +216,7 @@ int keys_remove(selkie_node *node, const void *key) {
     }
     sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE); /* P31.12 */
     if (keys->count == 0) {
-        node->plaintext = SELKIE_PLAINTEXT_REFUSE; /* or it would return with the next key */
+        node->plaintext = SELKIE_PLAINTEXT_REFUSE; /* or adding a key would allow plaintext again */
     }
     node->needs_review = true;
     keys->revision++;
@@ -315,7 +323,9 @@ int selkie_node_set_plaintext(selkie_node *node, enum selkie_plaintext plaintext
     if (plaintext != SELKIE_PLAINTEXT_REFUSE && !trust_accepts_unsigned(node)) {
         return SELKIE_NODE_E_INSECURE;
     }
-    node->keys.revision += node->plaintext != plaintext;
+    if (node->plaintext != plaintext) {
+        node->keys.revision++;
+    }
     node->plaintext = plaintext;
     return 0;
 }

@@ -23,11 +23,13 @@ static size_t seal(selkie_node *node, unsigned char *datagram, const struct selk
     struct nonce nonce = sent_next_nonce(node);
     unsigned char padded[HANDSHAKE_SIZE] = {0};
     bool binds = binds_receiver(node, to, payload);
-    if (payload_is_kept(payload) || (payload_is_bound(payload) && !binds)) { /* that one will draw a challenge */
+    const bool will_draw_challenge = payload_is_bound(payload) && !binds;
+    if (payload_is_kept(payload) || will_draw_challenge) {
         sent_keep(&node->sent, nonce.counter, to, payload, size);
     }
     if (size < sizeof padded && payload_is_padded(payload)) {
-        payload = memcpy(padded, payload, size);
+        memcpy(padded, payload, size);
+        payload = padded;
         size = sizeof padded;
     }
     keys_seal(&node->keys, datagram, &nonce, binds ? to : NULL, payload, size);
@@ -44,12 +46,19 @@ static size_t wrap_plaintext(const selkie_node *node, unsigned char *datagram, c
 static void send_without_session(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
                                  size_t size) {
     unsigned char datagram[DATAGRAM_MAX];
-    bool sealed = node->keys.count > 0 && (node->plaintext != SELKIE_PLAINTEXT_SEND || payload[0] == PAYLOAD_HANDSHAKE);
-    size_t total = sealed ? seal(node, datagram, to, payload, size) : wrap_plaintext(node, datagram, payload, size);
+    const bool wants_plaintext = node->plaintext == SELKIE_PLAINTEXT_SEND && payload[0] != PAYLOAD_HANDSHAKE;
+    size_t total;
+    if (node->keys.count == 0 || wants_plaintext) {
+        total = wrap_plaintext(node, datagram, payload, size);
+    } else {
+        total = seal(node, datagram, to, payload, size);
+    }
     output_send(node, to, datagram, total);
 }
 
-/* P40.20: we have both a certificate and a key. Who may come from a process that has replaced a member that signed. */
+/* P40.20: we have both a certificate and a shared key. A member with unsigned data gets the payload under the key, and
+ * one with signed data in a session. If we cannot be sure, we send both. That includes Me, because the Who may have
+ * come from a process without a certificate that has replaced a member with one. */
 static void send_during_migration(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
                                   size_t size) {
     struct signed_data data;

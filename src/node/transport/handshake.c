@@ -62,13 +62,15 @@ static void send_handshake(selkie_node *node, const struct selkie_inet *to, cons
 /* `missed` may be cut off: see handshake_challenge. */
 static bool read_handshake(struct handshake *handshake, struct selkie_reader *reader) {
     uint8_t kind;
-    bool is_valid = selkie_get_u8(reader, &kind) && selkie_get_u8(reader, &handshake->flags) &&
-                    selkie_get_u64(reader, &handshake->challenge) && selkie_get_u64(reader, &handshake->answer);
-    if (is_valid && !selkie_get_u64(reader, &handshake->missed)) {
+    if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &handshake->flags) ||
+        !selkie_get_u64(reader, &handshake->challenge) || !selkie_get_u64(reader, &handshake->answer)) {
+        return false;
+    }
+    if (!selkie_get_u64(reader, &handshake->missed)) {
         handshake->missed = 0;
         reader->left = 0;
     }
-    return is_valid;
+    return true;
 }
 
 /* P31.15, P31.16: the field `answer` carries the session of the dropped datagram. The challenge to a bound datagram is
@@ -84,14 +86,17 @@ void handshake_challenge(selkie_node *node, const struct selkie_inet *to, const 
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     put_handshake(&writer, &handshake);
     node->stats.greetings_sent++;
-    envelope_send(node, to, bytes, opened->names_receiver && opened->size < sizeof bytes ? opened->size : sizeof bytes);
+    const bool is_truncated = opened->names_receiver && opened->size < sizeof bytes;
+    envelope_send(node, to, bytes, is_truncated ? opened->size : sizeof bytes);
 }
 
 uint64_t handshake_missed(const selkie_node *node, const struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
     struct handshake handshake;
-    bool is_challenge = opened->payload[0] == PAYLOAD_HANDSHAKE && read_handshake(&handshake, &reader) &&
-                        (handshake.flags & (FLAG_CHALLENGE | FLAG_ANSWER)) == FLAG_CHALLENGE;
+    if (opened->payload[0] != PAYLOAD_HANDSHAKE || !read_handshake(&handshake, &reader)) {
+        return 0;
+    }
+    const bool is_challenge = (handshake.flags & (FLAG_CHALLENGE | FLAG_ANSWER)) == FLAG_CHALLENGE;
     return is_challenge && handshake.answer == node->sent.session ? handshake.missed : 0;
 }
 
@@ -99,7 +104,8 @@ static bool requests_resend(const selkie_node *node, const struct handshake *han
     return (handshake->flags & FLAG_ANSWER) == 0 && handshake->answer == node->sent.session;
 }
 
-/* P31.17 */
+/* P31.17: the answer carries the payload that the peer dropped, if we still have it, and our own challenge if we do not
+ * know the peer's session. */
 static void answer_challenge(selkie_node *node, const struct selkie_inet *to, const struct handshake *theirs,
                              uint64_t session, bool is_known) {
     struct handshake handshake = {.flags = FLAG_ANSWER, .answer = theirs->challenge};
@@ -233,8 +239,10 @@ static void reject_replay(selkie_node *node, const struct selkie_inet *from, con
     const struct handshake handshake = {
         .flags = FLAG_USED, .challenge = session->id, .missed = session->window.highest};
     problem_report(node, PROBLEM_REPLAY, from, NULL);
-    if (opened->payload[0] != PAYLOAD_HANDSHAKE && opened->size >= HANDSHAKE_SIZE && is_bound_to(session, from) &&
-        session->window.highest - nonce->counter >= FAR_BEHIND) {
+    if (opened->payload[0] == PAYLOAD_HANDSHAKE || opened->size < HANDSHAKE_SIZE) {
+        return;
+    }
+    if (is_bound_to(session, from) && session->window.highest - nonce->counter >= FAR_BEHIND) {
         send_handshake(node, from, &handshake, NULL, 0);
     }
 }

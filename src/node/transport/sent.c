@@ -58,8 +58,11 @@ void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to
 /* P31.17: at most once, and only to the address that it was meant for. */
 const void *sent_take(struct sent *sent, uint64_t counter, const struct selkie_inet *to, size_t *size) {
     struct sent_packet *packet = &sent->packets[counter % SENT_PACKETS];
-    if (counter == 0 || packet->counter != counter || sent->written - packet->begin > SENT_BYTES ||
-        !selkie_inet_same_address(&packet->to, to)) {
+    if (counter == 0 || packet->counter != counter) {
+        return NULL;
+    }
+    const bool is_overwritten = sent->written - packet->begin > SENT_BYTES;
+    if (is_overwritten || !selkie_inet_same_address(&packet->to, to)) {
         return NULL;
     }
     packet->counter = 0;

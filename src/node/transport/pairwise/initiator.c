@@ -153,11 +153,12 @@ static void write_hello(selkie_node *node, struct started_handshake *handshake) 
 
 bool pairwise_initiator_send_next(selkie_node *node) {
     struct started_handshake *handshake = LIST_POP(&node->pairwise.started.unsent, struct started_handshake, unsent);
-    if (handshake != NULL) {
-        write_hello(node, handshake);
-        send_hello(node, handshake);
+    if (handshake == NULL) {
+        return false;
     }
-    return handshake != NULL;
+    write_hello(node, handshake);
+    send_hello(node, handshake);
+    return true;
 }
 
 /* P40.15: a Hello with our former certificate or address is written again. Returns true if the Hello can be used. */
@@ -200,7 +201,9 @@ void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to,
     if (handshake == NULL) {
         return;
     }
-    handshake->is_contact |= is_contact;
+    if (is_contact) {
+        handshake->is_contact = true;
+    }
     if (has_current_hello(node, handshake) && node->now >= handshake->repeat_after) {
         send_hello(node, handshake);
     }
@@ -227,9 +230,11 @@ bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *ret
     if (!has_current_hello(node, handshake) || holds_cookie(handshake, retry->bytes + GATED_HEAD)) {
         return true;
     }
-    const size_t offset = hello_cookie_offset(handshake->first_size, handshake->retries++ % HELLO_COOKIES);
+    const size_t offset = hello_cookie_offset(handshake->first_size, handshake->retries % HELLO_COOKIES);
     memcpy(handshake->hello + offset, retry->bytes + GATED_HEAD, COOKIE_SIZE);
-    if (node->now >= handshake->retry_after || handshake->retries - handshake->retries_at_hello == HELLO_COOKIES) {
+    handshake->retries++;
+    const bool are_all_cookies_unsent = handshake->retries - handshake->retries_at_hello == HELLO_COOKIES;
+    if (node->now >= handshake->retry_after || are_all_cookies_unsent) {
         handshake->retry_after = node->now + REPEAT_AFTER;
         send_hello(node, handshake);
     }
@@ -241,9 +246,9 @@ bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *ret
 /* Sends the payloads that are still recent, and ends the handshake. */
 static void finish_handshake(selkie_node *node, struct started_handshake *handshake, struct pairwise_session *session) {
     LIST_EACH (payload, &handshake->waiting, struct waiting_payload, link) {
-        if (node->now - payload->since < PAYLOAD_TIMEOUT &&
-            (session->is_direct || payload_is_contact(payload->bytes)) &&
-            pairwise_session_carries(node, session, payload->bytes)) {
+        const bool is_recent = node->now - payload->since < PAYLOAD_TIMEOUT;
+        const bool suits_path = session->is_direct || payload_is_contact(payload->bytes);
+        if (is_recent && suits_path && pairwise_session_carries(node, session, payload->bytes)) {
             pairwise_session_send(node, session, payload->bytes, payload->size);
         }
     }
@@ -268,8 +273,11 @@ void pairwise_initiator_queue_reply(selkie_node *node, const struct gated *reply
 static bool is_expected_peer(const selkie_node *node, const struct started_handshake *handshake,
                              const struct certified_peer *peer) {
     struct selkie_member member;
-    return selkie_inet_same_address(&peer->address, &handshake->address) ||
-           (handshake->is_contact && !node_find_active(node, &handshake->address, &member));
+    if (selkie_inet_same_address(&peer->address, &handshake->address)) {
+        return true;
+    }
+    /* An address that we only contact, such as a seed, may lead to a member that advertises another one. */
+    return handshake->is_contact && !node_find_active(node, &handshake->address, &member);
 }
 
 static void open_session(selkie_node *node, struct started_handshake *handshake, const struct gated *reply,

@@ -30,7 +30,8 @@ static void draw_secrets(selkie_node *node) {
 
 /* ---- Sending ---- */
 
-/* P40.14, P40.15 */
+/* P40.14, P40.15: returns the session for this payload, or NULL if it needs a handshake. A contact payload may also use
+ * a session whose peer advertises another address than `to`; the newer session wins. */
 static struct pairwise_session *session_for_sending(const selkie_node *node, const struct selkie_inet *to,
                                                     const unsigned char *payload) {
     struct pairwise_session *session = pairwise_session_at(node, to, true);
@@ -38,9 +39,10 @@ static struct pairwise_session *session_for_sending(const selkie_node *node, con
     if (indirect != NULL && (session == NULL || indirect->created_at > session->created_at)) {
         session = indirect;
     }
-    const bool is_usable =
-        session != NULL && pairwise_session_is_valid(node, session) && own_claim_covers(node, &session->own, payload);
-    return is_usable ? session : NULL;
+    if (session == NULL || !pairwise_session_is_valid(node, session)) {
+        return NULL;
+    }
+    return own_claim_covers(node, &session->own, payload) ? session : NULL;
 }
 
 /* P40.16: a peer that has restarted with another gate key sends no Reset. */
@@ -92,7 +94,8 @@ void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsign
 
 /* P40.13: anybody with the gate key can forge a Reset, so the session stays in use until another one replaces it. */
 static void receive_reset(selkie_node *node, const struct gated *reset) {
-    const uint64_t id = gated_number(reset, 1), counter = gated_number(reset, GATED_HEAD);
+    const uint64_t id = gated_number(reset, 1);
+    const uint64_t counter = gated_number(reset, GATED_HEAD);
     struct pairwise_session *session = pairwise_session_by_remote_id(node, id, &reset->from);
     unsigned char payload[PAYLOAD_MAX];
     if (session == NULL) { /* late Resets are normal after a restart, but not those from another address */
@@ -109,7 +112,8 @@ static void receive_reset(selkie_node *node, const struct gated *reset) {
     }
     session->is_reset = true;
     if (session->is_current) {
-        renew_session(node, session, payload, size, !is_from_peer || !session->is_direct);
+        const bool is_contact = !is_from_peer || !session->is_direct;
+        renew_session(node, session, payload, size, is_contact);
     } else if (size > 0) {
         pairwise_send(node, &session->address, payload, size);
     }
@@ -120,9 +124,10 @@ static struct authority *read_revoked(const selkie_node *node, const struct gate
                                       struct revocation *revocation) {
     struct selkie_reader reader = {gated->bytes + 1, gated->size - 1, false};
     struct authority *authority = trust_find_authority(node, gated->authority);
-    const bool is_new = authority != NULL && revocation_read(&reader, revocation) &&
-                        revocation_set_lacks(&authority->revocations, revocation);
-    return is_new ? authority : NULL;
+    if (authority == NULL || !revocation_read(&reader, revocation)) {
+        return NULL;
+    }
+    return revocation_set_lacks(&authority->revocations, revocation) ? authority : NULL;
 }
 
 static void queue_revoked(selkie_node *node, const struct gated *gated) {
@@ -265,15 +270,21 @@ static bool admit_payload(selkie_node *node, struct pairwise_session *session, s
     return pairwise_session_carries(node, session, opened->payload);
 }
 
-/* P40.20: the peer probes us in its session until our unsigned data has reached it. */
+/* P40.20: we have given up our credential, but the peer probes us in its session until our unsigned data has reached
+ * it. */
 static bool open_after_rollback(struct pairwise_session *session, const struct datagram_head *head,
                                 const unsigned char *datagram, size_t size, struct opened *opened) {
     opened->kind = OPENED_AFTER_ROLLBACK;
     opened->payload = opened->buffer + PAIRWISE_DIGEST_SIZE;
     opened->size = size - PAIRWISE_OVERHEAD;
-    return opened->size > 0 && session->unconfirmed == NULL &&
-           pairwise_session_decrypt(session, datagram, size, opened->buffer) &&
-           replay_window_accept(&session->window, head->counter) && opened->payload[0] < SELKIE_MESSAGES_MAX;
+    if (opened->size == 0 || session->unconfirmed != NULL) {
+        return false;
+    }
+    if (!pairwise_session_decrypt(session, datagram, size, opened->buffer) ||
+        !replay_window_accept(&session->window, head->counter)) {
+        return false;
+    }
+    return opened->payload[0] < SELKIE_MESSAGES_MAX; /* only packets of the engine */
 }
 
 static bool open_in_session(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
@@ -324,8 +335,10 @@ bool pairwise_open(selkie_node *node, const struct selkie_inet *from, const unsi
     if (trust_own(node) != NULL) {
         draw_secrets(node);
     }
-    return datagram[0] == SEALED_GATED ? open_gated(node, from, datagram, size, opened)
-                                       : open_in_session(node, from, datagram, size, opened);
+    if (datagram[0] == SEALED_GATED) {
+        return open_gated(node, from, datagram, size, opened);
+    }
+    return open_in_session(node, from, datagram, size, opened);
 }
 
 /* ---- The deadline ---- */
@@ -398,6 +411,7 @@ static uint64_t expire_sessions(selkie_node *node) {
     return NEVER;
 }
 
+/* Without a credential, the sessions stay open for CLOSING_TIME: see open_after_rollback. */
 static void close_after_rollback(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
     if (pairwise->closes_at == 0 && pairwise->has_secrets) {

@@ -7,7 +7,8 @@
 
 enum { IPV6_PREFIX_SIZE = 8 }; /* one machine can use a whole /64 */
 
-/* It has at least one message. Its hash identifies it, because nobody can find collisions without the secret. */
+/* The queued messages of one IP address or IPv6 prefix; there is at least one. The hash alone identifies the source,
+ * because nobody can find collisions without the secret. */
 struct source {
     struct hash_link by_address;
     struct list_link turn;
@@ -94,7 +95,8 @@ bool fair_queue_pop(selkie_node *node, struct fair_queue *queue, unsigned char b
         const struct queued_message *message = LIST_FRONT(&source->messages, struct queued_message, of_source);
         const bool is_recent = node->now - message->received_at < HANDSHAKE_TIMEOUT;
         *gated = message->gated;
-        gated->bytes = memcpy(buffer, message->bytes, gated->size);
+        memcpy(buffer, message->bytes, gated->size);
+        gated->bytes = buffer;
         list_append(&queue->turns, &source->turn);
         drop_oldest(node, queue, source);
         if (is_recent) {

@@ -102,7 +102,8 @@ static bool read_hello(const selkie_node *node, const struct gated *gated, struc
 
 static bool has_cookie(const selkie_node *node, const struct gated *gated, const struct hello *hello) {
     const uint64_t period = node->now / COOKIE_PERIOD;
-    const uint64_t current = cookie_of(node, &gated->from, period), former = cookie_of(node, &gated->from, period - 1);
+    const uint64_t current = cookie_of(node, &gated->from, period);
+    const uint64_t former = cookie_of(node, &gated->from, period - 1);
     for (size_t i = 0; i < HELLO_COOKIES; i++) {
         const size_t offset = hello_cookie_offset(hello->first.size, i);
         if (offset + COOKIE_SIZE <= gated->size &&
@@ -137,8 +138,8 @@ void pairwise_responder_receive_hello(selkie_node *node, const struct gated *gat
     }
     const struct answered_hello *answered = find_answered(node, &hello);
     const bool is_busy = answered == NULL && fair_queue_length(&node->pairwise.hellos) >= QUEUED_WITHOUT_COOKIE;
-    if (is_too_large(node, gated, &hello, answered != NULL ? answered->reply_size : own_reply_size(node)) ||
-        (is_busy && !has_cookie(node, gated, &hello))) {
+    const size_t reply_size = answered != NULL ? answered->reply_size : own_reply_size(node);
+    if (is_too_large(node, gated, &hello, reply_size) || (is_busy && !has_cookie(node, gated, &hello))) {
         pairwise_responder_send_retry(node, gated->authority, &gated->from, hello.introduction.id);
     } else if (answered != NULL) { /* P40.6 */
         gate_send(node, gated->authority, &gated->from, answered->reply, answered->reply_size);

@@ -21,6 +21,7 @@ _Static_assert((int)PAIRWISE_OVERHEAD <= (int)ENVELOPE_MAX, "every payload of th
 
 /* ---- Our own claim ---- */
 
+/* The first bytes of the signature, which tell one of our certificates from another. */
 static uint64_t own_certificate_mark(const selkie_node *node) {
     const struct certificate *own = trust_own(node);
     uint64_t mark;
@@ -51,9 +52,13 @@ bool own_claim_covers(const selkie_node *node, const struct own_claim *claim, co
         return true;
     }
     const struct own_claim current = own_claim_of(node);
-    return selkie_inet_same_address(&claim->address, &current.address) && claim->name == current.name &&
-           (claim->rights == current.rights || !payload_is_for_members(payload)) &&
-           trust_find_authority(node, claim->authority) != NULL;
+    if (!selkie_inet_same_address(&claim->address, &current.address) || claim->name != current.name) {
+        return false;
+    }
+    if (claim->rights != current.rights && payload_is_for_members(payload)) {
+        return false;
+    }
+    return trust_find_authority(node, claim->authority) != NULL;
 }
 
 /* ---- The tables. An ID is its own hash ---- */
@@ -173,7 +178,9 @@ static void replace_sessions(selkie_node *node, struct pairwise_session *session
         if (is_at(other, &session->address, session->is_direct) && !other->is_current) {
             SELKIE_ASSERT(count < 2);
             older[count++] = other;
-            in_use = is_same_process && other->received_at > in_use->received_at ? other : in_use;
+            if (is_same_process && other->received_at > in_use->received_at) {
+                in_use = other;
+            }
         }
     }
     for (size_t i = 0; i < count; i++) {
@@ -223,8 +230,10 @@ void pairwise_session_confirm(selkie_node *node, struct pairwise_session *sessio
 
 /* A session stays open until the end of the call in which it became invalid, because a handler may be using it. */
 bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_session *session) {
-    return node->now - session->created_at < PAIRWISE_LIFETIME &&
-           (!node->needs_review || trust_recheck(node, &session->peer.certificate) == CERTIFICATE_VALID);
+    if (node->now - session->created_at >= PAIRWISE_LIFETIME) {
+        return false;
+    }
+    return !node->needs_review || trust_recheck(node, &session->peer.certificate) == CERTIFICATE_VALID;
 }
 
 /* ---- Datagrams ---- */
@@ -235,7 +244,8 @@ bool pairwise_session_carries(selkie_node *node, struct pairwise_session *sessio
     if (!payload_is_for_members(payload) || node->keys.count > 0) {
         return true;
     }
-    if (session->member_epoch == 1 + node->pairwise.epoch) {
+    if (session->member_epoch ==
+        1 + node->pairwise.epoch) { /* the check below has passed in this epoch; 0 means never */
         return true;
     }
     if (!signed_data_find(node, &session->peer.address, &data) ||
@@ -259,7 +269,8 @@ static void note_sent(selkie_node *node, struct pairwise_session *session, uint6
 /* P40.11: the random bytes keep nonces unique if a virtual machine is cloned. */
 void pairwise_session_send(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
                            size_t size) {
-    unsigned char datagram[PAIRWISE_OVERHEAD + PAYLOAD_MAX], *text = datagram + PAIRWISE_HEAD;
+    unsigned char datagram[PAIRWISE_OVERHEAD + PAYLOAD_MAX];
+    unsigned char *text = datagram + PAIRWISE_HEAD;
     struct selkie_writer writer = {datagram, sizeof datagram, false};
     const struct nonce nonce = sent_next_nonce(node);
     selkie_put_u8(&writer, SEALED_PAIRWISE);

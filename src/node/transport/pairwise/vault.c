@@ -44,7 +44,9 @@ union vault_slot *vault_take(selkie_node *node) {
         add_vault_block(node);
     }
     union vault_slot *slot = vault->first_free;
-    vault->first_free = slot != NULL ? slot->next_free : NULL;
+    if (slot != NULL) {
+        vault->first_free = slot->next_free;
+    }
     return slot;
 }
 
