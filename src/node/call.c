@@ -43,17 +43,23 @@ static bool deliver_next(selkie_node *node) {
            messages_deliver(node) || requests_deliver(node) || kv_deliver(node) || leave_deliver(node);
 }
 
+static void arm_host_timer(selkie_node *node) {
+    const uint64_t due = deadlines_next(node);
+    /* If the time has passed, the host's timer may have fired already, and has to be set again. */
+    const bool is_armed = due == node->woken_at && due > node->now;
+    if (!is_armed && node->host.wake_at != NULL) {
+        node->host.wake_at(node->host.ctx, due);
+    }
+    node->woken_at = due;
+}
+
 int call_end(selkie_node *node, int result) {
     if (node->depth == 1) {
         while (!node->freed && deliver_next(node)) {
         }
-        uint64_t due = node->freed ? NEVER : deadlines_next(node);
-        bool is_armed =
-            due == node->woken_at && due > node->now; /* otherwise the host's timer may have fired already */
-        if (!node->freed && !is_armed && node->host.wake_at != NULL) {
-            node->host.wake_at(node->host.ctx, due);
+        if (!node->freed) {
+            arm_host_timer(node);
         }
-        node->woken_at = due;
         node->last = node->now;
     }
     if (--node->depth == 0 && node->freed) {

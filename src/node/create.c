@@ -317,7 +317,8 @@ void node_destroy(selkie_node *node) {
  * start, in milliseconds. */
 static struct selkie_inet choose_identity(selkie_node *node, const struct options *options) {
     struct selkie_inet identity = options->given.address;
-    uint64_t now = selkie_inet_generation(&identity), before = selkie_inet_generation(&node->snapshot.self);
+    const uint64_t now = selkie_inet_generation(&identity);
+    const uint64_t before = selkie_inet_generation(&node->snapshot.self);
     node->snapshot.started_ms = now;
     uint8_t spread = 0;
     if (before > now + CLOCK_TOLERANCE_MS) {
@@ -359,7 +360,10 @@ static int init_modules(selkie_node *node, const struct options *options) {
     bool created = keys_init(node, given->cluster) && snapshot_read(node, given->snapshot, given->snapshot_size) &&
                    selkie_schedule_new(&node->timers, &node->allocator, 0) == 0 && create_engine(node, options) == 0;
     events_init(node, node->snapshot.clock, given->replay_events);
-    int error = created ? credentials_init(node, given->credential, given->revocations) : SELKIE_NODE_E_NO_MEMORY;
+    if (!created) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    int error = credentials_init(node, given->credential, given->revocations);
     for (size_t i = 0; i < given->key_count && error == 0; i++) {
         error = keys_add(&node->keys, given->keys + i * SELKIE_KEY_SIZE);
     }
@@ -369,7 +373,10 @@ static int init_modules(selkie_node *node, const struct options *options) {
     if (error == 0) {
         error = own_services_init(node);
     }
-    return error == 0 ? kv_init(node, given) : error;
+    if (error == 0) {
+        error = kv_init(node, given);
+    }
+    return error;
 }
 
 static int create_node(selkie_node **created, const struct options *options) {
@@ -402,7 +409,9 @@ static int create_node(selkie_node **created, const struct options *options) {
         node_destroy(node);
         return error;
     }
-    if ((node->keys.count > 0 && !node->keys.locked) || (node->trust != NULL && !node->trust->is_locked)) {
+    const bool has_unlocked_keys = node->keys.count > 0 && !node->keys.locked;
+    const bool has_unlocked_credential = node->trust != NULL && !node->trust->is_locked;
+    if (has_unlocked_keys || has_unlocked_credential) {
         problem_report(node, PROBLEM_NOT_LOCKED, NULL, NULL);
     }
     impairment_init(node, options->given.never_impaired);
@@ -418,8 +427,11 @@ int selkie_node_new(selkie_node **node, const struct selkie_node_options *given)
     struct options options;
     const char *message;
     int error = options_read(&options, given, &message);
-    if (error == 0 && sodium_init() < 0) {
-        error = SELKIE_NODE_E_NO_ENTROPY;
+    if (error != 0) {
+        return error;
     }
-    return error == 0 ? create_node(node, &options) : error;
+    if (sodium_init() < 0) {
+        return SELKIE_NODE_E_NO_ENTROPY;
+    }
+    return create_node(node, &options);
 }

@@ -28,7 +28,8 @@ uint64_t deadlines_next(const selkie_node *node) {
 }
 
 int selkie_node_wait_ms(const selkie_node *node) {
-    uint64_t due = deadlines_next(node), now = node->host.now(node->host.ctx);
+    const uint64_t due = deadlines_next(node);
+    const uint64_t now = node->host.now(node->host.ctx);
     if (due == NEVER) {
         return -1;
     }
@@ -37,6 +38,7 @@ int selkie_node_wait_ms(const selkie_node *node) {
 }
 
 void deadlines_detect_pause(selkie_node *node) {
+    /* The host should have called us at the next deadline. If it calls much later, the process was paused. */
     uint64_t since = max_u64(deadlines_next(node), node->last);
     if (node->last != NEVER && since != NEVER && node->now > since && node->now - since >= PAUSE_MIN_US) {
         char length[40];

@@ -121,7 +121,9 @@ static void print_members(struct text *text, const selkie_node *node) {
         struct selkie_cursor service_cursor = {0};
         struct service service;
         counts[member.status]++;
-        impaired += member.is_impaired != 0;
+        if (member.is_impaired != 0) {
+            impaired++;
+        }
         while (member.status <= SELKIE_MEMBER_SUSPECT && services_next(&member, &service_cursor, &service)) {
             service_counts[services_state(&member, service.flags)]++;
         }
@@ -210,7 +212,11 @@ static uint32_t count_members_trusting_key(const selkie_node *node) {
     uint32_t count = trust_accepts_unsigned(node);
     while (selkie_node_next(node, &cursor, &member)) {
         if (!member.is_self && member.status <= SELKIE_MEMBER_SUSPECT) {
-            count += signed_data_find(node, &member.address, &data) ? data.trusts_key : trust_accepts_unsigned(node);
+            const bool is_signed = signed_data_find(node, &member.address, &data);
+            const bool trusts_key = is_signed ? data.trusts_key : trust_accepts_unsigned(node);
+            if (trusts_key) {
+                count++;
+            }
         }
     }
     return count;
