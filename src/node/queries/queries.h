@@ -43,7 +43,7 @@ struct queries {
 /* See selkie_node_send_query. */
 int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number);
 
-/* See selkie_node_answer, and selkie_node_answer_truncated for `may_cut`. */
+/* See selkie_node_answer, and selkie_node_answer_truncated for `may_truncate`. */
 int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_truncate);
 
 /* Delivers a query, which may be our own, to the host or to a built-in handler. */

@@ -8,7 +8,7 @@
  *                            |-- revocations, 64 sums ->|   those of the buckets that differ
  *                            |<------ revocations ------|
  *
- * Each revocation gets the next number when it is added, so two numbers tell which ones are new. */
+ * Revocations are numbered in the order of their arrival, so one counter says how far storing or gossip has got. */
 #ifndef SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
 #define SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
 

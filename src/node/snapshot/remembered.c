@@ -134,8 +134,8 @@ bool remembered_find_former(const selkie_node *node, const struct selkie_inet *a
     return read_former(former, &offset, member) && !is_forgotten(node, member);
 }
 
-bool remembered_is_hearsay(const selkie_node *node, const struct remembered *former,
-                           const struct selkie_member *present) {
+bool remembered_is_only_gossiped(const selkie_node *node, const struct remembered *former,
+                                 const struct selkie_member *present) {
     const struct member_history *history = history_find(node, present->slot);
     if (former->status == SELKIE_MEMBER_LEFT) {
         return false;
@@ -185,7 +185,7 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
 static bool keeps_former_entry(const selkie_node *node, const struct selkie_member *present) {
     struct remembered former;
     return !member_has_left(node, present) && remembered_find_former(node, present->identity, &former) &&
-           remembered_is_hearsay(node, &former, present);
+           remembered_is_only_gossiped(node, &former, present);
 }
 
 static bool is_known(const selkie_node *node, const struct remembered *member) {

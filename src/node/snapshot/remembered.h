@@ -18,7 +18,7 @@ struct remembered {
     size_t data_size;
 };
 
-/* Returns 0 for a time in the future, which a wall clock that has not been set yet makes of every time. */
+/* Returns 0 for a time in the future. Every stored time is in the future while the wall clock has not been set. */
 uint64_t remembered_age_ms(const selkie_node *node, const struct remembered *member);
 
 /* ---- The previous run ---- */
@@ -42,8 +42,8 @@ bool remembered_next_former(const selkie_node *node, size_t *offset, struct reme
 bool remembered_find_former(const selkie_node *node, const struct selkie_inet *address, struct remembered *member);
 
 /* Returns true if the engine has a member of the previous run only from gossip, which has not brought its data. */
-bool remembered_is_hearsay(const selkie_node *node, const struct remembered *former,
-                           const struct selkie_member *present);
+bool remembered_is_only_gossiped(const selkie_node *node, const struct remembered *former,
+                                 const struct selkie_member *present);
 
 /* ---- The next run ---- */
 
