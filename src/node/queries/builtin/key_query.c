@@ -379,6 +379,5 @@ size_t key_query_answer(selkie_node *node, const struct key_request *request, co
         put_absentees(node, &writer, absentees, absentee_count);
         put(&writer, "}");
     }
-    sodium_memzero(&request, sizeof request);
     return capacity - writer.left;
 }
