@@ -7,8 +7,13 @@
 groups:
   - name: selkie
     rules:
+      # An agent that is cut off considers all others failed. So an agent's word does not count if it has lost at least
+      # half of the members, while another agent sees more live members.
       - alert: SelkieMemberFailed
-        expr: max by (job, name, address) (selkie_member_status{status="failed"}) == 1
+        expr: >-
+          max by (job, name, address) (selkie_member_status{status="failed"} unless on (job, instance)
+          (selkie_members{status="alive"} <= ignoring (status) selkie_members{status="failed"} and on (job, instance)
+          selkie_members{status="alive"} < on (job) group_left max by (job) (selkie_members{status="alive"}))) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -78,7 +83,7 @@ groups:
             No agent is running at that address, or the agent has a different key or cluster name. Start the agent, or
             remove the seed from the `join` setting and reload the agents.
 
-      # The next three alerts fire per election. A named election has the label `election`, and the unnamed one has none.
+      # The next four alerts fire per election. A named election has the label `election`, and the unnamed one has none.
       - alert: SelkieNoLeader
         expr: >-
           (max by (job) (selkie_leader_term) == 0
@@ -92,6 +97,20 @@ groups:
           description: >-
             Run `selkie leader{{ with $labels.election }} {{ . }}{{ end }}` to see the reason. If the quorum is lost,
             restart the failed voters. Otherwise all candidates may be unhealthy or in maintenance.
+
+      # An election with a single voter is meant to be so.
+      - alert: SelkieNoFailover
+        expr: >-
+          (max by (job) (selkie_leader_candidates) == 1
+          and max by (job) (selkie_leader_voters) > 1 and max by (job) (selkie_leader_term) > 0)
+          or (max by (job, election) (selkie_election_candidates) == 1
+          and max by (job, election) (selkie_election_voters) > 1 and max by (job, election) (selkie_election_term) > 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the {{ with $labels.election }}election {{ . }}{{ else }}cluster{{ end }} cannot fail over'
+          description: >-
+            Only the leader is still a candidate. Run `selkie leader --all` on the other voters to see why they are not.
 
       # During a failover, the latest scrapes can show both the old and the new leader.
       - alert: SelkieTwoLeaders

@@ -24,6 +24,52 @@ tests:
                 The member does not respond to probes. Restart it. If its machine is gone for good, run
                 `selkie force-leave 10.0.0.5:7946`.
 
+  - name: one machine is cut off and blames the others, while in another cluster most machines have crashed
+    interval: 1m
+    input_series:
+      - {series: 'selkie_members{job="cut", instance="a", status="alive"}', values: 2x9}
+      - {series: 'selkie_members{job="cut", instance="a", status="failed"}', values: 1x9}
+      - {series: 'selkie_member_status{job="cut", instance="a", name="c", status="failed"}', values: 1x9}
+      - {series: 'selkie_members{job="cut", instance="c", status="alive"}', values: 1x9}
+      - {series: 'selkie_members{job="cut", instance="c", status="failed"}', values: 2x9}
+      - {series: 'selkie_member_status{job="cut", instance="c", name="a", status="failed"}', values: 1x9}
+      - {series: 'selkie_member_status{job="cut", instance="c", name="b", status="failed"}', values: 1x9}
+      - {series: 'selkie_members{job="crash", instance="a", status="alive"}', values: 1x9}
+      - {series: 'selkie_members{job="crash", instance="a", status="failed"}', values: 2x9}
+      - {series: 'selkie_member_status{job="crash", instance="a", name="b", status="failed"}', values: 1x9}
+      - {series: 'selkie_member_status{job="crash", instance="a", name="c", status="failed"}', values: 1x9}
+    promql_expr_test:
+      - expr: count by (job, name) (ALERTS{alertname="SelkieMemberFailed", alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{job="cut", name="c"}', value: 1}
+          - {labels: '{job="crash", name="b"}', value: 1}
+          - {labels: '{job="crash", name="c"}', value: 1}
+
+  - name: only the leader is a candidate, in a named and in the unnamed election
+    interval: 1m
+    input_series:
+      - {series: 'selkie_leader_term{instance="a"}', values: 7x20}
+      - {series: 'selkie_leader_voters{instance="a"}', values: 2x20}
+      - {series: 'selkie_leader_candidates{instance="a"}', values: 1x20}
+      - {series: 'selkie_election_term{election="db", instance="a"}', values: 7x20}
+      - {series: 'selkie_election_voters{election="db", instance="a"}', values: 3x20}
+      - {series: 'selkie_election_candidates{election="db", instance="a"}', values: 1x20}
+      - {series: 'selkie_election_term{election="single", instance="a"}', values: 7x20}
+      - {series: 'selkie_election_voters{election="single", instance="a"}', values: 1x20}
+      - {series: 'selkie_election_candidates{election="single", instance="a"}', values: 1x20}
+      - {series: 'selkie_election_term{election="good", instance="a"}', values: 7x20}
+      - {series: 'selkie_election_voters{election="good", instance="a"}', values: 3x20}
+      - {series: 'selkie_election_candidates{election="good", instance="a"}', values: 2x20}
+      - {series: 'selkie_election_candidates{election="good", instance="cut-off"}', values: 1x20}
+    promql_expr_test:
+      - {expr: 'count by (alertname, election) (ALERTS{alertstate="firing"})', eval_time: 9m}
+      - expr: count by (alertname, election) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="SelkieNoFailover"}', value: 1}
+          - {labels: '{alertname="SelkieNoFailover", election="db"}', value: 1}
+
   - name: jobs that run as expected, stop, hang, never run and fail
     interval: 1m
     input_series:
