@@ -9,6 +9,7 @@
 #include "agent/http/tcp_socket.h"
 #include "agent/runtime/maintenance.h"
 #include "agent/runtime/reload.h"
+#include "agent/status/counters.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -236,11 +237,13 @@ bool serve(struct agent *agent, struct error *error) {
         return false;
     }
     audit_start(agent);
+    status_counters_start(agent);
     serve_start_consul(agent);
     return true;
 }
 
 void serve_stop(struct agent *agent) {
+    status_counters_stop(agent);
     http_server_stop(&agent->server);
     serve_close_client_sockets(agent);
     consul_stop(&agent->consul);

@@ -11,6 +11,7 @@ extern const struct command agent_command, demo_command, drain_command, event_co
     services_command, stats_command, tags_command, undrain_command, report_command, wait_command, why_command;
 extern const struct command deregister_command, jobs_command, register_command, validate_command;
 extern const struct command kv_command;
+extern const struct command status_command;
 extern const struct command authority_command, credential_command, credentials_command, revoke_command;
 
 #endif

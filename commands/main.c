@@ -29,13 +29,14 @@ static const struct command sim_command = {
 /* In the order of `selkie help`. */
 static const struct command *const commands[] = {
 #ifdef SELKIE_AGENT
-    &agent_command,     &members_command,      &info_command,        &join_command,    &leave_command,
-    &reload_command,    &validate_command,     &force_leave_command, &tags_command,    &services_command,
-    &register_command,  &deregister_command,   &drain_command,       &undrain_command, &report_command,
-    &event_command,     &query_command,        &kv_command,          &monitor_command, &why_command,
-    &owner_command,     &leader_command,       &run_command,         &jobs_command,    &rtt_command,
-    &wait_command,      &reachability_command, &stats_command,       &keys_command,    &keygen_command,
-    &authority_command, &credential_command,   &credentials_command, &revoke_command,  &demo_command,
+    &agent_command,    &status_command,    &members_command,      &info_command,        &join_command,
+    &leave_command,    &reload_command,    &validate_command,     &force_leave_command, &tags_command,
+    &services_command, &register_command,  &deregister_command,   &drain_command,       &undrain_command,
+    &report_command,   &event_command,     &query_command,        &kv_command,          &monitor_command,
+    &why_command,      &owner_command,     &leader_command,       &run_command,         &jobs_command,
+    &rtt_command,      &wait_command,      &reachability_command, &stats_command,       &keys_command,
+    &keygen_command,   &authority_command, &credential_command,   &credentials_command, &revoke_command,
+    &demo_command,
 #endif
     &sim_command};
 enum { COMMAND_COUNT = sizeof commands / sizeof *commands };

@@ -574,6 +574,29 @@ paths:
     get:
       summary: Read the metrics
       responses: {'200': {$ref: '#/components/responses/Metrics'}, default: {$ref: '#/components/responses/Error'}}
+  /v1/status:
+    get:
+      summary: Say what is wrong with the cluster, as this agent sees it
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  healthy: {type: boolean}
+                  findings:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        kind: {type: string}
+                        severity: {type: string, enum: [ok, notice, warning, critical]}
+                        text: {type: string}
+                        advice: {type: [string, 'null']}
+                        brief: {type: [string, 'null']}
+        default: {$ref: '#/components/responses/Error'}
   /v1/agent:
     get:
       summary: Describe this agent

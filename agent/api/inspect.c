@@ -6,6 +6,7 @@
 #include "agent/dns/dns.h"
 #include "agent/events/describe.h"
 #include "agent/kv/diagnosis.h"
+#include "agent/status/own_state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -125,16 +126,9 @@ static json_t *describe_snapshot(const struct agent *agent) {
     if (agent->options.snapshot[0] == '\0') {
         return json_null();
     }
-    int status = selkie_uv_snapshot_status(&agent->member);
-    const char *why = status < 0 ? uv_strerror(status) : NULL;
-    if (agent->context.snapshot_conflict != NULL) {
-        why = agent->context.snapshot_conflict;
-    } else if (status == UV_EEXIST) {
-        why = "the file is not a snapshot";
-    }
     json_t *object = json_object();
-    json_put(object, "writing", json_boolean(status > 0));
-    json_put(object, "error", json_text_or_null(why));
+    json_put(object, "writing", json_boolean(selkie_uv_snapshot_status(&agent->member) > 0));
+    json_put(object, "error", json_text_or_null(status_snapshot_error(agent)));
     return object;
 }
 

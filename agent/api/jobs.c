@@ -8,6 +8,7 @@
 #include "agent/kv/waits.h"
 #include "cli/memory.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -166,6 +167,9 @@ void post_jobs_announce(struct agent *agent, struct http_request *request) {
     } else if (require_job(agent, request, job.name)) {
         job.is_unrecorded = address != NULL && selkie_node_kv_is_off_at(agent->member.node, &owner);
         respond_with_warning(request, job_store_define(&agent->jobs, &job, &error), &error);
+    } else {
+        snprintf(agent->jobs.refused_name, sizeof agent->jobs.refused_name, "%s", job.name);
+        agent->jobs.refused_ms = uv_now(&agent->loop);
     }
     json_decref(body);
 }

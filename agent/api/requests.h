@@ -20,6 +20,7 @@ void respond_to_change(struct agent *agent, struct http_request *request, const 
 
 /* Routes that only read. */
 void get_agent(struct agent *agent, struct http_request *request);
+void get_status(struct agent *agent, struct http_request *request);
 void get_members(struct agent *agent, struct http_request *request);
 void get_why(struct agent *agent, struct http_request *request);
 void get_services(struct agent *agent, struct http_request *request);

@@ -26,7 +26,7 @@ static struct instance_state state_of(const struct catalog *catalog, const struc
 }
 
 /* A dot would end a tag. A host has to be a valid target of an SRV record, as in dns_write_name. */
-static bool is_in_dns(const struct instance_record *record) {
+bool view_is_in_dns(const struct instance_record *record) {
     enum { LABEL_MAX = 63 };
     for (const char *rest = record->host; *rest != '\0';) {
         const size_t label = strcspn(rest, ".");
@@ -54,7 +54,7 @@ static json_t *describe_merged(struct instance_state state, const struct instanc
         json_put(object, "address", describe_host_and_port(address, record->port));
         json_put(object, "endpoint", json_string(instance_id_format_endpoint(&id, text)));
         json_put(object, "warning", json_boolean(state.has_warning));
-        json_put(object, "in_dns", json_boolean(is_in_dns(record)));
+        json_put(object, "in_dns", json_boolean(view_is_in_dns(record)));
     }
     return object;
 }

@@ -3,6 +3,7 @@
 #ifndef SELKIE_AGENT_EVENTS_INSTANCE_VIEWS_H
 #define SELKIE_AGENT_EVENTS_INSTANCE_VIEWS_H
 
+#include "agent/instances/record.h"
 #include "cli/json.h"
 #include "selkie/node.h"
 
@@ -27,6 +28,9 @@ struct packed_instances packed_instances_make(const struct catalog *catalog, con
 struct packed_instances packed_instances_find(const struct catalog *catalog, const struct selkie_inet *address);
 
 void packed_instances_free(struct packed_instances instances);
+
+/* Returns false if DNS cannot express the instance's service or host. */
+bool view_is_in_dns(const struct instance_record *record);
 
 /* Like describe_member, with these instances as its `services`. */
 json_t *view_member_with(const struct selkie_node_member *member, struct packed_instances instances);

@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_RUNTIME_AGENT_STATE_H
 
 #include "agent/base/context.h"
+#include "agent/base/disk_check.h"
 #include "agent/consul/consul.h"
 #include "agent/discovery/discovery.h"
 #include "agent/discovery/lost.h"
@@ -32,6 +33,7 @@ struct reachability;
 struct registry;
 struct reachability_matrix;
 struct dns;
+struct status_counters;
 struct watchdog;
 
 /* A socket of --client-socket. It is the context of its server. */
@@ -93,6 +95,8 @@ struct agent {
     struct lost_instances lost;
     struct kv_store kv;
     struct jobs jobs;
+    struct status_counters *status_counters; /* NULL: not serving */
+    struct disk_check snapshot_disk, kv_disk;
     void (*publish_event)(struct agent *agent, const struct agent_event *event); /* to monitors and the history */
 
     struct list monitors;   /* clients that stream events */

@@ -56,6 +56,9 @@ uint64_t history_add_event(struct history *history, const char *time, const stru
 }
 
 uint64_t history_add_line(struct history *history, const char *time, enum selkie_log_level level, const char *message) {
+    if (level == SELKIE_LOG_ERROR) {
+        history->error_count++;
+    }
     size_t size = strlen(message) + 1;
     struct past *past = ring_add(&history->lines, sizeof *past + size);
     uint64_t number = history->count++;

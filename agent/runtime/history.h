@@ -18,8 +18,9 @@ enum { HISTORY_INSTANCES_SIZE = 2 << 20 };
 
 struct history {
     struct ring events, lines, instances;
-    uint64_t started_at; /* in milliseconds since the Unix epoch; identifies this run of the agent */
-    uint64_t count;      /* entries ever added */
+    uint64_t started_at;  /* in milliseconds since the Unix epoch; identifies this run of the agent */
+    uint64_t count;       /* entries ever added */
+    uint64_t error_count; /* those of them that are log lines of errors */
     _Alignas(max_align_t) unsigned char event_memory[HISTORY_EVENTS_SIZE];
     _Alignas(max_align_t) unsigned char line_memory[HISTORY_LINES_SIZE];
     _Alignas(max_align_t) unsigned char instance_memory[HISTORY_INSTANCES_SIZE];

@@ -9,6 +9,7 @@ import unittest
 
 import _agents
 from _agents import _selkie, until
+from _status import until_finding
 
 STRANGE = "a \"b\" 'c' $(touch x) `d` \\ \x1b[31m %s\n\u202e"
 KEEP = """#!/bin/sh
@@ -139,6 +140,7 @@ class Handlers(Case):
         for connection in connections[:-1]:
             self.assertIn(b"answer", connection.getresponse().read())
         until(lambda: "\nselkie_handler_events_dropped_total 1\n" in agent.run("stats", "--prometheus")[1], agent)
+        until_finding(agent, "SelkieHandlersTooSlow", "1 event")
         self.assertEqual(len(read(pathlib.Path(f"{wait}.runs"))), 16)
 
     def test_one_event_is_handled_after_the_other(self):

@@ -37,7 +37,7 @@ class RemoteClients(unittest.TestCase):
         self.assertEqual((status, json.loads(text)["members"][0]["name"]), (200, "one"))
         self.assertNotIn("Access-Control-Allow-Origin", head)
         self.assertEqual((head["X-Content-Type-Options"], head["Cache-Control"]), ("nosniff", "no-store"))
-        for path in ("agent", "why?member=one", "services", "owners?key=a", "stats", "metrics", "reachability"):
+        for path in "agent status why?member=one services owners?key=a stats metrics reachability".split():
             status, _, text = self.ask(agent, f"/v1/{path}")
             self.assertEqual(status, 200, path)
             self.assertNotIn("secret", text)

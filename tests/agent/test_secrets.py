@@ -13,6 +13,7 @@ from _agents import _selkie, until
 
 SECRET = "hunter2hunter2"
 ROUTES = ("/metrics", "/v1/metrics", "/v1/agent", "/v1/members", "/v1/services", "/v1/stats", "/v1/why?member=one")
+ROUTES += ("/v1/status",)
 
 
 class NotFound(http.server.BaseHTTPRequestHandler):

@@ -238,6 +238,9 @@ class MassEvents:
             until(lambda: self.count_members("failed") == len(self.third), self.agent)
         assert count_passing("node-exporter") == self.count - len(self.third)
         assert _dns.ask(DNS, "quiet.service.selkie") == ("NOERROR", 2)
+        with self.measure("`selkie status` sums them up"):
+            code, out, _ = self.agent.run("status")
+        assert code == 1 and "members (web-" in out and len(out.splitlines()) <= 20, out
         with self.measure("they restart at once"):
             self.crowd.restart(self.third)
         assert count_passing("node-exporter") == self.count

@@ -6,6 +6,8 @@ import unittest
 
 import _network
 
+import _status  # noqa: I100  _network adds its directory to the path
+
 ADDRESS = "10.0.0.3"
 
 
@@ -34,6 +36,7 @@ class DuplicateAddress(unittest.TestCase):
             for twin in network.members[2:]:
                 _network._agents.until(lambda: has_warned(twin))
                 twin.until_prints(r"(?m)^selkie_address_conflicts_total [1-9]", "stats", "--prometheus")
+                _status.until_finding(twin, "SelkieDuplicateAddress", f"{ADDRESS}:7946")
             _network._agents.until(lambda: any(has_warned(other) for other in others))
 
 

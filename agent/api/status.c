@@ -1,0 +1,130 @@
+/* GET /v1/status: collects the findings of status/ in time slices. It sends no packets. */
+#include "agent/api/election_cursor.h"
+#include "agent/api/requests.h"
+#include "agent/base/rights.h"
+#include "agent/http/slices.h"
+#include "agent/status/counters.h"
+#include "agent/status/elections.h"
+#include "agent/status/jobs.h"
+#include "agent/status/members.h"
+#include "agent/status/own_state.h"
+#include "agent/status/services.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+
+enum stage { READ_MEMBERS, READ_LOST, READ_SERVICES, READ_ELECTIONS, READ_JOBS, AWAIT_DISKS, STAGE_COUNT };
+
+struct status_request {
+    struct agent *agent;
+    struct http_request *request;
+    unsigned stage;
+    struct member_tally members;
+    struct service_tally services;
+    struct election_cursor election_cursor;
+    struct election_tally elections;
+    struct job_list jobs;
+};
+
+static bool read_next_election(struct status_request *status) {
+    struct selkie_node_election state;
+    if (!election_cursor_next(status->agent->member.node, &status->election_cursor, &state)) {
+        return false;
+    }
+    election_tally_add(&status->elections, &status->agent->elections, &state, status->members.suspect.count);
+    return true;
+}
+
+static bool read_next_jobs(struct status_request *status, struct http_body *body) {
+    const enum job_list_state state = job_store_continue_list(&status->agent->jobs, &status->jobs);
+    body->is_out_of_memory = state == JOB_LIST_NO_MEMORY;
+    return state == JOB_LIST_PARTIAL;
+}
+
+/* Returns true if the stage has more to do. */
+static bool continue_stage(struct status_request *status, struct http_body *body) {
+    struct agent *agent = status->agent;
+    switch ((enum stage)status->stage) {
+    case READ_MEMBERS:
+        return member_tally_continue(&status->members);
+    case READ_LOST:
+        status->services.lost = lost_count(&agent->lost);
+        return false;
+    case READ_SERVICES:
+        return service_tally_continue(&status->services);
+    case READ_ELECTIONS:
+        return read_next_election(status);
+    case READ_JOBS:
+        return read_next_jobs(status, body);
+    case AWAIT_DISKS:
+        return disk_check_ends_soon(&agent->kv_disk, &agent->loop) ||
+               disk_check_ends_soon(&agent->snapshot_disk, &agent->loop);
+    case STAGE_COUNT:
+        break;
+    }
+    return false;
+}
+
+static bool continue_status(void *context, struct http_body *body) {
+    struct status_request *status = context;
+    if (!continue_stage(status, body)) {
+        status->stage++;
+    }
+    return status->stage != STAGE_COUNT;
+}
+
+static void free_status(void *context) {
+    struct status_request *status = context;
+    member_tally_free(&status->members);
+    service_tally_free(&status->services);
+    job_list_free(&status->jobs);
+    free(status);
+}
+
+static void report_all(struct status_request *status, struct findings *findings) {
+    struct agent *agent = status->agent;
+    const bool lacks_members = status->members.failed.count > 0 || catalog_is_searching(agent->catalog);
+    member_tally_report(&status->members, findings);
+    service_tally_report(&status->services, findings);
+    election_tally_report(&status->elections, status->members.present_count, findings);
+    status_report_jobs(&agent->jobs, &status->jobs, findings);
+    status_report_own_state(agent, findings);
+    status_report_counters(agent, lacks_members, findings);
+    if (!findings_have_problem(findings)) {
+        member_tally_report_health(&status->members, findings);
+    }
+}
+
+/* An agent that is revoked or leaving no longer follows the cluster, so it says nothing about it. */
+static void respond_with_findings(void *context) {
+    struct status_request *status = context;
+    struct findings findings = {0};
+    if (own_is_revoked(status->agent->member.node)) {
+        findings_add(&findings, FINDING_AGENT_REVOKED, SEVERITY_CRITICAL,
+                     "The credential of this agent is revoked: it is out of the cluster until it gets a new one.");
+        findings_set_brief(&findings, FINDING_AGENT_REVOKED, "revoked");
+    } else if (status->agent->context.is_leaving) {
+        findings_add(&findings, FINDING_AGENT_LEAVING, SEVERITY_WARNING, "This agent is leaving the cluster.");
+    } else {
+        report_all(status, &findings);
+    }
+    respond(status->request, 200, findings_describe(&findings));
+    findings_free(&findings);
+    free_status(status);
+}
+
+void get_status(struct agent *agent, struct http_request *request) {
+    struct status_request *status = memory_zeroed(1, sizeof *status);
+    (void)catalog_update(agent->catalog);
+    status->agent = agent;
+    status->request = request;
+    status->members.node = agent->member.node;
+    status->members.catalog = agent->catalog;
+    status->members.accused = &agent->accused;
+    status->services.catalog = agent->catalog;
+    disk_check_start(&agent->snapshot_disk, &agent->loop, agent->options.snapshot);
+    disk_check_start(&agent->kv_disk, &agent->loop, kv_is_on(&agent->kv) ? agent->options.kv.file : "");
+    const struct http_producer producer = {
+        .step = continue_status, .release = free_status, .respond = respond_with_findings, .context = status};
+    http_respond_in_slices(request, "application/json", producer);
+}

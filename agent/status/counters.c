@@ -1,0 +1,223 @@
+#include "agent/status/counters.h"
+
+#include "agent/runtime/agent_state.h"
+#include "agent/status/phrases.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SLOW_PROPAGATION_US SELKIE_MS(2500) /* as in the alert */
+#define NEVER UINT32_MAX
+
+enum { SAMPLE_MS = 5000, MINUTE = 60, HOUR = 3600 };
+
+/* An *episode* of a counter begins with a rise, and ends when it has not risen for a while. */
+struct rule {
+    const char *before, *noun, *after; /* the sentence, around "3 packets" */
+    uint32_t quiet_s;                  /* ends the episode; kinds without a counter have no rule */
+    uint32_t notice_count;             /* from this increase on, there is a finding; 0: from the first */
+    uint32_t problem_count, problem_s; /* an episode with both this increase and this duration is a problem */
+    bool is_critical;
+    bool explains_absence;    /* it is also a problem while members are missing */
+    const char *log_lines[3]; /* the latest line that starts like one of these is quoted. None may have a key */
+};
+
+/* A single event lasts as long as in its alert. A condition that keeps a counter rising ends soon after its repair. */
+static const struct rule rules[FINDING_KINDS] = {
+    [FINDING_SENDS_FAIL] = {"The system has refused to send", "packet", "", .quiet_s = 30, .notice_count = 3,
+                            .problem_count = NEVER, .explains_absence = true, .log_lines = {"cannot send to"}},
+    [FINDING_PEERS_REFUSED] = {"This agent has refused", "handshake", " for a revoked or invalid credential",
+                               .quiet_s = 15 * MINUTE, .log_lines = {"refused a handshake"}},
+    [FINDING_FOREIGN_PACKETS] = {"This agent cannot decrypt", "packet",
+                                 " of an agent with another key, authority or cluster name", .quiet_s = 2 * MINUTE,
+                                 .notice_count = 3, .problem_count = 51, .explains_absence = true,
+                                 .log_lines = {"ignored a packet that none of the keys"}},
+    [FINDING_PLAINTEXT_PACKETS] = {"This agent has ignored", "packet", " of an agent without a key",
+                                   .quiet_s = 2 * MINUTE, .notice_count = 3, .problem_count = NEVER,
+                                   .explains_absence = true, .log_lines = {"ignored a packet that is not encrypted"}},
+    [FINDING_OTHER_CLUSTER] = {"This agent has ignored", "packet", " of an agent with another cluster name",
+                               .quiet_s = 2 * MINUTE, .notice_count = 3, .problem_count = NEVER,
+                               .explains_absence = true, .log_lines = {"ignored a packet of another cluster"}},
+    [FINDING_DUPLICATE_ADDRESS] = {"Two members with one address have replaced each other", "time", "",
+                                   .quiet_s = 10 * MINUTE, .log_lines = {"two machines seem"}},
+    [FINDING_JOIN_FAILS] = {"A seed has answered, but joining has failed", "time", "", .quiet_s = 2 * MINUTE,
+                            .problem_count = NEVER, .explains_absence = true, .log_lines = {"cannot join through"}},
+    [FINDING_LEADER_FAILS] = {"This member has stepped down", "time", " because its service, handler or command failed",
+                              .quiet_s = 15 * MINUTE},
+    [FINDING_STORE_WRITES_REFUSED] = {"The store has refused", "write", " for lack of space", .quiet_s = 2 * MINUTE,
+                                      .problem_count = NEVER},
+    [FINDING_STORE_LINK] = {"Replication of the store with a live member has timed out", "time", "", .quiet_s = 90,
+                            .log_lines = {"the key-value store makes no progress"}},
+    [FINDING_STORE_INCOMPLETE] = {"The store may lack entries: its catch-up was cut short", "time", "", .quiet_s = HOUR,
+                                  .is_critical = true},
+    [FINDING_STORE_DELETES_FORGOTTEN] = {"The store has forgotten", "delete", " early, so values can return",
+                                         .quiet_s = HOUR},
+    [FINDING_STORE_REFUSES_RECORDS] = {"The store has refused", "old record", ", so the members' stores may differ",
+                                       .quiet_s = 5 * MINUTE, .problem_s = 5 * MINUTE},
+    [FINDING_ACTIONS_REFUSED] = {"This agent has refused", "action", " of a member that exceeded its rights",
+                                 .quiet_s = 15 * MINUTE, .is_critical = true},
+    [FINDING_HANDLERS_TOO_SLOW] = {"A slow handler has missed", "event", "", .quiet_s = 15 * MINUTE,
+                                   .is_critical = true},
+    [FINDING_HANDLERS_FAIL] = {"Handlers have failed", "time", "", .quiet_s = 15 * MINUTE,
+                               .log_lines = {"the handler ", "stopped the handler ", "cannot run the handler "}},
+    [FINDING_INDIRECT_PROBES] = {"A network path is broken or slow:", "probe", " got only an indirect ack",
+                                 .quiet_s = 30, .notice_count = 3, .problem_count = 10, .problem_s = 20},
+    [FINDING_MEMBERS_FLAP] = {"Members have failed and returned", "time", "", .quiet_s = 15 * MINUTE, .notice_count = 4,
+                              .problem_s = 2 * MINUTE},
+    [FINDING_EVENTS_SLOW] = {"Propagation has taken over 2.5 s in", "sample", "", .quiet_s = 3 * MINUTE,
+                             .notice_count = 3, .problem_count = 10, .problem_s = 10 * MINUTE},
+    [FINDING_ERRORS_LOGGED] = {"This agent has logged", "error", "", .quiet_s = 5 * MINUTE, .problem_count = NEVER},
+};
+
+struct episode {
+    uint64_t value;             /* of the counter, at the latest sample */
+    uint64_t increase;          /* 0: there is no episode */
+    uint64_t first_ms, last_ms; /* the rises, in loop time */
+};
+
+struct status_counters {
+    uv_timer_t timer;
+    struct episode episodes[FINDING_KINDS];
+};
+
+/* ---- Sampling ---- */
+
+static uint64_t count_slow_samples(const selkie_node *node) {
+    struct selkie_node_propagation histogram;
+    uint64_t count = 0;
+    selkie_node_get_propagation(node, &histogram);
+    for (unsigned i = 0; i < SELKIE_PROPAGATION_BUCKETS; i++) {
+        if (histogram.up_to_us[i] > SLOW_PROPAGATION_US) {
+            count += histogram.counts[i];
+        }
+    }
+    return count;
+}
+
+static uint64_t count_leader_failures(const struct elections *elections) {
+    uint64_t count = 0;
+    LIST_EACH (election, &elections->list, struct election, link) {
+        count += election->failures;
+    }
+    return count;
+}
+
+static void read_counters(const struct agent *agent, uint64_t values[FINDING_KINDS]) {
+    struct selkie_node_stats node;
+    struct selkie_stats engine;
+    selkie_node_get_stats(agent->member.node, &node);
+    selkie_get_stats(selkie_node_engine(agent->member.node), &engine);
+    values[FINDING_SENDS_FAIL] = node.sends_failed;
+    values[FINDING_PEERS_REFUSED] = node.peers_refused;
+    values[FINDING_FOREIGN_PACKETS] = node.ignored_no_key;
+    values[FINDING_PLAINTEXT_PACKETS] = node.ignored_clear;
+    values[FINDING_OTHER_CLUSTER] = node.ignored_other_cluster;
+    values[FINDING_DUPLICATE_ADDRESS] = node.address_conflicts;
+    values[FINDING_JOIN_FAILS] = node.seeds_in_vain;
+    values[FINDING_LEADER_FAILS] = count_leader_failures(&agent->elections);
+    values[FINDING_STORE_WRITES_REFUSED] = node.kv_writes_refused;
+    values[FINDING_STORE_LINK] = node.kv_link_timeouts;
+    values[FINDING_STORE_INCOMPLETE] = node.kv_catch_ups_cut_short;
+    values[FINDING_STORE_DELETES_FORGOTTEN] = node.kv_deletes_forgotten;
+    values[FINDING_STORE_REFUSES_RECORDS] = node.kv_replays_refused;
+    values[FINDING_ACTIONS_REFUSED] = node.refused_not_allowed;
+    values[FINDING_HANDLERS_TOO_SLOW] = agent->handlers.counts.dropped;
+    values[FINDING_HANDLERS_FAIL] = agent->handlers.counts.failed;
+    values[FINDING_INDIRECT_PROBES] = engine.probes_forwarded;
+    values[FINDING_MEMBERS_FLAP] = engine.members_flapped;
+    values[FINDING_EVENTS_SLOW] = count_slow_samples(agent->member.node);
+    values[FINDING_ERRORS_LOGGED] = agent->history.error_count;
+}
+
+static void update_episode(struct episode *episode, const struct rule *rule, uint64_t value, uint64_t now_ms) {
+    if (now_ms - episode->last_ms >= rule->quiet_s * UINT64_C(1000)) {
+        episode->increase = 0;
+    }
+    if (value > episode->value) { /* the sum of the elections falls when the agent leaves one */
+        if (episode->increase == 0) {
+            episode->first_ms = now_ms;
+        }
+        episode->increase += value - episode->value;
+        episode->last_ms = now_ms;
+    }
+    episode->value = value;
+}
+
+static void sample_counters(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    uint64_t values[FINDING_KINDS] = {0};
+    read_counters(agent, values);
+    for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
+        update_episode(&agent->status_counters->episodes[kind], &rules[kind], values[kind], uv_now(&agent->loop));
+    }
+}
+
+void status_counters_start(struct agent *agent) {
+    agent->status_counters = memory_zeroed(1, sizeof *agent->status_counters);
+    uv_timer_t *timer = &agent->status_counters->timer;
+    (void)uv_timer_init(&agent->loop, timer);
+    timer->data = agent;
+    (void)uv_timer_start(timer, sample_counters, SAMPLE_MS, SAMPLE_MS);
+}
+
+static void free_counters(uv_handle_t *timer) {
+    free(CONTAINER_OF(timer, struct status_counters, timer));
+}
+
+void status_counters_stop(struct agent *agent) {
+    if (agent->status_counters != NULL) {
+        uv_close((uv_handle_t *)&agent->status_counters->timer, free_counters);
+        agent->status_counters = NULL;
+    }
+}
+
+/* ---- Findings ---- */
+
+static bool is_line_of(const struct rule *rule, const char *line) {
+    for (size_t i = 0; i < sizeof rule->log_lines / sizeof *rule->log_lines && rule->log_lines[i] != NULL; i++) {
+        if (strncmp(line, rule->log_lines[i], strlen(rule->log_lines[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A counter does not say which peer or handler it was, but the log does. */
+static struct phrase quote_log(const struct history *history, const struct rule *rule) {
+    struct history_position position = history_end(history);
+    for (const struct past *past; (past = history_previous(history, &position)) != NULL;) {
+        if (past->is_line && is_line_of(rule, past->message)) {
+            return phrase_format(" Its log says: %.300s.", past->message);
+        }
+    }
+    return (struct phrase){""};
+}
+
+static enum severity judge_episode(const struct episode *episode, const struct rule *rule, bool lacks_members) {
+    const bool is_large = rule->problem_count != NEVER && episode->increase >= rule->problem_count;
+    const bool is_long = episode->last_ms - episode->first_ms >= rule->problem_s * UINT64_C(1000);
+    const bool is_likely_cause = rule->explains_absence && lacks_members;
+    if (is_likely_cause || (is_large && is_long)) {
+        return rule->is_critical ? SEVERITY_CRITICAL : SEVERITY_WARNING;
+    }
+    return SEVERITY_NOTICE;
+}
+
+void status_report_counters(struct agent *agent, bool lacks_members, struct findings *findings) {
+    if (agent->status_counters == NULL) {
+        return;
+    }
+    sample_counters(&agent->status_counters->timer);
+    for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
+        const struct episode *episode = &agent->status_counters->episodes[kind];
+        const struct rule *rule = &rules[kind];
+        if (episode->increase == 0 || episode->increase < rule->notice_count) {
+            continue;
+        }
+        findings_add(findings, (enum finding_kind)kind, judge_episode(episode, rule, lacks_members),
+                     "%s %s%s, most recently %s.%s", rule->before, phrase_count(episode->increase, rule->noun).text,
+                     rule->after, phrase_ago(uv_now(&agent->loop) - episode->last_ms).text,
+                     quote_log(&agent->history, rule).text);
+    }
+}

@@ -1,0 +1,16 @@
+/* Findings about counters that have risen recently. An alert gets that from increase(), and the agent samples them. */
+#ifndef SELKIE_AGENT_STATUS_COUNTERS_H
+#define SELKIE_AGENT_STATUS_COUNTERS_H
+
+#include "agent/status/findings.h"
+
+struct agent;
+
+/* Call it when the node exists. An agent that never calls it has no such findings. */
+void status_counters_start(struct agent *agent);
+void status_counters_stop(struct agent *agent);
+
+/* `lacks_members`: one has failed, or the agent has not joined. Ignored packets are then a likely cause. */
+void status_report_counters(struct agent *agent, bool lacks_members, struct findings *findings);
+
+#endif

@@ -1,0 +1,86 @@
+#include "agent/status/elections.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* "0 live candidates among 3 voters, quorum 2 (this member: draining)" */
+static struct phrase describe_voters(const struct selkie_node_election *state, const char *own_state) {
+    struct phrase text = phrase_format("%s among %s", phrase_count(state->candidates, "live candidate").text,
+                                       phrase_count(state->voters, "voter").text);
+    if (state->quorum > 0) {
+        text = phrase_format("%s, quorum %" PRIu32, text.text, state->quorum);
+    }
+    if (state->candidacy != SELKIE_CANDIDACY_NOT_VOTER && state->candidacy != SELKIE_CANDIDACY_CANDIDATE) {
+        text = phrase_format("%s (this member: %s)", text.text, own_state);
+    }
+    return text;
+}
+
+void election_tally_add(struct election_tally *tally, const struct elections *elections,
+                        const struct selkie_node_election *state, size_t suspect_count) {
+    const char *name = state->name[0] != '\0' ? state->name : "(unnamed)";
+    const char *own_state = elections_state_name(elections, state);
+    if (state->term == 0) {
+        tally->vacancy = describe_voters(state, own_state);
+        names_add(&tally->vacant, name);
+    } else if (state->voters == 1) {
+        names_add(&tally->single_voter, name);
+    } else if (state->candidates + suspect_count <= 1) {
+        tally->last_candidate = describe_voters(state, own_state);
+        names_add(&tally->without_failover, name);
+    }
+    if (state->quorum > 0 && state->quorum <= state->voters / 2) {
+        names_add(&tally->small_quorum, name);
+    }
+    if (strcmp(own_state, "unsupervised") == 0) {
+        names_add(&tally->unsupervised, name);
+    }
+}
+
+/* "election db", or "elections db and cron" */
+static struct phrase join_elections(const struct names *names) {
+    return phrase_format("%s %s", by_number(names->count, "election", "elections"), names_join(names).text);
+}
+
+static void report_vacancies(const struct election_tally *tally, struct findings *findings) {
+    if (tally->vacant.count == 1) {
+        findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s has no leader: %s.",
+                     join_elections(&tally->vacant).text, tally->vacancy.text);
+    } else {
+        findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s have no leader.",
+                     join_elections(&tally->vacant).text);
+    }
+    findings_set_brief(findings, FINDING_NO_LEADER, "no leader");
+}
+
+static void report_failover(const struct election_tally *tally, size_t member_count, struct findings *findings) {
+    if (tally->without_failover.count == 1) {
+        findings_add(findings, FINDING_NO_FAILOVER, SEVERITY_WARNING, "The %s cannot fail over: %s.",
+                     join_elections(&tally->without_failover).text, tally->last_candidate.text);
+    } else if (tally->without_failover.count > 1) {
+        findings_add(findings, FINDING_NO_FAILOVER, SEVERITY_WARNING,
+                     "The %s cannot fail over: each has only one live candidate.",
+                     join_elections(&tally->without_failover).text);
+    } else if (tally->single_voter.count > 0 && member_count > 1) {
+        /* The other voters have left, or there never were any: the operator may want it so. */
+        findings_add(findings, FINDING_NO_FAILOVER, SEVERITY_NOTICE,
+                     "The %s cannot fail over: there is only one voter.", join_elections(&tally->single_voter).text);
+    }
+}
+
+void election_tally_report(const struct election_tally *tally, size_t member_count, struct findings *findings) {
+    if (tally->vacant.count > 0) {
+        report_vacancies(tally, findings);
+    }
+    report_failover(tally, member_count, findings);
+    if (tally->small_quorum.count > 0) {
+        findings_add(findings, FINDING_QUORUM_TOO_SMALL, SEVERITY_CRITICAL,
+                     "The quorum of the %s is not a majority: a network partition can cause split brain.",
+                     join_elections(&tally->small_quorum).text);
+    }
+    if (tally->unsupervised.count > 0) {
+        findings_add(findings, FINDING_UNSUPERVISED, SEVERITY_WARNING,
+                     "This member cannot lead the %s: its supervisor is not running.",
+                     join_elections(&tally->unsupervised).text);
+    }
+}

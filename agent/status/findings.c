@@ -1,0 +1,163 @@
+#include "agent/status/findings.h"
+
+#include "cli/printable.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define SEE "See docs/troubleshooting.md#"
+#define SEE_FULL_DISK SEE "the-stores-file-is-damaged-or-the-disk-is-full"
+#define SEE_LIMITS SEE "the-store-is-stalled-or-the-limits-differ"
+#define CHECK_FILE "Check the free space and the directory's permissions. `journalctl -u selkie -p warning` has more."
+
+enum { TEXT_SIZE = 1000 };
+
+/* The advice is constant, so that no member can put a command into it. */
+static const struct {
+    const char *name, *advice;
+} kinds[FINDING_KINDS] = {
+    [FINDING_HEALTHY] = {"healthy", NULL},
+    [FINDING_AGENT_REVOKED] = {"agent-revoked", "Install one with `selkie credential install`."},
+    [FINDING_AGENT_FAILED] = {"agent-failed", SEE "the-other-members-consider-this-agent-failed"},
+    [FINDING_AGENT_LEAVING] = {"agent-leaving", "Start it again to rejoin."},
+    [FINDING_DISK_FULL] = {"disk-full", "Free some space. " SEE_FULL_DISK},
+    [FINDING_SENDS_FAIL] = {"sends-fail", "Check this machine's firewall, routes and network link."},
+    [FINDING_PEERS_REFUSED] = {"peers-refused", SEE "a-peer-is-refused"},
+    [FINDING_FOREIGN_PACKETS] = {"foreign-packets", "Compare `selkie info` and the key files on both machines."},
+    [FINDING_PLAINTEXT_PACKETS] = {"plaintext-packets", "Give that agent the cluster's key, or a credential."},
+    [FINDING_OTHER_CLUSTER] = {"other-cluster", "Compare the cluster names in `selkie info` on both machines."},
+    [FINDING_DUPLICATE_ADDRESS] = {"duplicate-address", SEE "two-machines-have-one-address"},
+    [FINDING_JOIN_FAILS] = {"join-fails", "Check `advertise` and the firewall. " SEE "an-agent-does-not-join"},
+    [FINDING_NOT_JOINED] = {"not-joined", "Check `join`, that the UDP port is open, and that the cluster name and the "
+                                          "key or authority are those of the seeds. " SEE "an-agent-does-not-join"},
+    [FINDING_PARTITION] = {"partition", "Check that the UDP port is open in both directions, and run `selkie status` "
+                                        "on the other side. " SEE "the-cluster-is-split-in-two"},
+    [FINDING_MEMBER_FAILED] = {"member-failed", "Run `selkie status` there: its agent is down, or its UDP port is "
+                                                "blocked. " SEE "a-member-has-failed"},
+    [FINDING_INDIRECT_PROBES] = {"indirect-probes", "`selkie reachability --all` names the broken paths."},
+    [FINDING_UNSUPERVISED] = {"unsupervised", "Start `selkie run --leader` on this machine. See docs/failover.md"},
+    [FINDING_SERVICE_DOWN] = {"service-down", "`selkie services` has the reasons. " SEE "a-service-is-down"},
+    [FINDING_NO_LEADER] = {"no-leader",
+                           "Run `selkie leader --all` on the voters. " SEE "there-is-no-leader-or-there-are-two"},
+    [FINDING_MEMBER_IMPAIRED] = {"member-impaired",
+                                 "`journalctl -u selkie -p warning` there has the reason. " SEE "a-member-is-impaired"},
+    [FINDING_INSTANCES_LOST] = {"instances-lost", "`selkie services --state lost` has the causes."},
+    [FINDING_INSTANCES_FAILING] = {"instances-failing", "`selkie services --state failing` has the reasons."},
+    [FINDING_LEADER_FAILS] = {"leader-fails", "`selkie monitor --last 100 log:warning` has the reason."},
+    [FINDING_NO_FAILOVER] = {"no-failover",
+                             "Run `selkie leader --all` on the other voters. " SEE "an-election-cannot-fail-over"},
+    [FINDING_QUORUM_TOO_SMALL] = {"quorum-too-small", "See docs/leader.md#adding-removing-and-replacing-voters"},
+    [FINDING_JOB_NOT_ALLOWED] = {"job-not-allowed", "Add the right to the credentials of the job's machines, or run "
+                                                    "`selkie jobs forget`. " SEE "a-right-is-missing"},
+    [FINDING_JOB_REFUSED] = {"job-refused", "`selkie credentials` lists the rights. " SEE "a-right-is-missing"},
+    [FINDING_JOB_FAILED] = {"job-failed", "`selkie jobs` has the machine and the exit status."},
+    [FINDING_JOB_OVERDUE] = {"job-overdue", "Check the crontab on the machine that `selkie owner --job NAME` prints."},
+    [FINDING_SNAPSHOT_FAILS] = {"snapshot-fails", CHECK_FILE},
+    [FINDING_STORE_FILE_FAILS] = {"store-file-fails", CHECK_FILE},
+    [FINDING_REVOCATIONS_NOT_STORED] = {"revocations-not-stored", CHECK_FILE},
+    [FINDING_STORE_FILE_ASIDE] = {"store-file-aside", SEE "the-stores-file-is-kept-aside"},
+    [FINDING_STORE_LIMITS_DIFFER] = {"store-limits-differ", "Set the same `kv-size` everywhere. " SEE_LIMITS},
+    [FINDING_STORE_STALLED] = {"store-stalled", "Raise its `kv-size`. " SEE_LIMITS},
+    [FINDING_STORE_FULL] = {"store-full", "Remove entries, or raise `kv-size` on all agents. See docs/kv.md#limits"},
+    [FINDING_STORE_WRITES_REFUSED] = {"store-writes-refused", "Remove entries, or raise `kv-size` on all agents."},
+    [FINDING_STORE_LINK] = {"store-link", "Run `selkie reachability --all`. " SEE "large-packets-are-lost"},
+    [FINDING_STORE_ORPHANS] = {"store-orphans", "Review `selkie kv list --orphans`. " SEE "the-store-has-orphans"},
+    [FINDING_STORE_NOT_SYNCED] = {"store-not-synced", "`selkie info` has the reason. " SEE "the-store-is-not-synced"},
+    [FINDING_STORE_INCOMPLETE] = {"store-incomplete", SEE "a-catch-up-was-cut-short"},
+    [FINDING_STORE_DELETES_FORGOTTEN] = {"store-deletes-forgotten", SEE "a-deleted-value-has-returned"},
+    [FINDING_STORE_REFUSES_RECORDS] = {"store-refuses-records",
+                                       "Check the clocks. " SEE "the-store-refuses-old-records"},
+    [FINDING_CATALOG_INCOMPLETE] = {"catalog-incomplete", "If that lasts, run `selkie reachability`."},
+    [FINDING_ACTIONS_REFUSED] = {"actions-refused", "That member may be compromised. " SEE "a-right-is-missing"},
+    [FINDING_HANDLERS_TOO_SLOW] = {"handlers-too-slow", SEE "a-handler-fails-or-is-too-slow"},
+    [FINDING_HANDLERS_FAIL] = {"handlers-fail", "`selkie monitor --last 100 log:warning` has more. " SEE
+                                                "a-handler-fails-or-is-too-slow"},
+    [FINDING_DUPLICATE_NAMES] = {"duplicate-names", "`selkie members` lists them. " SEE "two-members-have-one-name"},
+    [FINDING_MEMBERS_FLAP] = {"members-flap",
+                              "`selkie monitor --last 100 member-failed` names them. " SEE "members-are-flapping"},
+    [FINDING_EVENTS_SLOW] = {"events-slow", "Check `selkie rtt` and the load on the machines."},
+    [FINDING_SEED_SILENT] = {"seed-silent", "Start its agent, or remove it from `join`. " SEE "an-agent-does-not-join"},
+    [FINDING_MEMBER_SUSPECT] = {"member-suspect", "If that recurs, run `selkie reachability --all`."},
+    [FINDING_MISSING_ACKS] = {"missing-acks", "If that lasts, run `selkie reachability`."},
+    [FINDING_CLOCK_SKEW] = {"clock-skew",
+                            "Compare `date` on the machines. " SEE "a-write-has-no-effect-or-a-ttl-is-wrong"},
+    [FINDING_MAINTENANCE] = {"maintenance", "`selkie undrain --all` there ends it."},
+    [FINDING_DRAINING] = {"draining", "`selkie undrain` there ends it."},
+    [FINDING_KEY_TRUSTED] = {"key-trusted", "See docs/credentials.md#migrate-from-a-shared-key"},
+    [FINDING_MEMBER_REVOKED] = {"member-revoked", "`selkie credentials` lists the revocations."},
+    [FINDING_ERRORS_LOGGED] = {"errors-logged", "`selkie monitor --last 100 log:error` shows them."},
+};
+
+void findings_add(struct findings *findings, enum finding_kind kind, enum severity severity, const char *format, ...) {
+    if (findings_have(findings, kind)) {
+        return;
+    }
+    char text[TEXT_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    findings->items[kind] = (struct finding){.severity = severity, .text = printable_copy(text)};
+}
+
+void findings_set_brief(struct findings *findings, enum finding_kind kind, const char *format, ...) {
+    char text[TEXT_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    free(findings->items[kind].brief);
+    findings->items[kind].brief = printable_copy(text);
+}
+
+bool findings_have(const struct findings *findings, enum finding_kind kind) {
+    return findings->items[kind].text != NULL;
+}
+
+static bool is_problem(const struct finding *finding) {
+    return finding->severity >= SEVERITY_WARNING;
+}
+
+bool findings_have_problem(const struct findings *findings) {
+    for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
+        if (is_problem(&findings->items[kind])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void list_findings(json_t *list, const struct findings *findings, bool wants_problems) {
+    static const char *const severities[] = {"ok", "notice", "warning", "critical"};
+    for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
+        const struct finding *finding = &findings->items[kind];
+        if (finding->text == NULL || is_problem(finding) != wants_problems) {
+            continue;
+        }
+        json_t *object = json_object();
+        json_put(object, "kind", json_string(kinds[kind].name));
+        json_put(object, "severity", json_string(severities[finding->severity]));
+        json_put(object, "text", json_text(finding->text));
+        json_put(object, "advice", json_text_or_null(kinds[kind].advice));
+        json_put(object, "brief", json_text_or_null(finding->brief));
+        json_append(list, object);
+    }
+}
+
+json_t *findings_describe(const struct findings *findings) {
+    json_t *object = json_object(), *list = json_array();
+    list_findings(list, findings, true);
+    list_findings(list, findings, false);
+    json_put(object, "healthy", json_boolean(!findings_have_problem(findings)));
+    json_put(object, "findings", list);
+    return object;
+}
+
+void findings_free(struct findings *findings) {
+    for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
+        free(findings->items[kind].text);
+        free(findings->items[kind].brief);
+    }
+    *findings = (struct findings){0};
+}

@@ -1,0 +1,101 @@
+/* Findings: what is wrong with the cluster as this agent sees it, in sentences for `selkie status` and the web UI.
+ *
+ * There is at most one finding of each kind, and it names only a few of its subjects, so the list is short in a cluster
+ * of any size. All readers of the API see it: a finding must not quote a key of the store, nor the command or the
+ * output of a check. */
+#ifndef SELKIE_AGENT_STATUS_FINDINGS_H
+#define SELKIE_AGENT_STATUS_FINDINGS_H
+
+#include "agent/base/log.h"
+#include "cli/json.h"
+
+/* Causes come before their effects, and what clients notice comes before the rest. */
+enum finding_kind {
+    FINDING_HEALTHY,
+    FINDING_AGENT_REVOKED,
+    FINDING_AGENT_FAILED,
+    FINDING_AGENT_LEAVING,
+    FINDING_DISK_FULL,
+    FINDING_SENDS_FAIL,
+    FINDING_PEERS_REFUSED,
+    FINDING_FOREIGN_PACKETS,
+    FINDING_PLAINTEXT_PACKETS,
+    FINDING_OTHER_CLUSTER,
+    FINDING_DUPLICATE_ADDRESS,
+    FINDING_JOIN_FAILS,
+    FINDING_NOT_JOINED,
+    FINDING_PARTITION,
+    FINDING_MEMBER_FAILED,
+    FINDING_INDIRECT_PROBES,
+    FINDING_UNSUPERVISED,
+    FINDING_SERVICE_DOWN,
+    FINDING_NO_LEADER,
+    FINDING_MEMBER_IMPAIRED,
+    FINDING_INSTANCES_LOST,
+    FINDING_INSTANCES_FAILING,
+    FINDING_LEADER_FAILS,
+    FINDING_NO_FAILOVER,
+    FINDING_QUORUM_TOO_SMALL,
+    FINDING_JOB_NOT_ALLOWED,
+    FINDING_JOB_REFUSED,
+    FINDING_JOB_FAILED,
+    FINDING_JOB_OVERDUE,
+    FINDING_SNAPSHOT_FAILS,
+    FINDING_STORE_FILE_FAILS,
+    FINDING_REVOCATIONS_NOT_STORED,
+    FINDING_STORE_FILE_ASIDE,
+    FINDING_STORE_LIMITS_DIFFER,
+    FINDING_STORE_STALLED,
+    FINDING_STORE_FULL,
+    FINDING_STORE_WRITES_REFUSED,
+    FINDING_STORE_LINK,
+    FINDING_STORE_ORPHANS,
+    FINDING_STORE_NOT_SYNCED,
+    FINDING_STORE_INCOMPLETE,
+    FINDING_STORE_DELETES_FORGOTTEN,
+    FINDING_STORE_REFUSES_RECORDS,
+    FINDING_CATALOG_INCOMPLETE,
+    FINDING_ACTIONS_REFUSED,
+    FINDING_HANDLERS_TOO_SLOW,
+    FINDING_HANDLERS_FAIL,
+    FINDING_DUPLICATE_NAMES,
+    FINDING_MEMBERS_FLAP,
+    FINDING_EVENTS_SLOW,
+    FINDING_SEED_SILENT,
+    FINDING_MEMBER_SUSPECT,
+    FINDING_MISSING_ACKS,
+    FINDING_CLOCK_SKEW,
+    FINDING_MAINTENANCE,
+    FINDING_DRAINING,
+    FINDING_KEY_TRUSTED,
+    FINDING_MEMBER_REVOKED,
+    FINDING_ERRORS_LOGGED,
+    FINDING_KINDS
+};
+
+/* Warnings and critical findings are problems. */
+enum severity { SEVERITY_OK, SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICAL };
+
+/* Start with all fields zero. */
+struct findings {
+    struct finding {
+        enum severity severity;
+        char *text;  /* NULL: there is no finding of this kind */
+        char *brief; /* two or three words for the title of a browser tab, or NULL */
+    } items[FINDING_KINDS];
+};
+
+/* Escapes control characters. A second finding of a kind is ignored. */
+void findings_add(struct findings *findings, enum finding_kind kind, enum severity severity, const char *format, ...)
+    LOG_PRINTF(4);
+void findings_set_brief(struct findings *findings, enum finding_kind kind, const char *format, ...) LOG_PRINTF(3);
+
+bool findings_have(const struct findings *findings, enum finding_kind kind);
+bool findings_have_problem(const struct findings *findings);
+
+/* Returns the response of GET /v1/status. */
+json_t *findings_describe(const struct findings *findings);
+
+void findings_free(struct findings *findings);
+
+#endif

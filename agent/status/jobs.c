@@ -1,0 +1,64 @@
+#include "agent/status/jobs.h"
+
+#include "agent/base/rights.h"
+#include "agent/jobs/job_rights.h"
+#include "agent/jobs/jobs.h"
+#include "agent/status/phrases.h"
+
+enum { REFUSAL_SHOWN_MS = 15 * 60000 };
+
+/* "The job backup has failed." */
+static void report_jobs(struct findings *findings, enum finding_kind kind, const struct names *jobs, const char *verb,
+                        const char *state) {
+    if (jobs->count > 0) {
+        findings_add(findings, kind, SEVERITY_WARNING, "The %s %s %s %s.", by_number(jobs->count, "job", "jobs"),
+                     names_join(jobs).text, verb, state);
+        findings_set_brief(findings, kind, "%s %s", phrase_count(jobs->count, "job").text, state);
+    }
+}
+
+/* A job that no member may run gets no record. If other members may run it, this one need not. */
+static void report_refusal(const struct jobs *jobs, const struct job_rights *rights, struct findings *findings) {
+    const char *name = jobs->refused_name;
+    const uint64_t age_ms = uv_now(jobs->context->loop) - jobs->refused_ms;
+    if (age_ms >= REFUSAL_SHOWN_MS || own_rights_allow(jobs->context->member->node, "job:", name)) {
+        return;
+    }
+    const bool runs_elsewhere = job_rights_allow(rights, name);
+    findings_add(findings, FINDING_JOB_REFUSED, runs_elsewhere ? SEVERITY_NOTICE : SEVERITY_WARNING,
+                 "A job was due here %s, but this member lacks the right job:%.80s%s.", phrase_ago(age_ms).text, name,
+                 runs_elsewhere ? "" : ", and so do all others");
+}
+
+void status_report_jobs(const struct jobs *jobs, const struct job_list *list, struct findings *findings) {
+    const bool has_refused = jobs->refused_name[0] != '\0';
+    if (list->count == 0 && !has_refused) {
+        return;
+    }
+    struct job_rights rights = job_rights_read(jobs->context->member->node);
+    struct names failed = {0}, overdue = {0}, missing_rights = {0};
+    const uint64_t now_ms = job_clock_ms();
+    for (size_t i = 0; i < list->count; i++) {
+        const struct job *job = &list->jobs[i];
+        if (job_is_failing(job) && !job->is_unrecorded) {
+            names_add(&failed, job->name);
+        }
+        if (job_is_overdue(job, now_ms)) {
+            names_add(&overdue, job->name);
+        }
+        if (!job_rights_allow(&rights, job->name)) {
+            names_add(&missing_rights, phrase_format("job:%s", job->name).text);
+        }
+    }
+    if (has_refused) {
+        report_refusal(jobs, &rights, findings);
+    }
+    job_rights_free(&rights);
+    report_jobs(findings, FINDING_JOB_FAILED, &failed, by_number(failed.count, "has", "have"), "failed");
+    report_jobs(findings, FINDING_JOB_OVERDUE, &overdue, by_number(overdue.count, "is", "are"), "overdue");
+    if (missing_rights.count > 0) {
+        findings_add(findings, FINDING_JOB_NOT_ALLOWED, SEVERITY_WARNING, "No live member has the %s %s, so %s.",
+                     by_number(missing_rights.count, "right", "rights"), names_join(&missing_rights).text,
+                     by_number(missing_rights.count, "that job does not run", "these jobs do not run"));
+    }
+}

@@ -1,0 +1,56 @@
+#include "agent/status/phrases.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+struct phrase phrase_format(const char *format, ...) {
+    struct phrase phrase;
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(phrase.text, sizeof phrase.text, format, arguments);
+    va_end(arguments);
+    return phrase;
+}
+
+struct phrase phrase_count(uint64_t count, const char *noun) {
+    return phrase_format("%" PRIu64 " %s%s", count, noun, count == 1 ? "" : "s");
+}
+
+struct phrase phrase_duration(uint64_t ms) {
+    const uint64_t seconds = (ms + 500) / 1000;
+    if (seconds < 100) {
+        return phrase_format("%" PRIu64 " s", seconds);
+    }
+    if (seconds < 6000) {
+        return phrase_format("%" PRIu64 " min", (seconds + 30) / 60);
+    }
+    if (seconds < 172800) {
+        return phrase_format("%" PRIu64 " h", (seconds + 1800) / 3600);
+    }
+    return phrase_format("%" PRIu64 " days", (seconds + 43200) / 86400);
+}
+
+struct phrase phrase_ago(uint64_t ms) {
+    return ms < 2000 ? phrase_format("just now") : phrase_format("%s ago", phrase_duration(ms).text);
+}
+
+void names_add(struct names *names, const char *name) {
+    if (names->count < NAMES_SHOWN) {
+        snprintf(names->first[names->count], SHOWN_NAME_SIZE, "%.*s", SHOWN_NAME_SIZE - 1, name);
+    }
+    names->count++;
+}
+
+struct phrase names_join(const struct names *names) {
+    if (names->count <= 1) {
+        return phrase_format("%s", names->first[0]);
+    }
+    if (names->count == 2) {
+        return phrase_format("%s and %s", names->first[0], names->first[1]);
+    }
+    if (names->count == 3) {
+        return phrase_format("%s, %s and %s", names->first[0], names->first[1], names->first[2]);
+    }
+    return phrase_format("%s, %s and %zu others", names->first[0], names->first[1], names->count - 2);
+}

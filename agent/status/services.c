@@ -1,0 +1,169 @@
+#include "agent/status/services.h"
+
+#include "agent/events/instance_views.h"
+
+#include <stdio.h>
+
+/* ---- Reading ---- */
+
+/* The instances of a service. Those of failed members count as lost, or not at all. */
+struct instance_counts {
+    size_t by_health[INSTANCE_DRAINING + 1];
+    size_t lost;
+    bool has_strict, has_fallback; /* among those in DNS */
+};
+
+static struct instance_counts count_instances(struct catalog_instances instances) {
+    struct instance_counts counts = {0};
+    for (size_t i = 0; i < instances.count; i++) {
+        const struct catalog_instance *instance = instances.items[i];
+        if (instance->member->is_failed) {
+            continue;
+        }
+        counts.by_health[instance->health]++;
+        if (instance->health == INSTANCE_PASSING || !view_is_in_dns(&instance->record)) {
+            continue;
+        }
+        if (instance->record.is_strict) {
+            counts.has_strict = true;
+        } else if (instance->health != INSTANCE_DRAINING) {
+            counts.has_fallback = true;
+        }
+    }
+    return counts;
+}
+
+static void append_count(struct phrase *list, size_t count, const char *state) {
+    if (count > 0) {
+        *list = phrase_format("%s%s%zu %s", list->text, list->text[0] != '\0' ? ", " : "", count, state);
+    }
+}
+
+static void add_down_service(struct service_tally *tally, const char *name, const struct instance_counts *counts) {
+    struct phrase states = {""};
+    append_count(&states, counts->lost, "lost");
+    append_count(&states, counts->by_health[INSTANCE_FAILING], "failing");
+    append_count(&states, counts->by_health[INSTANCE_STARTING], "starting");
+    append_count(&states, counts->by_health[INSTANCE_DRAINING], "draining");
+    if (states.text[0] == '\0') {
+        return; /* its members have failed, and the operator has deregistered it */
+    }
+    if (tally->down.count == 0) {
+        tally->first_down = states;
+    }
+    names_add(&tally->down, name);
+    if (counts->has_fallback && !counts->has_strict) {
+        names_add(&tally->down_but_in_dns, name);
+    }
+}
+
+/* A member in maintenance has a finding of its own. */
+static void add_affected(struct affected_services *affected, const struct catalog_service *service,
+                         enum instance_health health) {
+    bool is_affected = false;
+    for (size_t i = 0; i < service->instances.count; i++) {
+        const struct catalog_member *member = service->instances.items[i]->member;
+        if (service->instances.items[i]->health != health || member->is_failed || member->maintenance != NULL) {
+            continue;
+        }
+        if (affected->members == NULL) {
+            affected->members = json_object();
+        }
+        if (json_object_get(affected->members, member->name) == NULL) {
+            (void)json_object_set_new_nocheck(affected->members, member->name, json_true());
+        }
+        is_affected = true;
+    }
+    if (is_affected) {
+        names_add(&affected->services, service->name);
+    }
+}
+
+static void add_service(struct service_tally *tally, const struct catalog_service *service) {
+    struct instance_counts counts = count_instances(service->instances);
+    counts.lost = json_count_of(tally->lost, service->name);
+    (void)json_object_del(tally->lost, service->name);
+    if (counts.by_health[INSTANCE_PASSING] == 0) {
+        add_down_service(tally, service->name, &counts);
+        return;
+    }
+    if (counts.lost > 0) {
+        names_add(&tally->with_losses, service->name);
+        tally->lost_count += counts.lost;
+    }
+    add_affected(&tally->failing, service, INSTANCE_FAILING);
+    add_affected(&tally->draining, service, INSTANCE_DRAINING);
+}
+
+bool service_tally_continue(struct service_tally *tally) {
+    const struct catalog_services rest =
+        catalog_services_after(catalog_view(tally->catalog)->services, &tally->bookmark);
+    if (rest.count > 0) {
+        snprintf(tally->bookmark.service, sizeof tally->bookmark.service, "%s", rest.items[0]->name);
+        add_service(tally, rest.items[0]);
+        return true;
+    }
+    /* The catalog does not have a service whose instances are all lost. */
+    const char *name = json_object_iter_key(json_object_iter(tally->lost));
+    if (name == NULL) {
+        return false;
+    }
+    add_down_service(tally, name, &(struct instance_counts){.lost = json_count_of(tally->lost, name)});
+    (void)json_object_del(tally->lost, name);
+    return true;
+}
+
+void service_tally_free(struct service_tally *tally) {
+    json_decref(tally->lost);
+    json_decref(tally->failing.members);
+    json_decref(tally->draining.members);
+}
+
+/* ---- Findings ---- */
+
+static void report_down(const struct service_tally *tally, struct findings *findings) {
+    const bool is_in_dns = tally->down_but_in_dns.count > 0;
+    const char *lack = is_in_dns ? "no passing instance" : "no instance in use";
+    if (tally->down.count == 1) {
+        findings_add(findings, FINDING_SERVICE_DOWN, SEVERITY_CRITICAL, "%s has %s: %s.%s", tally->down.first[0], lack,
+                     tally->first_down.text, is_in_dns ? " DNS still hands out its instances." : "");
+        findings_set_brief(findings, FINDING_SERVICE_DOWN, "%s down", tally->down.first[0]);
+        return;
+    }
+    const struct phrase fallback =
+        phrase_format(" DNS still hands out instances of %s.", names_join(&tally->down_but_in_dns).text);
+    findings_add(findings, FINDING_SERVICE_DOWN, SEVERITY_CRITICAL, "%s have %s.%s", names_join(&tally->down).text,
+                 lack, is_in_dns ? fallback.text : "");
+    findings_set_brief(findings, FINDING_SERVICE_DOWN, "%zu services down", tally->down.count);
+}
+
+static struct phrase join_members(const struct affected_services *affected) {
+    struct names names = {0};
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(affected->members, name, unused) {
+        names_add(&names, name);
+    }
+    return names_join(&names);
+}
+
+void service_tally_report(const struct service_tally *tally, struct findings *findings) {
+    const struct names *failing = &tally->failing.services, *draining = &tally->draining.services;
+    if (tally->down.count > 0) {
+        report_down(tally, findings);
+    }
+    if (tally->with_losses.count > 0) {
+        findings_add(findings, FINDING_INSTANCES_LOST, SEVERITY_WARNING, "%s %s lost %s.",
+                     names_join(&tally->with_losses).text, by_number(tally->with_losses.count, "has", "have"),
+                     phrase_count(tally->lost_count, "instance").text);
+    }
+    if (failing->count > 0) {
+        findings_add(findings, FINDING_INSTANCES_FAILING, SEVERITY_WARNING, "%s %s health checks on %s.",
+                     names_join(failing).text, by_number(failing->count, "is failing its", "are failing their"),
+                     join_members(&tally->failing).text);
+    }
+    if (draining->count > 0) {
+        findings_add(findings, FINDING_DRAINING, SEVERITY_NOTICE, "%s %s draining on %s.", names_join(draining).text,
+                     by_number(draining->count, "is", "are"), join_members(&tally->draining).text);
+    }
+}

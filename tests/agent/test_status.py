@@ -1,0 +1,255 @@
+"""`selkie status` and its findings. network/slow_status.py has the faults of networks and disks."""
+
+import http.server
+import json
+import re
+import signal
+import socketserver
+import threading
+import unittest
+
+import _agents
+import _jobs
+import _manual
+import _prometheus
+from _agents import _selkie, until
+from _credentials import Authority, write_secret
+from _status import FINDING_OF, WITHOUT_FINDING, findings, problems, until_finding, until_healthy, until_notice
+
+RULES = _selkie.SOURCE / "packaging/prometheus/selkie.rules.yml"
+KINDS = (_selkie.SOURCE / "agent/status/findings.c").read_text()
+
+
+class Alerts(unittest.TestCase):
+    def test_each_alert_has_a_finding_or_a_reason_why_not(self):
+        alerts = re.findall(r"- alert: (\w+)", RULES.read_text())
+        self.assertEqual(sorted(alerts), sorted([*FINDING_OF, *WITHOUT_FINDING]))
+        self.assertLessEqual(set(FINDING_OF.values()), set(re.findall(r'\] =\s+\{\s*"([a-z-]+)"', KINDS)))
+
+    def test_a_finding_reads_the_counter_of_its_alert(self):
+        """Some of these counters rise only after hours, or with a modified member."""
+        source = (_selkie.SOURCE / "agent/status/counters.c").read_text()
+        counters = dict(re.findall(r"values\[FINDING_(\w+)\] = (?:node|engine)\.(\w+);", source))
+        rules = dict(re.findall(r"- alert: (\w+)\n(.*?)labels:", RULES.read_text(), re.S))
+        kinds = {alert: kind.upper().replace("-", "_") for alert, kind in FINDING_OF.items()}
+        compared = [(alert, counters[kind]) for alert, kind in kinds.items() if kind in counters]
+        self.assertGreaterEqual(len(compared), 9)
+        for alert, counter in compared:
+            self.assertIn(f"increase(selkie_{counter}_total", rules[alert])
+
+    def test_the_advice_names_sections_that_exist(self):
+        text = re.sub(r'"\s+"', "", re.sub(r'\bSEE\s+"', '"docs/troubleshooting.md#', KINDS))
+        links = re.findall(r"(docs/[a-z-]+\.md)#([a-z-]+)", text)
+        self.assertGreater(len(links), 25)
+        for page, anchor in links:
+            headings = re.findall(r"(?m)^#+ (.*)", (_selkie.SOURCE / page).read_text())
+            self.assertIn(anchor, [re.sub(r"[^\w -]", "", one.lower()).replace(" ", "-") for one in headings])
+
+    def test_one_of_20_machines_is_cut_off_and_only_that_one_is_blamed(self):
+        series = []
+        for agent in range(20):
+            failed = range(1, 20) if agent == 0 else [0]
+            labels = f'job="selkie", instance="host{agent}"'
+            series += [(f'selkie_members{{{labels}, status="alive"}}', 20 - len(failed))]
+            series += [(f'selkie_members{{{labels}, status="failed"}}', len(failed))]
+            series += [(f'selkie_member_status{{{labels}, name="host{one}", status="failed"}}', 1) for one in failed]
+        query = 'count by (name) (ALERTS{alertname="SelkieMemberFailed", alertstate="firing"})'
+        expected = [{"labels": '{name="host0"}', "value": 1}]
+        test = {
+            "interval": "1m",
+            "input_series": [{"series": name, "values": f"{value}x5"} for name, value in series],
+            "promql_expr_test": [{"expr": query, "eval_time": "3m", "exp_samples": expected}],
+        }
+        path = self.enterContext(_agents.Agents()).folder / "tests.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [test]}))
+        self.assertEqual(_prometheus.promtool("test", "rules", path), "")
+
+
+class Output(unittest.TestCase):
+    def test_at_most_20_lines_are_printed_and_escape_sequences_stay_text(self):
+        finding = {"severity": "warning", "text": "a\x1b[2J\nb", "advice": "\x9b"}
+        body = json.dumps({"healthy": False, "findings": 30 * [finding]})
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+
+        path = self.enterContext(_agents.Agents()).folder / "mock.sock"
+        server = self.enterContext(socketserver.UnixStreamServer(str(path), Handler))
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        code, out, _ = _selkie.run("status", "--socket", path)
+        expected = 19 * [r"warning: a\x1b[2J\nb \u{9b}"] + ["and 11 more: `selkie status --json` lists all"]
+        self.assertEqual((code, out.splitlines()), (1, expected))
+
+
+class Status(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+
+    def start(self, name, *flags, **options):
+        timing = () if "--profile" in flags else _jobs.PATIENT
+        return self.agents.start("--name", name, *timing, *flags, **options)
+
+    def test_the_exit_status_says_whether_there_is_a_problem(self):
+        self.assertEqual(_selkie.run("status", "--socket", self.agents.folder / "none")[0], 4)
+        agent = self.start("web-1", "--service", "web:80")
+        self.assertEqual(agent.run("status"), (0, "Healthy: this agent is the only member.\n", ""))
+        agent.run("drain", "web")
+        code, out, err = agent.run("status")
+        self.assertEqual((code, err), (1, ""))
+        self.assertRegex(out, r"^critical: web has no instance in use: 1 draining\. `selkie services` .*\n$")
+        code, out, _ = agent.run("status", "--json")
+        self.assertEqual(code, 1)
+        self.assertEqual(json.loads(out), {"healthy": False, "findings": list(findings(agent).values())})
+
+    def test_maintenance_drains_and_a_suspect_member_are_no_problem(self):
+        first = self.start("web-1", "--service", "web:80")
+        others = [self.start(f"web-{number}", "--service", "web:80", join=first) for number in (2, 3, 4)]
+        until_finding(first, "healthy", "all 4 members", among=findings)
+        first.until_prints("web-4", "services")
+        others[0].run("drain", "web")
+        others[1].run("drain", "--all", "--reason", "new disk")
+        others[2].signal(signal.SIGSTOP)
+        until_notice(first, "draining", "web is draining on web-2.")
+        until_notice(first, "maintenance", "web-3 is in maintenance: new disk.")
+        until_notice(first, "member-suspect", "web-4")
+        code, out, _ = first.run("status")
+        self.assertEqual(code, 0, out)
+        self.assertRegex(out, r"^Healthy: none of the 4 members has failed.\n(notice: .*\n)+$")
+
+    def test_the_example_of_the_manual(self):
+        first = self.start("web-1", "--service", "web:80")
+        self.start("web-2", "--service", "web:80", "--check", "web=every=1s false", join=first)
+        self.start("web-3", "--service", "web:80", join=first).run("drain", "--all", "--reason", "new disk")
+        shown = _manual.block("docs/troubleshooting.md", "$ selkie status").partition("\n")[2]
+        until(lambda: first.run("status")[1].strip() == shown.strip(), first)
+
+    def test_a_failed_member_comes_before_its_effects_and_force_leave_ends_them(self):
+        first = self.start("web-1", "--profile", "local")
+        second = self.start("db-1", "--profile", "local", "--service", "db:5432", join=first)
+        first.until_prints("db-1", "services")
+        second.signal(signal.SIGKILL)
+        until_finding(first, "SelkieServiceDown", "db has no instance in use: 1 lost.")
+        self.assertEqual(list(problems(first)), ["member-failed", "service-down"])
+        until_finding(first, "SelkieMemberFailed", "db-1 failed", "reported by web-1")
+        first.run("force-leave", "db-1")
+        until_healthy(first)
+
+    def test_a_tag_that_selects_the_members_of_a_finding_is_named(self):
+        first = self.start("web-1", "--tag", "zone=a", "--tag", "role=web")
+        others = [self.start(f"web-{n}", "--tag", "role=web", "--tag", "zone=b", join=first) for n in (2, 3)]
+        for agent in others:
+            agent.run("drain", "--all")
+        until_notice(first, "maintenance", "All 2 members with zone=b are in maintenance.")
+        self.start("web-4", "--tag", "zone=b", join=first)
+        until_notice(first, "maintenance", "web-2", "web-3")
+
+    def test_an_agent_that_has_not_joined_answers(self):
+        seed = self.start("seed")
+        address = seed.address
+        seed.signal(signal.SIGSTOP)
+        agent = self.start("new", "--join", address)
+        code, out, _ = agent.run("status")
+        self.assertEqual(code, 1)
+        self.assertRegex(out, rf"^critical: This agent has not found another member .* {address}")
+        until_finding(agent, "not-joined", f"no answer from {address}")
+        seed.signal(signal.SIGCONT)
+        until_healthy(agent)
+
+    def test_a_seed_names_an_agent_with_another_key_or_none(self):
+        keys = [write_secret(self.agents.folder / name, _selkie.run("keygen")[1]) for name in "ab"]
+        seed = self.start("seed", "--key", keys[0])
+        other, plain = self.start("other", "--key", keys[1], join=seed), self.start("plain", join=seed)
+        until_finding(seed, "SelkieForeignPackets", other.address, among=findings)
+        until_finding(seed, "plaintext-packets", plain.address, among=findings)
+
+    def test_a_seed_names_an_agent_with_another_cluster_name(self):
+        seed = self.start("seed")
+        other = self.start("other", "--cluster", "staging", join=seed)
+        until_notice(seed, "other-cluster", other.address)
+
+    def test_names_stay_text_and_checks_and_keys_are_not_quoted(self):
+        name = "<b>\u202e"  # the node refuses control characters
+        first = self.start("web-1", "--service", "web:80", "--on", "kv:secret-key=false secret-argument")
+        check = "web=every=1s sh -c 'echo secret-argument; tput -T xterm clear; false'"
+        self.start(name, "--service", "web:80", "--check", check, join=first)
+        until_finding(first, "SelkieServiceFails", r"web is failing its health checks on <b>\u{202e}.")
+        first.run("kv", "set", "secret-key", "1")
+        until_finding(first, "SelkieHandlersFail", "the handler false failed with exit code 1")
+        self.start(name, join=first)
+        until_finding(first, "SelkieDuplicateNames", "<b>")
+        for agent in self.agents.all:
+            self.assertNotRegex(agent.run("status")[1] + agent.run("status", "--json")[1], "[\x1b\u202e]|secret")
+
+    def test_elections(self):
+        voter = "--service", "db:5432", "--election", "db quorum=2 service=db"
+        first = self.start("db-1", *voter)
+        until_finding(first, "SelkieNoLeader", "election db has no leader: 1 live candidate among 1 voter, quorum 2.")
+        second = self.start("db-2", *voter, join=first)
+        until_healthy(first)
+        second.run("drain", "db")
+        until_finding(first, "SelkieNoFailover", "The election db cannot fail over: 1 live candidate among 2 voters")
+        until_finding(second, "SelkieNoFailover", "this member: draining")
+        third = self.start("db-3", "--election", "db quorum=1 supervised", join=first)
+        until_finding(third, "SelkieQuorumTooSmall", "election db")
+        until_finding(third, "unsupervised", "election db")
+
+    def test_jobs(self):
+        agent = self.start("web-1")
+        agent.run("run", "--one", "backup", "--", "false")
+        _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=2 * 3600)
+        until_finding(agent, "SelkieJobFailed", "The job backup has failed.")
+        until_finding(agent, "SelkieJobMissed", "The job reports is overdue.")
+
+    def test_the_store(self):
+        small = self.start("small", "--kv-size", "2KiB")
+        small.run("kv", "set", "a", 1840 * "x")
+        until_finding(small, "SelkieStoreNearlyFull", "% full")
+        small.run("kv", "set", "b", 1000 * "x")
+        until_notice(small, "store-writes-refused", "1 write")
+        large = self.start("large", join=small)
+        until_finding(small, "SelkieStoreLimitsDiffer")
+        for key in "cde":
+            large.run("kv", "set", key, 2000 * "x")
+        until_finding(small, "SelkieStoreStalled")
+
+    def test_files(self):
+        flags = "--kv-file", self.agents.folder / "kv"
+        staging = self.start("web-1", "--cluster", "staging", *flags)
+        staging.run("kv", "set", "a", "1")
+        staging.signal(signal.SIGTERM)
+        staging.exit_code()
+        folder = self.agents.folder / "state"
+        folder.mkdir()
+        agent = self.start("web-1", *flags, "--snapshot", folder / "snapshot")
+        until_finding(agent, "SelkieStoreFileAside")
+        folder.rename(folder.with_name("moved"))
+        agent.run("drain", "--all")
+        until_finding(agent, "SelkieSnapshotFails", "no such file")
+
+    def test_credentials(self):
+        authority = Authority(self.agents.folder)
+        key = write_secret(self.agents.folder / "key", _selkie.run("keygen")[1])
+        credentials = {name: authority.issue(name) for name in ("ops-1", "old-1")}
+        ops = self.start("ops-1", "--credential", credentials["ops-1"])
+        web = self.start("web-1", "--credential", authority.issue("web-1", "store-read"), "--key", key, join=ops)
+        until_notice(ops, "SelkieKeyStillTrusted", "web-1 still trusts the shared key")
+        self.assertEqual(web.run("run", "--one", "backup", "--", "true")[0], 1)
+        until_notice(web, "job-refused", "lacks the right job:backup.")
+
+        old = self.start("old-1", "--credential", credentials["old-1"], join=ops)
+        old.run("kv", "set", "--wait", "a", "1")
+        ops.run("run", "--one", "backup", "--", "true")
+        until(lambda: "backup" in web.run("jobs")[1] and ops.run("kv", "get", "a")[0] == 0, web)
+        _agents.request(ops, "POST", "revoke", {"text": authority.revocation("old-1")})  # the command would endorse
+        until_finding(old, "SelkieAgentRevoked")
+        until_finding(ops, "SelkieStoreOrphans")
+        self.start("old-1", "--credential", credentials["old-1"], "--revocations-file", key.with_name("none"), join=ops)
+        until_finding(ops, "SelkiePeersRefused", "old-1 is revoked")
+        ops.run("leave")
+        until_finding(web, "job-not-allowed", "job:backup")
+        until_finding(web, "job-refused", "job:backup, and so do all others")
+
+
+if __name__ == "__main__":
+    unittest.main()
