@@ -16,17 +16,6 @@ from _credentials import Authority, write_secret
 MARKUP = '<img src=x onerror="document.title=1">'
 TOKEN = "0123456789abcdef"
 
-# Changes fields of "kv" in the answers that the page gets, and lets the agent appear to have run for a while.
-ANSWER_WITH = """
-window.realFetch ??= fetch.bind(window);
-window.fetch = async (url, options) => {
-  const response = await realFetch(url, options);
-  if (!String(url).endsWith('v1/agent')) return response;
-  const answer = await response.json();
-  return Response.json({...answer, uptime_s: 100, kv: {...answer.kv, ...%s}});
-};
-null"""
-
 
 def get(agent, path, **headers):
     """Return the status, headers and body of a GET request."""
@@ -107,12 +96,12 @@ class InBrowser(unittest.TestCase):
 
         first = start("web-1", "--http", "127.0.0.1:0", "--http-token", token, "--tag", "zone=a", "--service", "web:80")
         second = start("db-1", "--tag", "zone=b", join=first)
-        start(MARKUP, "--tag", f"zone={MARKUP}", "--service", "web:80", join=first)
+        marked = start(MARKUP, "--tag", f"zone={MARKUP}", "--service", "web:80", join=first)
         start("cache-1", "--tag", "zone=a", join=first)
         start("cache-2", "--tag", "zone=a", join=first)
         until(lambda: len(first.members()) == 5, first)
         browser.open(f"http://:{TOKEN}@{first.json('info')['http']}/")
-        browser.wait_for_text("Healthy: all 5 members are alive and agree on the member list.")
+        browser.wait_for_text("Healthy: all 5 members are alive. They agree on the member list.")
         browser.wait_for_text(MARKUP, f"zone={MARKUP}", first.json("info")["version"], selector="#table")
         browser.wait_for_text("web: 2 of 2", selector="#services")
         first.run("kv", "set", "password", "hunter2 " * 230)
@@ -134,6 +123,9 @@ class InBrowser(unittest.TestCase):
         self.assertTrue(browser.value("[...document.querySelectorAll('#latency i')].some((bar) => bar.offsetHeight)"))
         browser.check_widths("calm")
 
+        marked.run("drain", "--all", "--reason", MARKUP)
+        browser.wait_for_text(f"{MARKUP} is in maintenance: {MARKUP}")
+        marked.run("undrain", "--all")
         first.run("register", "api:1", "--check", "tcp", "--check-failures", "1")
         browser.wait_for_text("api has no passing instance: 1 failing. DNS still hands out its instances.")
         first.run("register", "api:2", "--strict")
@@ -165,10 +157,13 @@ class InBrowser(unittest.TestCase):
         agent.run("register", "api:7000", "--", "false")
         agent.run("run", "--one", "backup", "--", "false")
         _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=2 * 3600)
+        browser.resize(1440, 900)  # a phone omits the advice
         browser.open(f"http://{agent.json('info')['http']}/")
         browser.wait_for_text(
             "api has no instance in use: 1 lost.", "The job backup has failed.", "The job reports is overdue."
         )
+        for line in agent.run("status")[1].splitlines():
+            self.assertIn(line.partition(": ")[2], " ".join(browser.text("#summary").split()))
         browser.wait_for_text("api: 0 of 1", "its command failed", selector="#services")
         browser.wait_for_text("api on web-1 is removed", selector="#events")
         browser.check_widths("lost")
@@ -215,9 +210,6 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("had another cluster name or key, and is kept aside")
         browser.wait_for_text("not synced", selector="#store")
         browser.check_widths("store-aside")
-
-        browser.value(ANSWER_WITH % json.dumps({"file_aside": False, "synced": True, "reserved_size": 32 << 20}))
-        browser.wait_for_text("The space for reserved keys is nearly full")
         self.assertEqual(browser.errors, [])
 
     def test_the_ui_shows_revoked_members_refused_peers_and_who_trusts_the_key(self):

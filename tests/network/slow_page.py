@@ -37,13 +37,13 @@ class Partition(unittest.TestCase):
         larger, smaller = (self.enterContext(_browser.Browser(part[0].namespace)) for part in reversed(parts))
         for browser in (larger, smaller):
             browser.open("http://127.0.0.1:9746/")
-            browser.wait_for_text("Healthy: all 9 members are alive and agree on the member list.")
+            browser.wait_for_text("Healthy: all 9 members are alive. They agree on the member list.")
 
         network.divide(*parts)
         larger.wait_for_text("All 3 members with zone=c failed together", "possible network partition")
         larger.wait_for_text("3 members failed", selector="#events")
         larger.wait_for_text("5 members acked a test event", selector="#propagation")
-        self.assertEqual(larger.value("parseInt(document.querySelector('#views span').style.width)"), 66)
+        _agents.until(lambda: larger.value("parseInt(document.querySelector('#views span').style.width)") == 66)
         larger.check_widths("partition")
         larger.wait_for_text("web: 2 of 3", "web-c member failed", selector="#services")
         larger.wait_for_text("leads", selector="#elections")
@@ -54,7 +54,7 @@ class Partition(unittest.TestCase):
 
         network.filter()
         for browser in (larger, smaller):
-            browser.wait_for_text("Healthy: all 9 members are alive and agree on the member list.")
+            browser.wait_for_text("Healthy: all 9 members are alive. They agree on the member list.")
             browser.wait_for_text("9\nalive", "0\nfailed", selector="#counts")
             self.assertEqual(browser.errors, [])
         larger.check_widths("healed")
@@ -157,6 +157,12 @@ class Mock(http.server.ThreadingHTTPServer):
         }
         return {**self.members[0], "cluster": "mock", "impairment": 0, "propagation": propagation}
 
+    def describe_finding(self):
+        failed = sum(member["status"] == "failed" for member in self.members)
+        if failed:
+            return {"kind": "member-failed", "severity": "warning", "text": f"{failed} of the members failed."}
+        return {"kind": "healthy", "severity": "ok", "text": f"Healthy: all {len(self.members)} members are alive."}
+
     def describe_view(self, member):
         return {"address": member["address"], "view": "2" if member["tags"]["zone"] == self.other_view else "1"}
 
@@ -198,7 +204,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 "/v1/members": {"members": members},
                 "/v1/agent": self.server.describe_agent(),
                 "/v1/services": {"lost": self.server.list_lost(), "services": []},
-                "/v1/jobs": {"jobs": []},
+                "/v1/status": {"findings": [self.server.describe_finding()]},
                 "/v1/elections": {"elections": []},
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
                 "/v1/versions": {"members": [{**member, "version": "0.4.0"} for member in members]},
@@ -241,7 +247,7 @@ class Large(unittest.TestCase):
         self.addCleanup(mock.shutdown)
         browser = self.enterContext(_browser.Browser())
         browser.open(f"http://127.0.0.1:{mock.server_port}/")
-        browser.wait_for_text(f"Healthy: all {members} members are alive and agree on the member list.")
+        browser.wait_for_text(f"Healthy: all {members} members are alive. They agree on the member list.")
         return mock, browser
 
     def test_a_third_of_1000_members_fails(self):
@@ -254,10 +260,10 @@ class Large(unittest.TestCase):
         browser.wait_for_text("more than 2.5 s: 1", selector="#latency")
         browser.check_widths("thousand")
         mock.fail([2])
-        browser.wait_for_text("web-2 failed", "reported by web-0")
+        browser.wait_for_text("1 of the members failed")
         browser.wait_for_text("web-2 failed", "suspected by web-0", selector="#events")
         mock.fail(range(5, 1000, 3))
-        browser.wait_for_text("All 333 members with zone=c failed together")
+        browser.wait_for_text("333 of the members failed")
         browser.wait_for_text("members failed", selector="#events")  # one or two lines: they came within seconds
         browser.wait_for_text("web: 667 of 1000", "Show all: 333 on failed members", selector="#services")
         browser.check_widths("thousand-outage")
@@ -275,7 +281,7 @@ class Large(unittest.TestCase):
         browser.wait_for_text("All 33 members with zone=b see a different member list", selector="#convergence")
         browser.check_widths("disagreement")
         mock.other_view = None
-        browser.wait_for_text("Healthy: all 100 members are alive and agree on the member list.")
+        browser.wait_for_text("Healthy: all 100 members are alive. They agree on the member list.")
         self.assertEqual(browser.errors, [])
 
 

@@ -14,7 +14,7 @@ const link = {polling: false, events: false};
 let agent = {};
 let elections = [];
 let lostInstances = [];
-let jobs = [];
+let findings = [];
 let lastEvent = {run: null, number: 0};
 let lostAt = null;            /* null while connected */
 let refreshedAt = 0;
@@ -113,16 +113,15 @@ function refreshSoon() {
 
 async function refresh() {
   try {
-    const [list, about, leaders, catalog] = await Promise.all([get('v1/members'), get('v1/agent'), get('v1/elections'),
-      get('v1/services?state=lost&stale=true')]);
+    const [list, about, leaders, catalog, status] = await Promise.all([get('v1/members'), get('v1/agent'),
+      get('v1/elections'), get('v1/services?state=lost&stale=true'), get('v1/status')]);
     const listed = new Set(list.members.map((member) => member.address));
     [...members.keys()].forEach((address) => listed.has(address) || members.delete(address));
     agent = about;
-    recordRefusals(about);
     list.members.forEach((member) => updateMember({...UNSIGNED, ...member}));
     elections = leaders.elections;
     lostInstances = catalog.lost;
-    jobs = about.kv ? (await get('v1/jobs')).jobs : [];
+    findings = status.findings;
     refreshedAt = Date.now();
     setLinkState('polling', true);
   } catch (error) {

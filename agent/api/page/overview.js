@@ -1,14 +1,15 @@
 /* The overview at the top: the summary, the member counts and the connection status. */
 
-function drawOverview(all, findings) {
-  const [{state, sentence}, ...others] = findings;
+function drawOverview(all, diagnoses) {
+  const [{state, sentence, advice}, ...others] = diagnoses;
   setClass($('summary'), `state ${state}`);
   setContent($('headline'), sentence);
+  setText($('advice'), advice || '');
   reconcile($('findings'), others, ({topic}) => topic, () => make('li'), (item, finding) => {
     setClass(item, `state ${finding.state}`);
-    setContent(item, finding.sentence);
+    setContent(item, [...finding.sentence, ...finding.advice ? [' ', make('span', 'advice', finding.advice)] : []]);
   });
-  ui.topic = findings.map(({topic}) => topic).join();
+  ui.topic = diagnoses.map(({topic}) => topic).join();
   setClass(document.body, lostAt ? 'stale' : '');
   drawConnection();
   if (refreshedAt) {
@@ -18,8 +19,8 @@ function drawOverview(all, findings) {
   reconcile($('counts'), counts, (item) => item.name, makeCount, drawCount);
   /* A tab shows only a few words, so the title has the counts instead of the summary. */
   const trouble = counts.filter(({name, count}) => count > 0 && stateOrder[name] < stateOrder.alive);
-  const summary = [...findings.flatMap(({brief}) => brief || []), ...trouble.map(({name, count}) => `${count} ${name}`)]
-    .join(', ');
+  const summary = [...diagnoses.flatMap(({brief}) => brief || []),
+    ...trouble.map(({name, count}) => `${count} ${name}`)].join(', ');
   const health = state === 'alive' ? 'healthy' : 'degraded';
   document.title = `${lostAt || !refreshedAt ? 'disconnected' : summary || health} · selkie`;
 }

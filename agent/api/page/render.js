@@ -47,7 +47,7 @@ function draw() {
   const start = performance.now(), all = [...members.values()].sort((a, b) => compare(a.rank, b.rank));
   const present = all.filter((member) => member.status !== 'left'), services = listServices(present);
   pollReasons(services);
-  drawOverview(all, diagnoseAll(present, services));
+  drawOverview(all, diagnoseAll(present));
   drawServices(services);
   drawElections();
   drawStore();

@@ -72,13 +72,6 @@ function listServices(present) {
     Math.sign(b.problems.length) - Math.sign(a.problems.length) || compare(sortKey(a.name), sortKey(b.name)));
 }
 
-/* Without a passing instance, DNS falls back on the starting or failing ones, unless a live instance is strict. */
-function hasFallback({problems}) {
-  const live = problems.filter(({condition}) => condition !== 'unreachable' && condition !== 'lost')
-    .filter((instance) => instance.in_dns !== false);
-  return !live.some(({strict}) => strict) && live.some(({condition}) => condition !== 'draining');
-}
-
 /* "2 failing, 1 draining" */
 const countProblems = ({problems}) => groupBy(problems, ({condition}) => condition).map(([condition, {length}]) =>
   `${length} ${length > 1 && conditions[condition].plural || conditions[condition].count}`).join(', ');
