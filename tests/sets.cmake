@@ -35,7 +35,8 @@ set(large agent/slow_recipes_authority agent/slow_recipes_machines
     agent/test_revoke cluster/test_scale examples/test_simulated_cache examples/test_simulator lab/slow_tuning
     lab/test_help node/impairment/test_large node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
     agent/slow_consul_hostile agent/slow_memory_returns agent/test_consul_connections node/impairment/test_faults
-    agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery)
+    agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery
+    small_packets/all_sizes_.*)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
@@ -91,7 +92,8 @@ endforeach()
 set(optimised
     agent/test_kv_bulk agent/test_locked_memory cluster/test_codecs convergence/.*
     examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
-    lab/test_manual node/messages/test_speed node/.*test_owner_changes sim_node/test_nodes)
+    lab/test_manual node/messages/test_speed node/.*test_owner_changes sim_node/test_nodes
+    small_packets/boundaries)
 foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(manual 900 "(asan|clang)/${test}")

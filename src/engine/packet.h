@@ -12,7 +12,7 @@ void packet_send(selkie *engine, enum selkie_message message, const void *destin
  * false if the message does not fit. */
 bool packet_ask(selkie *engine, const void *helper, const void *target, uint8_t number, bool nack);
 
-/* Computes how large a broadcast can be, after a change of our identity or of max_packet_size. */
+/* Computes what packets have room for, after a change of our identity or of max_packet_size. */
 void packet_measure(selkie *engine);
 
 /* Sends a notice: a Gossip whose only update is what we believe about the receiver's address. Only for tell_of_accusation,

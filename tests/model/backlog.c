@@ -25,12 +25,12 @@ static size_t write_member(const struct model *model, const struct update *updat
 
 /* The accuser that a record is written with. */
 static const struct id *written_accuser(const struct model *model, const struct update *held) {
-    return model->codec.can & SELKIE_CAN_ACCUSER ? accuser_for_others(model, held) : NULL;
+    return sends_accusers(model) ? accuser_for_others(model, held) : NULL;
 }
 
 size_t write_record(const struct model *model, const struct update *is, const struct id *accuser,
                     unsigned char *bytes) {
-    return write_member(model, is, accuser, bytes, PACKET_MAX);
+    return write_member(model, is, sends_accusers(model) ? accuser : NULL, bytes, PACKET_MAX);
 }
 
 size_t encoded_size(const struct model *model, const struct update *held) {

@@ -4,7 +4,7 @@
 
 bool ends_early(const struct model *model) {
     return model->config.confirmed_down_after_us > 0 && refutes(model) && suspicions_shrink(model) &&
-           model->codec.can & SELKIE_CAN_ACCUSER;
+           sends_accusers(model);
 }
 
 /* ---- reasons for doubt ---- */
