@@ -2,7 +2,7 @@
 #include "engine/data.h"
 
 #include "engine/packet.h"
-#include "engine/spread.h"
+#include "engine/receivers.h"
 #include "engine/state.h"
 
 enum { DATA_TRANSMISSIONS = 10 }; /* the fewest transmissions of a change */

@@ -4,7 +4,7 @@
 #include "base/cursor.h"
 #include "engine/accusers.h"
 #include "engine/decode.h"
-#include "engine/output.h"
+#include "engine/notify.h"
 #include "engine/state.h"
 
 enum { DATA_RETURNED_MAX = 16 }; /* items that are sent back to a member whose data is older */

@@ -1,5 +1,5 @@
 /* Sends one message to several random members: gossip, periodic tasks, broadcasts. */
-#include "engine/spread.h"
+#include "engine/receivers.h"
 
 #include "engine/packet.h"
 

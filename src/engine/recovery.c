@@ -1,6 +1,6 @@
 /* After a partition each side believes that the other is down. Each member refutes that as soon as it hears it, so we
  * only have to tell them. We start when the first of them returns. */
-#include "engine/reunion.h"
+#include "engine/recovery.h"
 
 #include "engine/packet.h"
 #include "engine/state.h"

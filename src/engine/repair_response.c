@@ -4,7 +4,7 @@
 #include "base/cursor.h"
 #include "base/memory.h"
 #include "engine/packet.h"
-#include "engine/reunion.h"
+#include "engine/recovery.h"
 #include "engine/state.h"
 #include "engine/view.h"
 

@@ -1,4 +1,4 @@
-#include "engine/doubt.h"
+#include "engine/instability.h"
 
 #include "engine/state.h"
 

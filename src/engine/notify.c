@@ -1,5 +1,5 @@
 /* Notifies the program. Identities are copied to aligned memory here, so no other file has to care. */
-#include "engine/output.h"
+#include "engine/notify.h"
 
 #include "base/memory.h"
 
