@@ -272,7 +272,7 @@ uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority,
     return number;
 }
 
-static void take_out(struct backlog *backlog, uint32_t entry) {
+static void unlink_entry(struct backlog *backlog, uint32_t entry) {
     uint32_t after = bucket_unlink(backlog, entry, entry);
     if (!is_entry(after)) { /* it was the last one in its bucket */
         bucket_release_if_empty(backlog, after & ~BACKLOG_BUCKET);
@@ -280,16 +280,16 @@ static void take_out(struct backlog *backlog, uint32_t entry) {
 }
 
 void backlog_renew(struct backlog *backlog, uint32_t entry, unsigned priority, unsigned transmissions, size_t size) {
-    take_out(backlog, entry);
+    unlink_entry(backlog, entry);
     bucket_append(backlog, bucket_for(backlog, rank_of(priority, transmissions, size)), entry, entry);
 }
 
 void backlog_remove(struct backlog *backlog, uint32_t entry) {
-    take_out(backlog, entry);
+    unlink_entry(backlog, entry);
     entry_release(backlog, entry);
 }
 
-void backlog_fetch_neighbours(const struct backlog *backlog, uint32_t entry) {
+void backlog_prefetch_neighbours(const struct backlog *backlog, uint32_t entry) {
     prefetch(previous_of(backlog, backlog_entry_at(backlog, entry)->next));
     prefetch(next_of(backlog, backlog_entry_at(backlog, entry)->previous));
 }
@@ -303,23 +303,23 @@ size_t backlog_first_size(const struct backlog *backlog) {
 }
 
 /* Returns the most transmissions that any entry has left. Free buckets are seen too, but have no entries. */
-static unsigned most_transmissions(const struct backlog *backlog) {
-    unsigned most = 0;
+static unsigned highest_transmissions(const struct backlog *backlog) {
+    unsigned maximum = 0;
     for (uint32_t number = 0; number < backlog->used_buckets; number++) {
         const struct bucket *bucket = bucket_at(backlog, number);
         unsigned left = TRANSMISSIONS_MAX - (bucket->rank >> 16 & 0xff);
-        if (bucket_has_entries(bucket) && left > most) {
-            most = left;
+        if (bucket_has_entries(bucket) && left > maximum) {
+            maximum = left;
         }
     }
-    return most;
+    return maximum;
 }
 
 /* All ranks change by the same amount, so the order in the treap stays. */
-bool backlog_raise(struct backlog *backlog, unsigned by) {
-    unsigned most = most_transmissions(backlog);
-    by = by < TRANSMISSIONS_MAX - most ? by : TRANSMISSIONS_MAX - most;
-    uint32_t levels = (most + by) * (PRIORITY_MAX + 1);
+bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
+    unsigned maximum = highest_transmissions(backlog);
+    by = by < TRANSMISSIONS_MAX - maximum ? by : TRANSMISSIONS_MAX - maximum;
+    uint32_t levels = (maximum + by) * (PRIORITY_MAX + 1);
     levels = levels > backlog->levels ? levels : backlog->levels;
     uint32_t buckets = buckets_needed(backlog->entries.capacity, backlog->sizes, levels);
     buckets = buckets < backlog->buckets.limit ? buckets : backlog->buckets.limit;
@@ -351,18 +351,18 @@ struct backlog_fill backlog_fill_begin(struct backlog *backlog) {
     fill.size = 0;
     fill.entry = BACKLOG_NONE;
     fill.run_first = fill.run_last = BACKLOG_NONE;
-    fill.source_first = fill.source_last = BACKLOG_NONE;
+    fill.commit_first = fill.commit_last = BACKLOG_NONE;
     return fill;
 }
 
 /* Adds a bucket to the chain of those to settle, when its first entries are taken. */
-static void note_source(struct backlog_fill *fill, uint32_t number) {
-    if (fill->source_first == BACKLOG_NONE) {
-        fill->source_first = number;
+static void add_to_commit_list(struct backlog_fill *fill, uint32_t number) {
+    if (fill->commit_first == BACKLOG_NONE) {
+        fill->commit_first = number;
     } else {
-        bucket_at(fill->backlog, fill->source_last)->taken_next = number;
+        bucket_at(fill->backlog, fill->commit_last)->taken_next = number;
     }
-    fill->source_last = number;
+    fill->commit_last = number;
 }
 
 /* Ends a run of taken entries, at an entry that is not taken or at the end of the bucket. The run moves to the taken
@@ -373,7 +373,7 @@ static OUTLINE void end_run(struct backlog_fill *fill) {
     bucket_unlink(backlog, fill->run_first, fill->run_last);
     if (bucket->taken_first == BACKLOG_NONE) {
         bucket->taken_first = fill->run_first;
-        note_source(fill, fill->bucket);
+        add_to_commit_list(fill, fill->bucket);
     } else {
         backlog_entry_at(backlog, bucket->taken_last)->next = fill->run_first;
         backlog_entry_at(backlog, fill->run_first)->previous = bucket->taken_last;
@@ -388,7 +388,7 @@ static void end_run_if_any(struct backlog_fill *fill) {
     }
 }
 
-void backlog_fill_again(struct backlog_fill *fill) {
+void backlog_fill_rewind(struct backlog_fill *fill) {
     end_run_if_any(fill);
     fill->bucket = BACKLOG_NONE;
     fill->entry = BACKLOG_NONE;
@@ -424,50 +424,50 @@ void backlog_fill_take(struct backlog_fill *fill) {
     fill->entry = backlog_entry_at(fill->backlog, fill->entry)->next;
 }
 
-void backlog_fill_pass(struct backlog_fill *fill) {
+void backlog_fill_skip(struct backlog_fill *fill) {
     uint32_t next = backlog_entry_at(fill->backlog, fill->entry)->next;
     end_run_if_any(fill);
     fill->entry = next;
 }
 
 /* Removes the first bucket from the chain of those to settle: none of its entries are left. */
-static void drop_source(struct backlog_fill *fill) {
-    struct bucket *bucket = bucket_at(fill->backlog, fill->source_first);
-    uint32_t number = fill->source_first;
-    fill->source_first = bucket->taken_next;
+static void pop_commit_list(struct backlog_fill *fill) {
+    struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
+    uint32_t number = fill->commit_first;
+    fill->commit_first = bucket->taken_next;
     bucket->taken_first = bucket->taken_last = bucket->taken_next = BACKLOG_NONE;
     bucket_release_if_empty(fill->backlog, number);
 }
 
 /* Entries of the same rank have the same new rank, so they move together. */
-static void settle_together(struct backlog_fill *fill) {
-    const struct bucket *source = bucket_at(fill->backlog, fill->source_first);
-    uint32_t first = source->taken_first, last = source->taken_last, rank = source->rank;
-    drop_source(fill);
+static void commit_bucket(struct backlog_fill *fill) {
+    const struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
+    uint32_t first = bucket->taken_first, last = bucket->taken_last, rank = bucket->rank;
+    pop_commit_list(fill);
     bucket_append(fill->backlog, bucket_for(fill->backlog, rank + RANK_LEVEL), first, last);
 }
 
 /* Drops an entry that has no transmissions left. Returns its item. */
-static uint32_t settle_last(struct backlog_fill *fill) {
-    struct bucket *source = bucket_at(fill->backlog, fill->source_first);
-    uint32_t number = source->taken_first;
+static uint32_t commit_last_transmission(struct backlog_fill *fill) {
+    struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
+    uint32_t number = bucket->taken_first;
     const struct backlog_entry *entry = backlog_entry_at(fill->backlog, number);
-    if (number == source->taken_last) {
-        drop_source(fill);
+    if (number == bucket->taken_last) {
+        pop_commit_list(fill);
     } else {
-        source->taken_first = entry->next;
+        bucket->taken_first = entry->next;
     }
     entry_release(fill->backlog, number);
     return entry->item;
 }
 
-uint32_t backlog_fill_settle(struct backlog_fill *fill) {
+uint32_t backlog_fill_commit(struct backlog_fill *fill) {
     end_run_if_any(fill);
-    while (fill->source_first != BACKLOG_NONE) {
-        if (rank_is_last_transmission(bucket_at(fill->backlog, fill->source_first)->rank)) {
-            return settle_last(fill);
+    while (fill->commit_first != BACKLOG_NONE) {
+        if (rank_is_last_transmission(bucket_at(fill->backlog, fill->commit_first)->rank)) {
+            return commit_last_transmission(fill);
         }
-        settle_together(fill);
+        commit_bucket(fill);
     }
     return BACKLOG_NONE;
 }

@@ -49,11 +49,11 @@ uint64_t backlog_bytes(uint32_t limit, uint32_t sizes);
 /* Makes room for `more` pushes with up to `levels` different pairs of priority and transmissions. Such pushes cannot
  * fail. Returns false if there is no memory, or if the limit would be exceeded. */
 bool backlog_grow(struct backlog *backlog, uint32_t more, uint32_t levels);
-static inline bool backlog_has_room(const struct backlog *backlog, uint32_t more, uint32_t levels) {
+static inline bool backlog_has_capacity(const struct backlog *backlog, uint32_t more, uint32_t levels) {
     return more <= backlog->entries.capacity - backlog->count && levels <= backlog->levels;
 }
 static inline bool backlog_reserve(struct backlog *backlog, uint32_t more, uint32_t levels) {
-    return backlog_has_room(backlog, more, levels) || backlog_grow(backlog, more, levels);
+    return backlog_has_capacity(backlog, more, levels) || backlog_grow(backlog, more, levels);
 }
 
 /* Makes room for everything that the limit allows. */
@@ -67,7 +67,7 @@ uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority,
 void backlog_renew(struct backlog *backlog, uint32_t entry, unsigned priority, unsigned transmissions, size_t size);
 
 /* Fetches what backlog_renew and backlog_remove read next to the entry. */
-void backlog_fetch_neighbours(const struct backlog *backlog, uint32_t entry);
+void backlog_prefetch_neighbours(const struct backlog *backlog, uint32_t entry);
 
 void backlog_remove(struct backlog *backlog, uint32_t entry);
 
@@ -76,7 +76,7 @@ size_t backlog_first_size(const struct backlog *backlog);
 
 /* Gives every entry `by` more transmissions, or fewer if one of them would exceed 255. Returns false, and changes
  * nothing, if there is no memory. */
-bool backlog_raise(struct backlog *backlog, unsigned by);
+bool backlog_add_transmissions(struct backlog *backlog, unsigned by);
 
 /* Fills one packet: look at each candidate in order, take it or pass it, then settle. Meanwhile the backlog must not
  * change in another way. */
@@ -86,22 +86,22 @@ struct backlog_fill {
     uint32_t size;                /* the size of its entries */
     uint32_t entry;               /* the next candidate */
     uint32_t run_first, run_last; /* the current run: taken entries that are still in the bucket, one after the other */
-    uint32_t source_first, source_last; /* chain of the buckets with taken entries, in order */
+    uint32_t commit_first, commit_last; /* chain of the buckets with taken entries, in order */
 };
 
 struct backlog_fill backlog_fill_begin(struct backlog *backlog);
 
 /* Returns the item of the next candidate that fits into `left` bytes, or BACKLOG_NONE. Then either take it into the
- * packet, or pass it. A passed entry is not offered again, except after backlog_fill_again. */
+ * packet, or pass it. A passed entry is not offered again, except after backlog_fill_rewind. */
 uint32_t backlog_fill_next(struct backlog_fill *fill, size_t left);
 void backlog_fill_take(struct backlog_fill *fill);
-void backlog_fill_pass(struct backlog_fill *fill);
+void backlog_fill_skip(struct backlog_fill *fill);
 
 /* Starts again with the first candidate. Taken entries are skipped. */
-void backlog_fill_again(struct backlog_fill *fill);
+void backlog_fill_rewind(struct backlog_fill *fill);
 
 /* Counts one transmission for each taken entry. Returns the item of the next entry that has none left, and drops it.
  * Call it until it returns BACKLOG_NONE. */
-uint32_t backlog_fill_settle(struct backlog_fill *fill);
+uint32_t backlog_fill_commit(struct backlog_fill *fill);
 
 #endif

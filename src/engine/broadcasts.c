@@ -39,7 +39,7 @@ static size_t key_bytes(const struct selkie_broadcasts *handler) {
     return (size_t)handler->key_size + INDEX_LINK_BYTES;
 }
 
-static bool by_equal_keys(const struct selkie_broadcasts *handler) {
+static bool replaces_equal_keys(const struct selkie_broadcasts *handler) {
     return !handler->invalidates;
 }
 
@@ -85,7 +85,7 @@ uint64_t broadcasts_bytes(const struct selkie_broadcasts *handler, uint32_t max_
     return backlog_bytes(max_count, SIZES) + pages_bytes(sizeof(struct broadcast), max_count) +
            pages_bytes(key_bytes(handler), max_count) +
            pages_bytes(sizeof(struct chunk), chunk_limit(max_count, max_bytes)) +
-           (by_equal_keys(handler) ? index_bytes(max_count) : 0);
+           (replaces_equal_keys(handler) ? index_bytes(max_count) : 0);
 }
 
 bool broadcasts_full(const struct broadcasts *broadcasts, size_t size) {
@@ -94,7 +94,7 @@ bool broadcasts_full(const struct broadcasts *broadcasts, size_t size) {
 }
 
 static bool reserve_index(struct broadcasts *broadcasts) {
-    return !by_equal_keys(&broadcasts->handler) || index_reserve(&broadcasts->index, broadcasts->items.capacity);
+    return !replaces_equal_keys(&broadcasts->handler) || index_reserve(&broadcasts->index, broadcasts->items.capacity);
 }
 
 bool broadcasts_reserve(struct broadcasts *broadcasts, size_t size, unsigned transmissions) {
@@ -125,7 +125,7 @@ static void chunk_release(struct broadcasts *broadcasts, uint32_t number) {
     broadcasts->free_chunk = number;
 }
 
-static uint32_t chunk_take(struct broadcasts *broadcasts) {
+static uint32_t chunk_allocate(struct broadcasts *broadcasts) {
     uint32_t number = broadcasts->free_chunk;
     if (number != BACKLOG_NONE) {
         broadcasts->free_chunk = chunk_at(broadcasts, number)->next;
@@ -141,7 +141,7 @@ static uint32_t chunks_store(struct broadcasts *broadcasts, const unsigned char 
     for (uint32_t i = chunks_for(size); i-- > 0;) {
         uint32_t start = i * CHUNK_BYTES;
         uint32_t part = size - start < CHUNK_BYTES ? size - start : (uint32_t)CHUNK_BYTES;
-        uint32_t number = chunk_take(broadcasts);
+        uint32_t number = chunk_allocate(broadcasts);
         memcpy(chunk_at(broadcasts, number)->bytes, bytes + start, part);
         chunk_at(broadcasts, number)->next = next;
         next = number + 1;
@@ -160,7 +160,7 @@ static void chunks_write(const struct broadcasts *broadcasts, uint32_t number, u
     }
 }
 
-static uint32_t take_item(struct broadcasts *broadcasts) {
+static uint32_t allocate_item(struct broadcasts *broadcasts) {
     uint32_t item = broadcasts->free_item;
     if (item != BACKLOG_NONE) {
         broadcasts->free_item = broadcast_at(broadcasts, item)->chunk;
@@ -179,7 +179,7 @@ static void release_item(struct broadcasts *broadcasts, uint32_t item) {
         chunk_release(broadcasts, number);
         number = next - 1;
     }
-    if (by_equal_keys(&broadcasts->handler)) {
+    if (replaces_equal_keys(&broadcasts->handler)) {
         index_remove(&broadcasts->index, item);
     }
     broadcasts->bytes -= broadcast->size;
@@ -191,12 +191,12 @@ static void release_item(struct broadcasts *broadcasts, uint32_t item) {
 /* ---- ending and adding broadcasts ---- */
 
 /* Frees an item whose entry is out of the backlog, and tells the program. */
-static void end_item(struct broadcasts *broadcasts, uint32_t item, enum selkie_broadcast_end end) {
+static void finish_item(struct broadcasts *broadcasts, uint32_t item, enum selkie_broadcast_end end) {
     uint64_t key[SELKIE_BROADCAST_KEY_MAX / sizeof(uint64_t)];
     memcpy(key, pages_at(&broadcasts->keys, item), broadcasts->handler.key_size);
     release_item(broadcasts, item);
     if (broadcasts->backlog.count == 0) {
-        broadcasts->saved = 0;
+        broadcasts->carried_over = 0;
     }
     if (broadcasts->handler.done) {
         broadcasts->handler.done(broadcasts->handler.ctx, key, end);
@@ -206,10 +206,10 @@ static void end_item(struct broadcasts *broadcasts, uint32_t item, enum selkie_b
 static void replace_item(struct broadcasts *broadcasts, uint32_t item) {
     backlog_remove(&broadcasts->backlog, broadcast_at(broadcasts, item)->entry - 1);
     broadcasts->replaced++;
-    end_item(broadcasts, item, SELKIE_BROADCAST_REPLACED);
+    finish_item(broadcasts, item, SELKIE_BROADCAST_REPLACED);
 }
 
-void broadcasts_fit(struct broadcasts *broadcasts, size_t largest) {
+void broadcasts_set_size_limit(struct broadcasts *broadcasts, size_t largest) {
     bool shrinks = largest < broadcasts->largest;
     broadcasts->largest = largest;
     for (uint32_t item = 0; shrinks && broadcasts->backlog.count > 0 && item < broadcasts->used_items; item++) {
@@ -217,20 +217,20 @@ void broadcasts_fit(struct broadcasts *broadcasts, size_t largest) {
         if (broadcast->entry != 0 && broadcast->size > largest) {
             backlog_remove(&broadcasts->backlog, broadcast->entry - 1);
             broadcasts->dropped++;
-            end_item(broadcasts, item, SELKIE_BROADCAST_DROPPED);
+            finish_item(broadcasts, item, SELKIE_BROADCAST_DROPPED);
         }
     }
 }
 
 /* Calls `invalidates` with an aligned copy of the queued key. */
-static bool invalidated(const struct broadcasts *broadcasts, const void *newer, uint32_t item) {
+static bool is_invalidated(const struct broadcasts *broadcasts, const void *newer, uint32_t item) {
     uint64_t queued[SELKIE_BROADCAST_KEY_MAX / sizeof(uint64_t)];
     memcpy(queued, pages_at(&broadcasts->keys, item), broadcasts->handler.key_size);
     return broadcasts->handler.invalidates(broadcasts->handler.ctx, newer, queued);
 }
 
 static void remove_invalidated(struct broadcasts *broadcasts, const void *key) {
-    if (by_equal_keys(&broadcasts->handler)) {
+    if (replaces_equal_keys(&broadcasts->handler)) {
         uint32_t item = index_find(&broadcasts->index, key);
         if (item != INDEX_NONE) {
             replace_item(broadcasts, item);
@@ -238,22 +238,22 @@ static void remove_invalidated(struct broadcasts *broadcasts, const void *key) {
         return;
     }
     for (uint32_t item = 0; item < broadcasts->used_items; item++) {
-        if (broadcast_at(broadcasts, item)->entry != 0 && invalidated(broadcasts, key, item)) {
+        if (broadcast_at(broadcasts, item)->entry != 0 && is_invalidated(broadcasts, key, item)) {
             replace_item(broadcasts, item);
         }
     }
 }
 
-static void enqueue(struct broadcasts *broadcasts, const void *key, const void *bytes, uint32_t size, unsigned priority,
-                    unsigned transmissions) {
-    uint32_t item = take_item(broadcasts);
+static void enqueue_broadcast(struct broadcasts *broadcasts, const void *key, const void *bytes, uint32_t size,
+                              unsigned priority, unsigned transmissions) {
+    uint32_t item = allocate_item(broadcasts);
     struct broadcast *broadcast = broadcast_at(broadcasts, item);
     broadcast->size = size;
     broadcast->chunk = chunks_store(broadcasts, (const unsigned char *)bytes, size);
     broadcast->entry = backlog_push(&broadcasts->backlog, item, priority, transmissions, size) + 1;
     broadcasts->bytes += size;
     memcpy(pages_at(&broadcasts->keys, item), key, broadcasts->handler.key_size);
-    if (by_equal_keys(&broadcasts->handler)) {
+    if (replaces_equal_keys(&broadcasts->handler)) {
         index_insert(&broadcasts->index, item);
     }
 }
@@ -272,7 +272,7 @@ enum selkie_verdict broadcasts_offer(struct broadcasts *broadcasts, const void *
     remove_invalidated(broadcasts, key);
     if (size <= broadcasts->largest && !broadcasts_full(broadcasts, size) &&
         broadcasts_reserve(broadcasts, size, transmissions)) {
-        enqueue(broadcasts, key, bytes, (uint32_t)size, priority, transmissions);
+        enqueue_broadcast(broadcasts, key, bytes, (uint32_t)size, priority, transmissions);
         *queued = true;
     }
     return SELKIE_NEW;
@@ -301,23 +301,23 @@ void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *
     }
 }
 
-void broadcasts_settle(struct broadcasts *broadcasts, struct backlog_fill *fill) {
+void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill) {
     uint32_t item;
-    while ((item = backlog_fill_settle(fill)) != BACKLOG_NONE) {
+    while ((item = backlog_fill_commit(fill)) != BACKLOG_NONE) {
         broadcasts->sent++;
-        end_item(broadcasts, item, SELKIE_BROADCAST_SENT);
+        finish_item(broadcasts, item, SELKIE_BROADCAST_SENT);
     }
 }
 
-size_t broadcasts_share(struct broadcasts *broadcasts, size_t packet, size_t room, unsigned percent) {
-    uint64_t share = broadcasts->saved + (uint64_t)packet * percent / 100;
+size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t packet, size_t space, unsigned percent) {
+    uint64_t reserved = broadcasts->carried_over + (uint64_t)packet * percent / 100;
     size_t first = backlog_first_size(&broadcasts->backlog) + LENGTH_BYTES;
-    if (first > share && first <= room) {
-        broadcasts->saved = (size_t)share;
+    if (first > reserved && first <= space) {
+        broadcasts->carried_over = (size_t)reserved;
         return 0;
     }
-    if (first <= room) {
-        broadcasts->saved = 0;
+    if (first <= space) {
+        broadcasts->carried_over = 0;
     }
-    return share < room ? (size_t)share : room;
+    return reserved < space ? (size_t)reserved : space;
 }

@@ -20,10 +20,10 @@ struct broadcasts {
     uint32_t free_item;
     uint32_t used_chunks;
     uint32_t free_chunk;
-    uint32_t bytes;     /* the number of queued bytes */
-    uint32_t max_bytes; /* UINT32_MAX: no limit */
-    size_t saved;       /* bytes of their share that earlier packets did not use: see broadcasts_share */
-    size_t largest;     /* bytes of the largest broadcast that a packet has room for */
+    uint32_t bytes;      /* the number of queued bytes */
+    uint32_t max_bytes;  /* UINT32_MAX: no limit */
+    size_t carried_over; /* bytes of their share that earlier packets did not use: see broadcasts_reserved_space */
+    size_t largest;      /* bytes of the largest broadcast that a packet has room for */
     uint64_t sent, replaced, dropped;
 };
 
@@ -35,7 +35,7 @@ void broadcasts_free(struct broadcasts *broadcasts);
 uint64_t broadcasts_bytes(const struct selkie_broadcasts *handler, uint32_t max_count, uint32_t max_bytes);
 
 /* Sets the largest size that packets have room for, and drops queued broadcasts that are larger. */
-void broadcasts_fit(struct broadcasts *broadcasts, size_t largest);
+void broadcasts_set_size_limit(struct broadcasts *broadcasts, size_t largest);
 
 /* Returns true if one more broadcast of `size` bytes would exceed a limit. */
 bool broadcasts_full(const struct broadcasts *broadcasts, size_t size);
@@ -62,11 +62,11 @@ bool broadcasts_wanted(const struct broadcasts *broadcasts, const void *identity
 void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *fill, struct selkie_writer *writer);
 
 /* Counts one transmission for each broadcast that a fill took. */
-void broadcasts_settle(struct broadcasts *broadcasts, struct backlog_fill *fill);
+void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill);
 
 /* Returns how many bytes to keep for broadcasts in a packet of at most `packet` bytes that has `room` bytes left. That
  * is their share, and what earlier packets saved because the first broadcast did not fit. If it does not fit this time
  * either, the share is saved again, and the result is 0. */
-size_t broadcasts_share(struct broadcasts *broadcasts, size_t packet, size_t room, unsigned percent);
+size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t packet, size_t space, unsigned percent);
 
 #endif

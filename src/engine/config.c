@@ -20,18 +20,18 @@ static void set_periodic(struct selkie_periodic *periodic, uint64_t every_us, ui
 
 /* floor(4 log10(n + 1)), and at least 6. */
 uint8_t config_transmissions_for(uint32_t members) {
-    enum { LEAST = 6 };
+    enum { MINIMUM = 6 };
     members = members == 0 ? 1 : members;
     uint64_t log = fixed_log10(members == UINT32_MAX ? members : members + 1);
     uint64_t transmissions = fixed_scale(4, log);
-    return transmissions < LEAST ? (uint8_t)LEAST : (uint8_t)transmissions;
+    return transmissions < MINIMUM ? (uint8_t)MINIMUM : (uint8_t)transmissions;
 }
 
 /* multiplier * max(1, log10 n) periods, or UINT64_MAX if that is too large. */
 uint64_t config_suspicion_for(uint32_t members, uint8_t multiplier, uint64_t period_us) {
     uint64_t log = fixed_log10(members == 0 ? 1 : members);
-    uint64_t least_us = multiplier == 0 || period_us <= UINT64_MAX / multiplier ? multiplier * period_us : UINT64_MAX;
-    return fixed_scale(least_us, log < FIXED_ONE ? FIXED_ONE : log);
+    uint64_t min_us = multiplier == 0 || period_us <= UINT64_MAX / multiplier ? multiplier * period_us : UINT64_MAX;
+    return fixed_scale(min_us, log < FIXED_ONE ? FIXED_ONE : log);
 }
 
 /* What lan and wan turn on beyond plain SWIM. */
@@ -105,7 +105,7 @@ void selkie_config_wan_(struct selkie_config *config, size_t struct_size, uint32
 #define CODEC_OLDEST (offsetof(struct selkie_codec, decode_member) + sizeof(void *))
 #define BROADCASTS_OLDEST (offsetof(struct selkie_broadcasts, wants) + sizeof(void *))
 
-static bool bad_periodic(const struct selkie_periodic *periodic) {
+static bool is_invalid_periodic(const struct selkie_periodic *periodic) {
     return periodic->every_us != 0 && periodic->members == 0;
 }
 
@@ -134,13 +134,13 @@ static const char *config_validate(const struct selkie_config *config) {
     if (config->max_transmissions == 0) {
         return "max_transmissions is 0";
     }
-    if (bad_periodic(&config->periodic_announce)) {
+    if (is_invalid_periodic(&config->periodic_announce)) {
         return "periodic_announce.members is 0 while it is on";
     }
-    if (bad_periodic(&config->periodic_announce_to_down_members)) {
+    if (is_invalid_periodic(&config->periodic_announce_to_down_members)) {
         return "periodic_announce_to_down_members.members is 0 while it is on";
     }
-    if (bad_periodic(&config->periodic_gossip)) {
+    if (is_invalid_periodic(&config->periodic_gossip)) {
         return "periodic_gossip.members is 0 while it is on";
     }
     if (config->suspicion_confirmations > SELKIE_CONFIRMATIONS_MAX) {
@@ -155,7 +155,7 @@ static const char *config_validate(const struct selkie_config *config) {
     return NULL;
 }
 
-const char *config_take(struct selkie_config *to, const struct selkie_config *from) {
+const char *config_load(struct selkie_config *to, const struct selkie_config *from) {
     if (!versioned_take(to, sizeof *to, from, CONFIG_OLDEST)) {
         return "config.struct_size is too small, or a field that this library does not know is set";
     }
@@ -164,7 +164,7 @@ const char *config_take(struct selkie_config *to, const struct selkie_config *fr
 
 const char *selkie_config_validate(const struct selkie_config *config) {
     struct selkie_config copy;
-    return config_take(&copy, config);
+    return config_load(&copy, config);
 }
 
 static bool turned_on(const struct selkie_periodic *from, const struct selkie_periodic *to) {
@@ -196,20 +196,20 @@ const char *config_validate_change(const struct selkie_config *from, const struc
     return NULL;
 }
 
-size_t config_header_most(const struct selkie_codec *codec, const struct cluster *cluster) {
+size_t config_header_max(const struct selkie_codec *codec, const struct cluster *cluster) {
     return (size_t)cluster->size + codec->header_max;
 }
 
-size_t config_update_limit(const struct selkie_config *config, size_t header_most) {
+size_t config_update_limit(const struct selkie_config *config, size_t header_max) {
     enum { COUNT_BYTES = 2, LIMIT_MAX = 65535 };
-    size_t taken = header_most + COUNT_BYTES;
-    size_t limit = config->max_packet_size > taken ? config->max_packet_size - taken : 0;
+    size_t overhead = header_max + COUNT_BYTES;
+    size_t limit = config->max_packet_size > overhead ? config->max_packet_size - overhead : 0;
     return limit < LIMIT_MAX ? limit : (size_t)LIMIT_MAX;
 }
 
 /* ---- options ---- */
 
-static const char *take_type(struct settings *settings, const struct selkie_identity_type *type) {
+static const char *load_type(struct settings *settings, const struct selkie_identity_type *type) {
     if (!type || !versioned_take(&settings->type, sizeof settings->type, type, TYPE_OLDEST)) {
         return "type is missing, or its struct_size is wrong";
     }
@@ -222,7 +222,7 @@ static const char *take_type(struct settings *settings, const struct selkie_iden
     return NULL;
 }
 
-static const char *take_runtime(struct settings *settings, const struct selkie_runtime *runtime) {
+static const char *load_runtime(struct settings *settings, const struct selkie_runtime *runtime) {
     if (!runtime || !versioned_take(&settings->runtime, sizeof settings->runtime, runtime, RUNTIME_OLDEST)) {
         return "runtime is missing, or its struct_size is wrong";
     }
@@ -232,7 +232,7 @@ static const char *take_runtime(struct settings *settings, const struct selkie_r
     return NULL;
 }
 
-static const char *take_codec(struct settings *settings, const struct selkie_codec *user) {
+static const char *load_codec(struct settings *settings, const struct selkie_codec *user) {
     struct selkie_codec *codec = &settings->codec;
     if (!user || !versioned_take(codec, sizeof *codec, user, CODEC_OLDEST)) {
         return "codec is missing, or its struct_size is wrong";
@@ -249,7 +249,7 @@ static const char *take_codec(struct settings *settings, const struct selkie_cod
     return NULL;
 }
 
-static const char *take_broadcasts(struct settings *settings, const struct selkie_broadcasts *user) {
+static const char *load_broadcasts(struct settings *settings, const struct selkie_broadcasts *user) {
     struct selkie_broadcasts *broadcasts = &settings->broadcasts;
     settings->has_broadcasts = user != NULL;
     if (!user) {
@@ -267,17 +267,17 @@ static const char *take_broadcasts(struct settings *settings, const struct selki
     return NULL;
 }
 
-static const char *take_config(struct settings *settings, const struct selkie_config *config) {
+static const char *load_config(struct settings *settings, const struct selkie_config *config) {
     if (!config) {
         selkie_config_simple(&settings->config);
         return NULL;
     }
-    return config_take(&settings->config, config);
+    return config_load(&settings->config, config);
 }
 
 enum { MAX_MEMBERS_MAX = 1 << 30 }; /* so that no count of slots or entries overflows */
 
-static const char *take_bounds(struct settings *settings, const struct selkie_options *options) {
+static const char *load_limits(struct settings *settings, const struct selkie_options *options) {
     static const uint8_t zero[16] = {0};
     memcpy(settings->seed, options->seed, sizeof settings->seed);
     if (memcmp(settings->seed, zero, sizeof zero) == 0) {
@@ -302,7 +302,7 @@ static const char *take_bounds(struct settings *settings, const struct selkie_op
 bool config_fits(const struct selkie_config *config, const struct selkie_codec *codec, const struct cluster *cluster,
                  const struct selkie_identity_type *type, const void *ours) {
     enum { SCRATCH = 1024 };
-    size_t limit = config_update_limit(config, config_header_most(codec, cluster));
+    size_t limit = config_update_limit(config, config_header_max(codec, cluster));
     if (codec->member_max <= limit || limit >= SCRATCH) {
         return true;
     }
@@ -319,18 +319,18 @@ bool config_fits(const struct selkie_config *config, const struct selkie_codec *
     return written || !writer.failed; /* only `failed` means that it is too large */
 }
 
-const char *settings_take(struct settings *settings, const struct selkie_options *user) {
+const char *settings_load(struct settings *settings, const struct selkie_options *user) {
     struct selkie_options options;
     memset(settings, 0, sizeof *settings);
     if (!user || !versioned_take(&options, sizeof options, user, OPTIONS_OLDEST)) {
         return "options are missing, or their struct_size is wrong";
     }
-    const char *errmsg = take_type(settings, options.type);
-    errmsg = errmsg ? errmsg : take_runtime(settings, options.runtime);
-    errmsg = errmsg ? errmsg : take_codec(settings, options.codec);
-    errmsg = errmsg ? errmsg : take_broadcasts(settings, options.broadcasts);
-    errmsg = errmsg ? errmsg : take_config(settings, options.config);
-    errmsg = errmsg ? errmsg : take_bounds(settings, &options);
+    const char *errmsg = load_type(settings, options.type);
+    errmsg = errmsg ? errmsg : load_runtime(settings, options.runtime);
+    errmsg = errmsg ? errmsg : load_codec(settings, options.codec);
+    errmsg = errmsg ? errmsg : load_broadcasts(settings, options.broadcasts);
+    errmsg = errmsg ? errmsg : load_config(settings, options.config);
+    errmsg = errmsg ? errmsg : load_limits(settings, &options);
     if (!errmsg && !options.identity) {
         errmsg = "identity is missing";
     }
@@ -353,5 +353,5 @@ bool settings_bounded(const struct settings *settings) {
 
 const char *selkie_options_validate(const struct selkie_options *options) {
     struct settings settings;
-    return settings_take(&settings, options);
+    return settings_load(&settings, options);
 }

@@ -26,13 +26,13 @@ struct settings {
 };
 
 /* Copies and checks options. Returns what is wrong, or NULL. */
-const char *settings_take(struct settings *settings, const struct selkie_options *user);
+const char *settings_load(struct settings *settings, const struct selkie_options *user);
 
 /* Returns true if everything that the engine keeps has a limit. */
 bool settings_bounded(const struct settings *settings);
 
 /* Copies and checks a configuration. Returns what is wrong, or NULL. */
-const char *config_take(struct selkie_config *to, const struct selkie_config *from);
+const char *config_load(struct selkie_config *to, const struct selkie_config *from);
 
 /* Return the values of the presets for this many active members (0 counts as 1). */
 uint8_t config_transmissions_for(uint32_t members);
@@ -40,10 +40,10 @@ uint64_t config_suspicion_for(uint32_t members, uint8_t multiplier, uint64_t per
 
 /* Returns the most bytes before the number of updates: the prefix of the cluster, and a header without a third
  * party. */
-size_t config_header_most(const struct selkie_codec *codec, const struct cluster *cluster);
+size_t config_header_max(const struct selkie_codec *codec, const struct cluster *cluster);
 
 /* Returns how many bytes an update can take in a packet with such a header. */
-size_t config_update_limit(const struct selkie_config *config, size_t header_most);
+size_t config_update_limit(const struct selkie_config *config, size_t header_max);
 
 /* Returns true if an update of ourselves, whose identity is `ours`, fits into a packet. */
 bool config_fits(const struct selkie_config *config, const struct selkie_codec *codec, const struct cluster *cluster,

@@ -14,13 +14,13 @@ static inline void connection_adjust(selkie *engine) {
 }
 
 /* Our identity is down. */
-void connection_undead(selkie *engine);
+void connection_become_undead(selkie *engine);
 
 /* Becomes disconnected without a notification, because we have a new identity or use the old one again. */
 void connection_reset(selkie *engine);
 
 /* Makes all timers in flight stale, except those that ignore the timer epoch. */
-void connection_end_timers(selkie *engine);
+void connection_new_epoch(selkie *engine);
 
 /* Runs at the end of each call: connects again after a rejoin, and keeps looking for other members while there are
  * none. */

@@ -22,6 +22,6 @@ void count_error(selkie *engine, int result);
 void count_verdict(selkie *engine, enum selkie_verdict verdict);
 
 /* Raises a counter that holds a maximum. */
-void count_most(selkie *engine, enum counter counter, uint32_t now);
+void count_maximum(selkie *engine, enum counter counter, uint32_t now);
 
 #endif

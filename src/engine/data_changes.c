@@ -13,7 +13,7 @@ static void put_data_changes(selkie *engine, struct selkie_writer *writer, const
 }
 
 void data_send_changes(selkie *engine, const void *to, const struct data_list *list) {
-    engine->data->told = 0;
+    engine->data->items_written = 0;
     packet_send_body(engine, SELKIE_MEMBER_DATA, to, put_data_changes, list);
 }
 
@@ -23,33 +23,33 @@ bool data_has_changes(const selkie *engine) {
 
 /* Returns the place in `changes` for this item: the one that it has, a new one, or that of the change with the fewest
  * transmissions left. */
-static uint32_t place_of_change(struct data *data, uint32_t number) {
-    uint32_t place = 0;
+static uint32_t change_to_overwrite(struct data *data, uint32_t number) {
+    uint32_t position = 0;
     for (uint32_t i = 0; i < data->change_count; i++) {
         if (data->changes[i].item == number) {
             return i;
         }
-        place = data->changes[i].left < data->changes[place].left ? i : place;
+        position = data->changes[i].left < data->changes[position].left ? i : position;
     }
-    return data->change_count < DATA_CHANGES_MAX ? data->change_count++ : place;
+    return data->change_count < DATA_CHANGES_MAX ? data->change_count++ : position;
 }
 
 /* Returns how often a change of this item is sent. While we lack much, so do the others: they join with us, or many
  * members have changed their data. They request what they lack, so our copies would mostly come too late. */
-static uint8_t transmissions(const selkie *engine, uint32_t number) {
-    if (engine->data->lacks_much && data_at(engine, number)->slot != DATA_OWN) {
+static uint8_t change_transmissions(const selkie *engine, uint32_t number) {
+    if (engine->data->catching_up && data_at(engine, number)->slot != DATA_OWN) {
         return 1;
     }
-    uint8_t most = engine->config.max_transmissions;
-    return most > DATA_TRANSMISSIONS ? most : (uint8_t)DATA_TRANSMISSIONS;
+    uint8_t maximum = engine->config.max_transmissions;
+    return maximum > DATA_TRANSMISSIONS ? maximum : (uint8_t)DATA_TRANSMISSIONS;
 }
 
 void data_queue_change(selkie *engine, uint32_t number) {
     struct data *data = engine->data;
-    uint32_t place = place_of_change(data, number);
-    memmove(data->changes + 1, data->changes, place * sizeof *data->changes);
+    uint32_t position = change_to_overwrite(data, number);
+    memmove(data->changes + 1, data->changes, position * sizeof *data->changes);
     data->changes[0].item = number;
-    data->changes[0].left = transmissions(engine, number);
+    data->changes[0].left = change_transmissions(engine, number);
 }
 
 /* Counts a transmission of the first change, and moves it to the end. A change that does not fit into a packet is
@@ -64,25 +64,25 @@ static void rotate_changes(struct data *data) {
 }
 
 /* Returns how many changes it has dealt with. */
-static uint32_t spread_changes(selkie *engine, const void *to) {
+static uint32_t send_queued_changes(selkie *engine, const void *to) {
     struct data *data = engine->data;
     struct data_list list;
     for (list.count = 0; list.count < data->change_count; list.count++) {
         list.items[list.count] = data->changes[list.count].item;
     }
     data_send_changes(engine, to, &list);
-    uint32_t told = data->told == 0 ? 1 : data->told;
-    for (uint32_t i = 0; i < told; i++) {
+    uint32_t sent = data->items_written == 0 ? 1 : data->items_written;
+    for (uint32_t i = 0; i < sent; i++) {
         rotate_changes(data);
     }
-    return told;
+    return sent;
 }
 
 /* P18.29: more has changed than gossip can carry. Requests are faster, and bring each item only once. */
-static void turn_to_requests(selkie *engine, const void *partner) {
+static void switch_to_requests(selkie *engine, const void *peer) {
     struct data *data = engine->data;
-    data->lacks_much = data->differs = data->asks_next = true;
-    identity_copy(&engine->type, &data->partner, partner);
+    data->catching_up = data->has_mismatch = data->skip_backoff = true;
+    identity_copy(&engine->type, &data->peer, peer);
     for (uint32_t i = 0; i < data->change_count; i++) {
         if (data_at(engine, data->changes[i].item)->slot != DATA_OWN) {
             data->changes[i].left = 1;
@@ -91,17 +91,17 @@ static void turn_to_requests(selkie *engine, const void *partner) {
 }
 
 void data_gossip(selkie *engine, uint32_t members) {
-    struct spread_choice choice = spread_begin(engine);
-    uint32_t queued = engine->data ? engine->data->change_count : 0, told = 0;
+    struct receivers receivers = receivers_begin(engine);
+    uint32_t queued = engine->data ? engine->data->change_count : 0, sent = 0;
     for (; members > 0 && data_has_changes(engine); members--) {
-        uint32_t slot = spread_choose(engine, &choice);
+        uint32_t slot = receivers_next(engine, &receivers);
         if (slot == SELKIE_NO_SLOT) {
             return;
         }
         const void *to = members_identity(&engine->members, slot);
-        told += spread_changes(engine, to);
-        if (members == 1 && (told < queued || queued == DATA_CHANGES_MAX)) { /* a full queue drops changes */
-            turn_to_requests(engine, to);
+        sent += send_queued_changes(engine, to);
+        if (members == 1 && (sent < queued || queued == DATA_CHANGES_MAX)) { /* a full queue drops changes */
+            switch_to_requests(engine, to);
         }
     }
 }
@@ -125,7 +125,7 @@ int data_set(selkie *engine, const void *bytes, size_t size) {
     } else if (size == 0) {
         return SELKIE_OK;
     }
-    number = data_begin(engine) ? data_put(engine, DATA_OWN, version + 1, bytes, size) : INDEX_NONE;
+    number = data_init(engine) ? data_put(engine, DATA_OWN, version + 1, bytes, size) : INDEX_NONE;
     if (number == INDEX_NONE) {
         return SELKIE_E_NO_MEMORY;
     }
@@ -133,20 +133,20 @@ int data_set(selkie *engine, const void *bytes, size_t size) {
     return SELKIE_OK;
 }
 
-void data_renamed(selkie *engine) {
+void data_on_identity_change(selkie *engine) {
     uint32_t number = data_find(engine, DATA_OWN);
     if (number != INDEX_NONE) {
         data_set_version(engine, number, 1);
     }
 }
 
-void data_connected(selkie *engine) {
+void data_on_connected(selkie *engine) {
     uint32_t number = data_find(engine, DATA_OWN);
     if (number != INDEX_NONE) {
         data_queue_change(engine, number);
     }
     if (engine->data) {
-        engine->data->lacks_much = true;
-        engine->data->partner_is_next = false;
+        engine->data->catching_up = true;
+        engine->data->peer_is_next = false;
     }
 }

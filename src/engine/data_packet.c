@@ -6,19 +6,19 @@
 #include "engine/packet.h"
 #include "engine/state.h"
 
-size_t data_packet_room(const selkie *engine) {
+size_t data_packet_space(const selkie *engine) {
     enum { COUNT = 2 };
-    size_t taken = config_header_most(&engine->codec, &engine->cluster) + COUNT;
-    return engine->config.max_packet_size > taken ? engine->config.max_packet_size - taken : 0;
+    size_t overhead = config_header_max(&engine->codec, &engine->cluster) + COUNT;
+    return engine->config.max_packet_size > overhead ? engine->config.max_packet_size - overhead : 0;
 }
 
 size_t selkie_data_limit(const selkie *engine) {
     enum { MORE = 1, ITEM_FIELDS = 4 + 2 };
-    size_t taken = (size_t)DATA_REQUEST_FIELDS + MORE + engine->codec.member_max + ITEM_FIELDS;
-    size_t room = data_packet_room(engine);
-    size_t limit = engine->fixed_memory ? engine->data_room : SELKIE_DATA_MAX;
-    room = room > taken && state_repairs(engine) ? room - taken : 0;
-    return room < limit ? room : limit;
+    size_t overhead = (size_t)DATA_REQUEST_FIELDS + MORE + engine->codec.member_max + ITEM_FIELDS;
+    size_t space = data_packet_space(engine);
+    size_t limit = engine->fixed_memory ? engine->data_space : SELKIE_DATA_MAX;
+    space = space > overhead && state_has_repair(engine) ? space - overhead : 0;
+    return space < limit ? space : limit;
 }
 
 void data_put_kind(struct selkie_writer *writer, enum data_kind kind) {
@@ -60,19 +60,19 @@ static bool put_item(selkie *engine, struct selkie_writer *writer, uint32_t numb
     const void *identity =
         item->slot == DATA_OWN ? engine->identity.as.bytes : members_identity(&engine->members, item->slot);
     member_init(&owner, identity, 0, SELKIE_ALIVE);
-    bool put = packet_put_member(engine, writer, &owner) && writer_put_number(writer, item->version, 4) &&
-               writer_put_number(writer, item->size, 2) &&
-               (item->size == 0 || writer_put_bytes(writer, item->bytes, item->size));
-    if (!put) {
+    bool written = packet_put_member(engine, writer, &owner) && writer_put_number(writer, item->version, 4) &&
+                   writer_put_number(writer, item->size, 2) &&
+                   (item->size == 0 || writer_put_bytes(writer, item->bytes, item->size));
+    if (!written) {
         *writer = before;
     }
-    return put;
+    return written;
 }
 
 void data_put_items(selkie *engine, struct selkie_writer *writer, const struct data_list *list) {
-    uint32_t told = 0;
-    while (told < list->count && put_item(engine, writer, list->items[told])) {
-        told++;
+    uint32_t items_written = 0;
+    while (items_written < list->count && put_item(engine, writer, list->items[items_written])) {
+        items_written++;
     }
-    engine->data->told = told;
+    engine->data->items_written = items_written;
 }

@@ -1,24 +1,24 @@
 /* Our health score, the local health multiplier of Lifeguard. The callers decide what raises and lowers it. */
 #include "engine/health.h"
 
-void health_better(selkie *engine) {
+void health_decrease_score(selkie *engine) {
     if (engine->awareness > 0) {
         engine->awareness--;
     }
 }
 
-void health_worse(selkie *engine, uint64_t by) {
-    unsigned room = (unsigned)(engine->config.awareness_max - engine->awareness);
-    engine->awareness = (uint8_t)(engine->awareness + (by < room ? by : room));
+void health_increase_score(selkie *engine, uint64_t by) {
+    unsigned space = (unsigned)(engine->config.awareness_max - engine->awareness);
+    engine->awareness = (uint8_t)(engine->awareness + (by < space ? by : space));
 }
 
-void health_limit(selkie *engine) {
+void health_clamp_score(selkie *engine) {
     if (engine->awareness > engine->config.awareness_max) {
         engine->awareness = engine->config.awareness_max;
     }
 }
 
-uint64_t health_stretch(uint64_t duration_us, unsigned score) {
+uint64_t health_scale(uint64_t duration_us, unsigned score) {
     uint64_t times = score + 1u;
     return duration_us > UINT64_MAX / times ? UINT64_MAX : duration_us * times;
 }

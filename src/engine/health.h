@@ -5,13 +5,13 @@
 
 #include "engine/state.h"
 
-void health_better(selkie *engine);
-void health_worse(selkie *engine, uint64_t by);
+void health_decrease_score(selkie *engine);
+void health_increase_score(selkie *engine, uint64_t by);
 
 /* Limits the score to awareness_max, which may have changed. */
-void health_limit(selkie *engine);
+void health_clamp_score(selkie *engine);
 
 /* Returns a duration that grows with the score: duration_us at 0, twice as long at 1, and so on. */
-uint64_t health_stretch(uint64_t duration_us, unsigned score);
+uint64_t health_scale(uint64_t duration_us, unsigned score);
 
 #endif

@@ -70,7 +70,7 @@ static INLINE bool has_key(const struct index *index, const unsigned char *item,
 
 /* Two of five searches end after the first item of a bucket, and the processor cannot guess which, so passing it has no
  * branch. That saves a sixth of the time of a packet of known updates. */
-static INLINE struct index_place locate(const struct index *index, const void *key, bool is_short) {
+static INLINE struct index_location locate(const struct index *index, const void *key, bool is_short) {
     uint64_t number = is_short ? small_number(key, index->key_size) : 0;
     uint64_t hash = is_short ? hash_number(&index->hash_key, number) : hash_of(index, key);
     uint32_t link = *bucket_of(index, hash);
@@ -86,17 +86,17 @@ static INLINE struct index_place locate(const struct index *index, const void *k
         }
         link = link_of(index, item);
     }
-    struct index_place place = {link - 1, hash};
-    return place;
+    struct index_location location = {link - 1, hash};
+    return location;
 }
 
-static OUTLINE struct index_place locate_long(const struct index *index, const void *key) {
+static OUTLINE struct index_location locate_long(const struct index *index, const void *key) {
     return locate(index, key, false);
 }
 
-struct index_place index_locate(const struct index *index, const void *key) {
+struct index_location index_locate(const struct index *index, const void *key) {
     if (index->count == 0) {
-        struct index_place none = {INDEX_NONE, hash_of(index, key)};
+        struct index_location none = {INDEX_NONE, hash_of(index, key)};
         return none;
     }
     return index->key_size <= sizeof(uint64_t) ? locate(index, key, true) : locate_long(index, key);
@@ -107,8 +107,8 @@ uint32_t index_find(const struct index *index, const void *key) {
 }
 
 /* First fetches all buckets, then the first item of each, then the second. */
-void index_fetch(const struct index *index, const void *const *keys, uint32_t count) {
-    uint32_t *buckets[INDEX_TOGETHER], links[INDEX_TOGETHER];
+void index_prefetch(const struct index *index, const void *const *keys, uint32_t count) {
+    uint32_t *buckets[INDEX_BATCH], links[INDEX_BATCH];
     if (index->count == 0) {
         return;
     }
@@ -132,7 +132,7 @@ void index_fetch(const struct index *index, const void *const *keys, uint32_t co
 
 /* ---- growing ---- */
 
-static void use_buckets(struct index *index, uint32_t count) {
+static void set_bucket_count(struct index *index, uint32_t count) {
     index->bucket_count = count;
     while (index->mask + 1 < count) {
         index->mask = 2 * index->mask + 1;
@@ -142,14 +142,14 @@ static void use_buckets(struct index *index, uint32_t count) {
 /* Fills the last bucket, which is new, with the items of another one whose hashes have the bit that tells the two
  * apart. */
 static void fill_last_bucket(struct index *index) {
-    uint32_t last = index->bucket_count - 1, below = index->mask >> 1;
-    uint32_t *split = pages_u32(&index->buckets, last & below);
+    uint32_t last = index->bucket_count - 1, lower_mask = index->mask >> 1;
+    uint32_t *split = pages_u32(&index->buckets, last & lower_mask);
     uint32_t heads[2] = {0, 0}; /* items that stay, items that move */
     uint32_t link = *split;
     while (link != 0) {
         unsigned char *item = item_of(index, link);
         uint32_t next = link_of(index, item);
-        uint32_t *head = &heads[(hash_of(index, item) >> 32 & index->mask) > below];
+        uint32_t *head = &heads[(hash_of(index, item) >> 32 & index->mask) > lower_mask];
         link_to(index, item, *head);
         *head = link;
         link = next;
@@ -160,8 +160,8 @@ static void fill_last_bucket(struct index *index) {
 
 /* Fetches the first item of the bucket that will be split a few buckets later. With a million members, new ones take a
  * fifth less time. */
-static void fetch_ahead(const struct index *index) {
-    uint32_t later = index->bucket_count + INDEX_TOGETHER;
+static void prefetch_next_split(const struct index *index) {
+    uint32_t later = index->bucket_count + INDEX_BATCH;
     uint32_t link = *pages_u32(&index->buckets, later & index->mask >> 1);
     if (link != 0) {
         prefetch(item_of(index, link));
@@ -173,13 +173,13 @@ bool index_reserve(struct index *index, uint32_t capacity) {
         return false;
     }
     if (index->count == 0) {
-        use_buckets(index, index->buckets.capacity);
+        set_bucket_count(index, index->buckets.capacity);
     }
     while (index->bucket_count < index->buckets.capacity) {
-        if (index->count >= INDEX_MANY) {
-            fetch_ahead(index);
+        if (index->count >= INDEX_LARGE) {
+            prefetch_next_split(index);
         }
-        use_buckets(index, index->bucket_count + 1);
+        set_bucket_count(index, index->bucket_count + 1);
         fill_last_bucket(index);
     }
     return true;

@@ -11,8 +11,8 @@
 
 enum {
     INDEX_LINK_BYTES = 4, /* in each item, for the index */
-    INDEX_TOGETHER = 8,   /* keys that index_fetch takes */
-    INDEX_MANY = 20000    /* with so many items it pays to fetch memory ahead, as they do not fit into the caches */
+    INDEX_BATCH = 8,      /* keys that index_prefetch takes */
+    INDEX_LARGE = 20000   /* with so many items it pays to fetch memory ahead, as they do not fit into the caches */
 };
 
 struct index {
@@ -42,14 +42,14 @@ uint64_t index_bytes(uint32_t capacity);
 uint32_t index_find(const struct index *index, const void *key);
 
 /* The same with the key's hash, so that an item with this key can be inserted without computing it again. */
-struct index_place {
+struct index_location {
     uint32_t item;
     uint64_t hash;
 };
-struct index_place index_locate(const struct index *index, const void *key);
+struct index_location index_locate(const struct index *index, const void *key);
 
-/* Fetches what index_find reads for these keys, at most INDEX_TOGETHER of them. */
-void index_fetch(const struct index *index, const void *const *keys, uint32_t count);
+/* Fetches what index_find reads for these keys, at most INDEX_BATCH of them. */
+void index_prefetch(const struct index *index, const void *const *keys, uint32_t count);
 
 /* Adds an item, whose key must be in place. There must be room. `hash` comes from index_locate. */
 void index_insert(struct index *index, uint32_t item);

@@ -7,27 +7,28 @@
 #include "engine/packet.h"
 #include "engine/state.h"
 
-#define JOIN_PAUSE_FIRST SELKIE_S(1)
-#define JOIN_PAUSE_UNANSWERED SELKIE_MS(250) /* the first pause while no member has answered: a packet may be lost */
-#define JOIN_PAUSE_DISCONNECTED SELKIE_S(4)  /* the longest pause while no other member can tell us of the seeds */
-#define JOIN_PAUSE_MAX SELKIE_S(30)
+#define JOIN_DELAY_FIRST SELKIE_S(1)
+#define JOIN_DELAY_FIRST_DISCONNECTED                                                                                  \
+    SELKIE_MS(250)                              /* the first pause while no member has answered: a packet may be lost */
+#define JOIN_DELAY_MAX_DISCONNECTED SELKIE_S(4) /* the longest pause while no other member can tell us of the seeds */
+#define JOIN_DELAY_MAX SELKIE_S(30)
 
 size_t join_bytes(const struct selkie_identity_type *type) {
     return (size_t)SELKIE_SEEDS_MAX * type->size;
 }
 
-static bool reserve_seeds(selkie *engine, size_t room) {
+static bool reserve_seeds(selkie *engine, size_t capacity) {
     struct join *join = &engine->join;
-    if (room <= join->room) {
+    if (capacity <= join->capacity) {
         return true;
     }
-    unsigned char *seeds = (unsigned char *)memory_allocate(&engine->allocator, room);
+    unsigned char *seeds = (unsigned char *)memory_allocate(&engine->allocator, capacity);
     if (!seeds) {
         return false;
     }
     join_free(engine);
     join->seeds = seeds;
-    join->room = room;
+    join->capacity = capacity;
     return true;
 }
 
@@ -36,7 +37,7 @@ bool join_reserve(selkie *engine) {
 }
 
 void join_free(selkie *engine) {
-    memory_free(&engine->allocator, engine->join.seeds, engine->join.room);
+    memory_free(&engine->allocator, engine->join.seeds, engine->join.capacity);
 }
 
 /* ---- attempts ---- */
@@ -52,7 +53,7 @@ static bool seed_is_active(const selkie *engine, const void *seed) {
 
 /* Returns true if we are in the cluster, and know its members. */
 static bool has_joined(const selkie *engine) {
-    return engine->connection == SELKIE_CONNECTED && (!state_repairs(engine) || engine->repair.knows_others);
+    return engine->connection == SELKIE_CONNECTED && (!state_has_repair(engine) || engine->repair.initial_sync_done);
 }
 
 /* Returns false if there was no seed to announce to. */
@@ -68,18 +69,18 @@ static bool announce_to_seeds(selkie *engine) {
     return announced;
 }
 
-static void wait_for_attempt(selkie *engine) {
+static void schedule_join_attempt(selkie *engine) {
     struct join *join = &engine->join;
     if (join->timers >= JOIN_TIMERS) {
         return; /* the shorter pause begins after the current one */
     }
     struct timer timer = {TIMER_JOIN, 0, 0, ++join->serial, {0}};
-    uint64_t jitter_us = random_below(&engine->random, (uint32_t)(join->pause_us / 4));
-    uint64_t most_us = engine->connection == SELKIE_CONNECTED ? JOIN_PAUSE_MAX : JOIN_PAUSE_DISCONNECTED;
-    join->waiting = timer_submit(engine, timer, join->pause_us + jitter_us);
+    uint64_t jitter_us = random_below(&engine->random, (uint32_t)(join->delay_us / 4));
+    uint64_t max_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_MAX : JOIN_DELAY_MAX_DISCONNECTED;
+    join->waiting = timer_submit(engine, timer, join->delay_us + jitter_us);
     join->timers += join->waiting ? 1 : 0;
-    join->waiting_us = join->pause_us;
-    join->pause_us = 2 * join->pause_us < most_us ? 2 * join->pause_us : most_us;
+    join->pending_delay_us = join->delay_us;
+    join->delay_us = 2 * join->delay_us < max_us ? 2 * join->delay_us : max_us;
 }
 
 void join_timeout(selkie *engine, const struct timer *timer) {
@@ -89,29 +90,29 @@ void join_timeout(selkie *engine, const struct timer *timer) {
         return;
     }
     join->waiting = false;
-    bool just_connected = engine->connection == SELKIE_CONNECTED && join->waiting_us < JOIN_PAUSE_FIRST;
+    bool just_connected = engine->connection == SELKIE_CONNECTED && join->pending_delay_us < JOIN_DELAY_FIRST;
     if (just_connected) { /* a seed has answered, and we learn from it now */
-        join->pause_us = JOIN_PAUSE_FIRST;
-        wait_for_attempt(engine);
+        join->delay_us = JOIN_DELAY_FIRST;
+        schedule_join_attempt(engine);
     } else if (announce_to_seeds(engine)) {
-        wait_for_attempt(engine);
+        schedule_join_attempt(engine);
     }
 }
 
-void join_again(selkie *engine) {
+void join_reset_backoff(selkie *engine) {
     struct join *join = &engine->join;
     if (join->count > 0) {
-        join->pause_us = engine->connection == SELKIE_CONNECTED ? JOIN_PAUSE_FIRST : JOIN_PAUSE_UNANSWERED;
-        if (!join->waiting || join->waiting_us > join->pause_us) {
-            wait_for_attempt(engine);
+        join->delay_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_FIRST : JOIN_DELAY_FIRST_DISCONNECTED;
+        if (!join->waiting || join->pending_delay_us > join->delay_us) {
+            schedule_join_attempt(engine);
         }
     }
 }
 
-void join_lost(selkie *engine, const void *identity) {
+void join_on_member_down(selkie *engine, const void *identity) {
     for (uint32_t i = 0; i < engine->join.count; i++) {
         if (identity_same_address(&engine->type, identity, seed_at(engine, i))) {
-            join_again(engine);
+            join_reset_backoff(engine);
             return;
         }
     }
@@ -120,7 +121,7 @@ void join_lost(selkie *engine, const void *identity) {
 void join_restart_timers(selkie *engine) {
     engine->join.timers = 0;
     engine->join.waiting = false;
-    join_again(engine);
+    join_reset_backoff(engine);
 }
 
 /* ---- the seeds ---- */
@@ -147,7 +148,7 @@ int join_seeds(selkie *engine, const void *identities, size_t count) {
     }
     join->count = (uint32_t)count;
     if (announce_to_seeds(engine)) {
-        join_again(engine);
+        join_reset_backoff(engine);
     }
     return SELKIE_OK;
 }

@@ -9,11 +9,11 @@ enum { JOIN_TIMERS = 2 }; /* the most timers in flight */
 
 struct join {
     unsigned char *seeds; /* their identities, one after the other */
-    size_t room;          /* the size of that memory */
+    size_t capacity;      /* the size of that memory */
     uint32_t count;
-    uint64_t pause_us;   /* before the next attempt */
-    uint64_t waiting_us; /* the length of the current pause, if `waiting` */
-    bool waiting;        /* the timer with this `serial` is in flight; others are outdated */
+    uint64_t delay_us;         /* before the next attempt */
+    uint64_t pending_delay_us; /* the length of the current pause, if `waiting` */
+    bool waiting;              /* the timer with this `serial` is in flight; others are outdated */
     uint32_t serial;
     uint32_t timers; /* timers in flight, including outdated ones */
 };
@@ -28,10 +28,10 @@ void join_free(selkie *engine);
 int join_seeds(selkie *engine, const void *identities, size_t count);
 
 /* Starts again with short pauses, after we lost all other members or changed our identity. */
-void join_again(selkie *engine);
+void join_reset_backoff(selkie *engine);
 
 /* A member left or failed. If it is a seed, we announce to it until it is back. */
-void join_lost(selkie *engine, const void *identity);
+void join_on_member_down(selkie *engine, const void *identity);
 
 void join_timeout(selkie *engine, const struct timer *timer);
 

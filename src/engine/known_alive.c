@@ -3,12 +3,12 @@
 #include "engine/state.h"
 
 void known_alive_begin(selkie *engine) {
-    engine->known_alive.needed = true;
+    engine->known_alive.view_outdated = true;
     engine->known_alive.count = 0;
 }
 
 void known_alive_end(selkie *engine) {
-    engine->known_alive.needed = false;
+    engine->known_alive.view_outdated = false;
 }
 
 uint32_t known_alive_count(const selkie *engine) {
@@ -17,7 +17,7 @@ uint32_t known_alive_count(const selkie *engine) {
 }
 
 /* Returns the place of this identity among the members, or KNOWN_ALIVE_MAX. */
-static uint32_t place_of(const selkie *engine, uint64_t identity_hash) {
+static uint32_t find_known_alive(const selkie *engine, uint64_t identity_hash) {
     for (uint32_t i = 0; i < known_alive_count(engine); i++) {
         if (engine->known_alive.members[i].identity_hash == identity_hash) {
             return i;
@@ -28,21 +28,22 @@ static uint32_t place_of(const selkie *engine, uint64_t identity_hash) {
 
 void known_alive_add(selkie *engine, const void *identity) {
     struct known_alive *known_alive = &engine->known_alive;
-    uint32_t slot = known_alive->needed ? members_find(&engine->members, identity) : SELKIE_NO_SLOT;
+    uint32_t slot = known_alive->view_outdated ? members_find(&engine->members, identity) : SELKIE_NO_SLOT;
     if (slot == SELKIE_NO_SLOT) {
         return;
     }
     uint64_t hash = state_identity_hash(engine, identity);
-    uint32_t place = place_of(engine, hash);
-    if (place == KNOWN_ALIVE_MAX) {
-        place = known_alive->count++ % KNOWN_ALIVE_MAX;
+    uint32_t position = find_known_alive(engine, hash);
+    if (position == KNOWN_ALIVE_MAX) {
+        position = known_alive->count++ % KNOWN_ALIVE_MAX;
     }
-    known_alive->members[place].identity_hash = hash;
-    known_alive->members[place].slot = slot;
+    known_alive->members[position].identity_hash = hash;
+    known_alive->members[position].slot = slot;
 }
 
-bool known_alive_has(const selkie *engine, const void *identity) {
-    return !engine->known_alive.needed || place_of(engine, state_identity_hash(engine, identity)) != KNOWN_ALIVE_MAX;
+bool known_alive_allows(const selkie *engine, const void *identity) {
+    return !engine->known_alive.view_outdated ||
+           find_known_alive(engine, state_identity_hash(engine, identity)) != KNOWN_ALIVE_MAX;
 }
 
 uint32_t known_alive_at(const selkie *engine, uint32_t nth) {

@@ -14,8 +14,8 @@ struct known_alive_member {
 };
 
 struct known_alive {
-    bool needed;    /* we name only these members */
-    uint32_t count; /* the latest of them are in `members` */
+    bool view_outdated; /* we name only these members */
+    uint32_t count;     /* the latest of them are in `members` */
     struct known_alive_member members[KNOWN_ALIVE_MAX];
 };
 
@@ -29,7 +29,7 @@ void known_alive_end(selkie *engine);
 void known_alive_add(selkie *engine, const void *identity);
 
 /* Returns true if we may name this member. */
-bool known_alive_has(const selkie *engine, const void *identity);
+bool known_alive_allows(const selkie *engine, const void *identity);
 
 /* The number of these members, and the slot of the nth, or SELKIE_NO_SLOT if it is not active any more. */
 uint32_t known_alive_count(const selkie *engine);

@@ -12,7 +12,7 @@
 
 #define MEMBERS_NO_LIMIT ((uint32_t)INT32_MAX)
 
-enum { MEMBERS_TOGETHER = INDEX_TOGETHER };
+enum { MEMBERS_BATCH = INDEX_BATCH };
 
 struct members {
     const struct selkie_identity_type *type;
@@ -41,11 +41,11 @@ struct members {
 #define MEMBERS_FINAL UINT16_MAX
 
 /* How an update relates to the record in the table. */
-enum members_standing {
-    MEMBERS_UNKNOWN,   /* the address is unknown */
-    MEMBERS_NOT_NEWER, /* the same identity, and the update is not newer */
-    MEMBERS_NEWER,     /* the same identity, and the update is newer */
-    MEMBERS_OTHER      /* the address is known under another identity */
+enum members_precedence {
+    MEMBERS_UNKNOWN,       /* the address is unknown */
+    MEMBERS_NOT_NEWER,     /* the same identity, and the update is not newer */
+    MEMBERS_NEWER,         /* the same identity, and the update is newer */
+    MEMBERS_OTHER_IDENTITY /* the address is known under another identity */
 };
 
 /* What an update changed. If `changed` is false, only `slot` says something. */
@@ -72,8 +72,8 @@ static inline bool members_is_refutation(const struct members_change *change) {
 }
 
 /* Returns true if it pays to fetch memory ahead. */
-static inline bool members_are_many(const struct members *members) {
-    return members->count >= INDEX_MANY;
+static inline bool members_is_large(const struct members *members) {
+    return members->count >= INDEX_LARGE;
 }
 
 /* Makes an empty table without allocating. `type` and `random` must outlive it. */
@@ -96,21 +96,21 @@ uint64_t members_bytes(const struct selkie_identity_type *type, uint32_t limit);
 uint32_t members_find(const struct members *members, const void *address);
 
 /* The slot of an address, or SELKIE_NO_SLOT. Then the address can be inserted, which needs its hash. */
-struct members_place {
+struct members_location {
     uint32_t slot;
     uint64_t hash;
 };
-struct members_place members_locate(const struct members *members, const void *address);
+struct members_location members_locate(const struct members *members, const void *address);
 
 /* Returns the slot of the member with exactly this identity, or SELKIE_NO_SLOT. */
 uint32_t members_find_identity(const struct members *members, const void *identity);
 
-/* Finds the slots of up to MEMBERS_TOGETHER addresses. In a large table this is faster than one by one. */
+/* Finds the slots of up to MEMBERS_BATCH addresses. In a large table this is faster than one by one. */
 void members_find_several(const struct members *members, const void *const *addresses, uint32_t count, uint32_t *slots);
 
 /* Fetches the memory that finding or inserting these members needs. */
-static inline void members_fetch(const struct members *members, const void *const *addresses, uint32_t count) {
-    index_fetch(&members->index, addresses, count);
+static inline void members_prefetch(const struct members *members, const void *const *addresses, uint32_t count) {
+    index_prefetch(&members->index, addresses, count);
 }
 
 /* Returns true if there is a member in this slot. */
@@ -129,7 +129,7 @@ uint16_t members_incarnation(const struct members *members, uint32_t slot);
 
 /* Returns true if `bytes` are what members_write writes for the member in this slot (or SELKIE_NO_SLOT), and it is
  * alive. */
-bool members_has_written(const struct members *members, uint32_t slot, const unsigned char *bytes);
+bool members_matches_packed(const struct members *members, uint32_t slot, const unsigned char *bytes);
 
 bool members_is_active(const struct members *members, uint32_t slot);
 
@@ -140,7 +140,8 @@ bool members_is_final(const struct members *members, uint32_t slot);
 uint32_t members_find_final(const struct members *members, const void *identity);
 
 /* Compares an update with the record in this slot, which is that of the update's address, or SELKIE_NO_SLOT. */
-enum members_standing members_compare(const struct members *members, uint32_t slot, const struct selkie_member *update);
+enum members_precedence members_compare(const struct members *members, uint32_t slot,
+                                        const struct selkie_member *update);
 
 /* Inserts a member whose address is unknown; `hash` comes from members_locate. Returns its slot, or SELKIE_NO_SLOT if
  * it is over the limit. There must be memory for it. */
@@ -148,14 +149,14 @@ uint32_t members_insert(struct members *members, const struct selkie_member *mem
 
 /* Applies an update of the known member in this slot. `standing` comes from members_compare. If another identity was
  * replaced, it is copied to *replaced. */
-void members_apply(struct members *members, uint32_t slot, enum members_standing standing,
+void members_apply(struct members *members, uint32_t slot, enum members_precedence precedence,
                    const struct selkie_member *update, struct members_change *change, struct identity *replaced);
 
 /* Removes the member in this slot from the table. It must be down. */
-void members_forget(struct members *members, uint32_t slot);
+void members_remove(struct members *members, uint32_t slot);
 
 /* Returns how many more members the limit allows. */
-static inline uint32_t members_room(const struct members *members) {
+static inline uint32_t members_free_slots(const struct members *members) {
     return members->limit - members->count;
 }
 
@@ -179,10 +180,10 @@ enum members_timer {
     MEMBERS_SUSPICION_TIMER = 0x40 /* ChangeSuspectToDown of an untracked suspicion */
 };
 bool members_has_timer(const struct members *members, uint32_t slot, enum members_timer timer);
-void members_note_timer(struct members *members, uint32_t slot, enum members_timer timer, bool in_flight);
+void members_set_timer(struct members *members, uint32_t slot, enum members_timer timer, bool pending);
 
 /* Note a number for the time when the member in this slot last refuted, and return it. 0: not under this identity. */
-void members_note_refutation(struct members *members, uint32_t slot, uint8_t when);
+void members_set_last_refutation(struct members *members, uint32_t slot, uint8_t window);
 uint8_t members_last_refutation(const struct members *members, uint32_t slot);
 
 /* Draws random members, each at most once. No update may be applied meanwhile. */
@@ -198,11 +199,11 @@ struct members_sample members_sample_failed(struct members *members);
 /* Returns the slot of the next member, or SELKIE_NO_SLOT. */
 uint32_t members_sample_next(struct members_sample *sample);
 
-/* Draws the next `count` members, at most MEMBERS_TOGETHER. Returns how many were left. This is faster than one by
+/* Draws the next `count` members, at most MEMBERS_BATCH. Returns how many were left. This is faster than one by
  * one. */
 uint32_t members_sample_several(struct members_sample *sample, uint32_t count, uint32_t *slots);
 
 /* Fetches the memory of the next `count` members, if they will be drawn one by one. */
-void members_sample_fetch(struct members_sample sample, uint32_t count);
+void members_sample_prefetch(struct members_sample sample, uint32_t count);
 
 #endif

@@ -14,7 +14,7 @@ static bool is_alive(const selkie *engine, uint32_t slot) {
 }
 
 /* Takes the member in this slot, if it is nearer than the nearest so far. */
-static void compare(selkie *engine, uint64_t our_hash, uint32_t slot) {
+static void consider_as_neighbour(selkie *engine, uint64_t our_hash, uint32_t slot) {
     uint64_t distance = view_hash(engine, members_identity(&engine->members, slot)) - our_hash;
     if (distance < engine->neighbour.distance) {
         engine->neighbour.slot = slot;
@@ -29,18 +29,19 @@ void neighbour_member_changed(selkie *engine, uint32_t slot) {
     if (slot == engine->neighbour.slot) {
         neighbour_reset(engine);
     } else if (is_alive(engine, slot)) {
-        compare(engine, view_hash(engine, engine->identity.as.bytes), slot);
+        consider_as_neighbour(engine, view_hash(engine, engine->identity.as.bytes), slot);
     }
 }
 
 uint32_t neighbour_find(selkie *engine) {
-    enum { AT_ONCE = 1000 };
+    enum { MAX_PER_CALL = 1000 };
     struct neighbour *neighbour = &engine->neighbour;
-    uint32_t all = engine->members.used_slots, most = neighbour->searched + AT_ONCE, end = all < most ? all : most;
+    uint32_t all = engine->members.used_slots, maximum = neighbour->searched + MAX_PER_CALL,
+             end = all < maximum ? all : maximum;
     uint64_t our_hash = neighbour->searched < end ? view_hash(engine, engine->identity.as.bytes) : 0;
     for (; neighbour->searched < end; neighbour->searched++) {
         if (is_alive(engine, neighbour->searched)) {
-            compare(engine, our_hash, neighbour->searched);
+            consider_as_neighbour(engine, our_hash, neighbour->searched);
         }
     }
     return neighbour->slot;

@@ -1,6 +1,6 @@
 /* Notifies the program. */
-#ifndef SELKIE_ENGINE_OUTPUT_H
-#define SELKIE_ENGINE_OUTPUT_H
+#ifndef SELKIE_ENGINE_NOTIFY_H
+#define SELKIE_ENGINE_NOTIFY_H
 
 #include "engine/state.h"
 

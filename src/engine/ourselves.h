@@ -5,16 +5,16 @@
 #include "engine/state.h"
 
 /* A member says that we are down. */
-void ourselves_declared_down(selkie *engine);
+void ourselves_on_final_down(selkie *engine);
 
 /* A member suspects us at this incarnation. */
-void ourselves_suspected(selkie *engine, uint16_t incarnation);
+void ourselves_on_suspect(selkie *engine, uint16_t incarnation);
 
 /* A member declared us down at this incarnation, which we can refute. */
-void ourselves_failed(selkie *engine, uint16_t incarnation);
+void ourselves_on_refutable_down(selkie *engine, uint16_t incarnation);
 
 /* A member says that our address belongs to another identity. */
-void ourselves_replaced(selkie *engine, const void *identity);
+void ourselves_on_newer_identity(selkie *engine, const void *identity);
 
 /* Changes our identity. `identity` is aligned. */
 void ourselves_change_identity(selkie *engine, const void *identity);

@@ -10,17 +10,17 @@ void packet_send(selkie *engine, enum selkie_message message, const void *destin
 
 /* Asks `helper` to probe `target` (aligned) for us. With `nack`, the helper also reports if it gets no answer. Returns
  * false if the message does not fit. */
-bool packet_ask(selkie *engine, const void *helper, const void *target, uint8_t number, bool nack);
+bool packet_send_ping_req(selkie *engine, const void *helper, const void *target, uint8_t number, bool nack);
 
 /* Computes what packets have room for, after a change of our identity or of max_packet_size. */
-void packet_measure(selkie *engine);
+void packet_compute_limits(selkie *engine);
 
-/* Sends a notice: a Gossip whose only update is what we believe about the receiver's address. Only for tell_of_accusation,
+/* Sends a notice: a Gossip whose only update is what we believe about the receiver's address. Only for send_notice,
  * which knows when members get one. */
-void packet_notice(selkie *engine, const void *destination);
+void packet_send_notice(selkie *engine, const void *destination);
 
 /* Sends a Gossip whose only update is that of the member in this slot. */
-void packet_tell(selkie *engine, const void *destination, uint32_t slot);
+void packet_send_update(selkie *engine, const void *destination, uint32_t slot);
 
 /* Sends a message whose header is followed by what `body` writes. */
 typedef void packet_body(selkie *engine, struct selkie_writer *writer, const void *ctx);
@@ -32,7 +32,7 @@ void packet_send_body(selkie *engine, enum selkie_message message, const void *d
 bool packet_put_member(const selkie *engine, struct selkie_writer *writer, const struct selkie_member *member);
 
 /* Returns true if packets have room for an update of this size. */
-bool packet_has_room(const selkie *engine, size_t member_size);
+bool packet_fits_update(const selkie *engine, size_t member_size);
 
 /* Writes the member in this slot. */
 bool packet_put_slot(const selkie *engine, struct selkie_writer *writer, uint32_t slot);

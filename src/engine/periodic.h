@@ -8,6 +8,6 @@
 void periodic_task(selkie *engine, enum timer_kind kind, bool stale);
 
 /* A call ends. If it queued an update, gossips at once, in the place of the next periodic gossip. */
-void gossip_news(selkie *engine);
+void gossip_new_updates(selkie *engine);
 
 #endif

@@ -7,7 +7,7 @@
 #include "engine/notify.h"
 #include "engine/state.h"
 
-enum { DATA_RETURNED_MAX = 16 }; /* items that are sent back to a member whose data is older */
+enum { DATA_CORRECTIONS_MAX = 16 }; /* items that are sent back to a member whose data is older */
 
 struct received_data {
     struct received_member owner;
@@ -16,30 +16,31 @@ struct received_data {
     size_t size;
 };
 
-static bool read_data(const selkie *engine, struct selkie_reader *fields, struct received_data *heard) {
+static bool read_data(const selkie *engine, struct selkie_reader *fields, struct received_data *received) {
     uint64_t version = 0, size = 0;
-    if (receive_member(engine, fields, &heard->owner) != SELKIE_OK || !reader_get_number(fields, &version, 4) ||
+    if (receive_member(engine, fields, &received->owner) != SELKIE_OK || !reader_get_number(fields, &version, 4) ||
         !reader_get_number(fields, &size, 2) || version == 0 || size > SELKIE_DATA_MAX) {
         return false;
     }
-    heard->version = (uint32_t)version;
-    heard->size = (size_t)size;
-    heard->bytes = reader_take(fields, heard->size);
-    return heard->bytes != NULL;
+    received->version = (uint32_t)version;
+    received->size = (size_t)size;
+    received->bytes = reader_take(fields, received->size);
+    return received->bytes != NULL;
 }
 
-enum data_standing { DATA_OLDER, DATA_KNOWN, DATA_NEWER };
+enum data_precedence { DATA_OLDER, DATA_KNOWN, DATA_NEWER };
 
-static enum data_standing compare_data(const selkie *engine, uint32_t number, const struct received_data *heard) {
+static enum data_precedence compare_data(const selkie *engine, uint32_t number, const struct received_data *received) {
     if (number == INDEX_NONE) {
         return DATA_NEWER;
     }
-    const struct data_item *held = data_at(engine, number);
-    if (held->version != heard->version) {
-        return held->version < heard->version ? DATA_NEWER : DATA_OLDER;
+    const struct data_item *stored = data_at(engine, number);
+    if (stored->version != received->version) {
+        return stored->version < received->version ? DATA_NEWER : DATA_OLDER;
     }
-    uint64_t mark = data_mark(engine, heard->owner.identity.as.bytes, heard->version, heard->bytes, heard->size);
-    return held->mark == mark ? DATA_KNOWN : held->mark < mark ? DATA_NEWER : DATA_OLDER;
+    uint64_t item_hash =
+        data_item_hash(engine, received->owner.identity.as.bytes, received->version, received->bytes, received->size);
+    return stored->item_hash == item_hash ? DATA_KNOWN : stored->item_hash < item_hash ? DATA_NEWER : DATA_OLDER;
 }
 
 static void notify_data(selkie *engine, uint32_t slot) {
@@ -49,14 +50,14 @@ static void notify_data(selkie *engine, uint32_t slot) {
 }
 
 /* Keeps newer data of the member in this slot. Returns false if there is no memory. */
-static bool take_data(selkie *engine, uint32_t slot, const struct received_data *heard, bool asked) {
-    uint32_t number = data_put(engine, slot, heard->version, heard->bytes, heard->size);
+static bool store_received_data(selkie *engine, uint32_t slot, const struct received_data *received, bool requested) {
+    uint32_t number = data_put(engine, slot, received->version, received->bytes, received->size);
     if (number == INDEX_NONE) {
         count(engine, COUNTER_data_refused);
         return false;
     }
     count(engine, COUNTER_data_applied);
-    if (asked) {
+    if (requested) {
         count(engine, COUNTER_data_repaired);
     } else {
         data_queue_change(engine, number);
@@ -67,7 +68,7 @@ static bool take_data(selkie *engine, uint32_t slot, const struct received_data 
 
 /* Another member has newer data of ours, which a former process set under the same identity. Our version has to exceed
  * that one. If we have no data, we say so with an empty item. */
-static void exceed_version(selkie *engine, uint32_t version) {
+static void supersede_version(selkie *engine, uint32_t version) {
     uint32_t number = data_find(engine, DATA_OWN);
     if (number == INDEX_NONE) {
         number = data_put(engine, DATA_OWN, version + 1, NULL, 0);
@@ -96,50 +97,50 @@ static bool is_valid_data(const selkie *engine, const void *identity, uint32_t v
     return !engine->hooks.check || engine->hooks.check(engine->hooks.ctx, identity, version, bytes, size);
 }
 
-static void receive_item(selkie *engine, const struct received_data *heard, bool asked, struct data_taken *taken,
-                         struct data_list *newer) {
+static void receive_item(selkie *engine, const struct received_data *received, bool requested,
+                         struct data_result *result, struct data_list *newer) {
     uint32_t slot;
-    if (!find_owner(engine, heard->owner.identity.as.bytes, &slot)) {
+    if (!find_owner(engine, received->owner.identity.as.bytes, &slot)) {
         return;
     }
     uint32_t number = data_find(engine, slot);
-    enum data_standing standing = compare_data(engine, number, heard);
-    bool is_checked = standing == DATA_NEWER || (standing == DATA_OLDER && slot == DATA_OWN);
+    enum data_precedence precedence = compare_data(engine, number, received);
+    bool is_checked = precedence == DATA_NEWER || (precedence == DATA_OLDER && slot == DATA_OWN);
     if (is_checked &&
-        !is_valid_data(engine, heard->owner.identity.as.bytes, heard->version, heard->bytes, heard->size)) {
+        !is_valid_data(engine, received->owner.identity.as.bytes, received->version, received->bytes, received->size)) {
         return; /* P18.26 */
     }
-    if (standing == DATA_OLDER && newer->count < DATA_RETURNED_MAX) {
+    if (precedence == DATA_OLDER && newer->count < DATA_CORRECTIONS_MAX) {
         newer->items[newer->count++] = number;
-    } else if (standing == DATA_NEWER && slot == DATA_OWN && heard->version == UINT32_MAX) {
-        taken->versions_used_up = true;
-    } else if (standing == DATA_NEWER && slot == DATA_OWN) {
-        exceed_version(engine, heard->version);
-    } else if (standing == DATA_NEWER) {
-        taken->count += take_data(engine, slot, heard, asked) ? 1 : 0;
+    } else if (precedence == DATA_NEWER && slot == DATA_OWN && received->version == UINT32_MAX) {
+        result->versions_exhausted = true;
+    } else if (precedence == DATA_NEWER && slot == DATA_OWN) {
+        supersede_version(engine, received->version);
+    } else if (precedence == DATA_NEWER) {
+        result->count += store_received_data(engine, slot, received, requested) ? 1 : 0;
     }
 }
 
-struct data_taken data_take(selkie *engine, const void *source, struct selkie_reader fields, bool asked) {
-    struct data_taken taken = {0, SELKIE_OK, false};
+struct data_result data_store_items(selkie *engine, const void *source, struct selkie_reader fields, bool requested) {
+    struct data_result result = {0, SELKIE_OK, false};
     struct data_list newer; /* our items, where the packet has older ones */
-    struct received_data heard;
+    struct received_data received;
     newer.count = 0;
-    while (fields.left > 0 && taken.error == SELKIE_OK) {
-        if (read_data(engine, &fields, &heard)) {
-            receive_item(engine, &heard, asked, &taken, &newer);
+    while (fields.left > 0 && result.error == SELKIE_OK) {
+        if (read_data(engine, &fields, &received)) {
+            receive_item(engine, &received, requested, &result, &newer);
         } else {
-            taken.error = SELKIE_E_MALFORMED_PACKET;
+            result.error = SELKIE_E_MALFORMED_PACKET;
         }
     }
     if (newer.count > 0) {
         data_send_changes(engine, source, &newer);
     }
-    if (taken.count > 0 && !asked && !engine->data->relayed) {
-        engine->data->relayed = true;
+    if (result.count > 0 && !requested && !engine->data->has_forwarded) {
+        engine->data->has_forwarded = true;
         data_gossip(engine, engine->config.periodic_gossip.members);
     }
-    return taken;
+    return result;
 }
 
 int data_check_again(selkie *engine, const void *address) {

@@ -3,33 +3,35 @@
 
 #include "engine/packet.h"
 
-struct spread_choice spread_begin(selkie *engine) {
-    struct spread_choice choice;
-    choice.sample = members_sample_active(&engine->members);
-    choice.passed_count = 0;
-    return choice;
+struct receivers receivers_begin(selkie *engine) {
+    struct receivers receivers;
+    receivers.sample = members_sample_active(&engine->members);
+    receivers.deferred_count = 0;
+    return receivers;
 }
 
-uint32_t spread_choose(const selkie *engine, struct spread_choice *choice) {
-    uint32_t slot = members_sample_next(&choice->sample);
+uint32_t receivers_next(const selkie *engine, struct receivers *receivers) {
+    uint32_t slot = members_sample_next(&receivers->sample);
     if (!state_refutable_down(engine)) {
         return slot;
     }
-    while (slot != SELKIE_NO_SLOT && choice->passed_count < SPREAD_PASSED_MAX &&
+    while (slot != SELKIE_NO_SLOT && receivers->deferred_count < RECEIVERS_DEFERRED_MAX &&
            members_state(&engine->members, slot) == SELKIE_SUSPECT) {
-        choice->passed[choice->passed_count++] = slot;
-        slot = members_sample_next(&choice->sample);
+        receivers->deferred[receivers->deferred_count++] = slot;
+        slot = members_sample_next(&receivers->sample);
     }
-    return slot == SELKIE_NO_SLOT && choice->passed_count > 0 ? choice->passed[--choice->passed_count] : slot;
+    return slot == SELKIE_NO_SLOT && receivers->deferred_count > 0 ? receivers->deferred[--receivers->deferred_count]
+                                                                   : slot;
 }
 
-static void spread(selkie *engine, struct members_sample sample, enum selkie_message message, uint32_t count) {
-    struct spread_choice choice;
-    choice.sample = sample;
-    choice.passed_count = 0;
-    members_sample_fetch(sample, count);
+static void send_to_sample(selkie *engine, struct members_sample sample, enum selkie_message message, uint32_t count) {
+    struct receivers receivers;
+    receivers.sample = sample;
+    receivers.deferred_count = 0;
+    members_sample_prefetch(sample, count);
     for (; count > 0; count--) {
-        uint32_t slot = message == SELKIE_GOSSIP ? spread_choose(engine, &choice) : members_sample_next(&choice.sample);
+        uint32_t slot =
+            message == SELKIE_GOSSIP ? receivers_next(engine, &receivers) : members_sample_next(&receivers.sample);
         if (slot == SELKIE_NO_SLOT) {
             return;
         }
@@ -37,17 +39,17 @@ static void spread(selkie *engine, struct members_sample sample, enum selkie_mes
     }
 }
 
-void spread_to_active(selkie *engine, enum selkie_message message, uint32_t count) {
-    spread(engine, members_sample_active(&engine->members), message, count);
+void send_to_random_active(selkie *engine, enum selkie_message message, uint32_t count) {
+    send_to_sample(engine, members_sample_active(&engine->members), message, count);
 }
 
-void spread_to_down(selkie *engine, enum selkie_message message, uint32_t count) {
+void send_to_random_down(selkie *engine, enum selkie_message message, uint32_t count) {
     struct members *members = &engine->members;
     bool all = !state_refutable_down(engine); /* otherwise members that left never return under the same identity */
-    spread(engine, all ? members_sample_down(members) : members_sample_failed(members), message, count);
+    send_to_sample(engine, all ? members_sample_down(members) : members_sample_failed(members), message, count);
 }
 
-void spread_broadcasts(selkie *engine) {
+void send_broadcasts_to_random(selkie *engine) {
     struct members_sample sample = members_sample_active(&engine->members);
     uint32_t sent = 0, slot;
     while (sent < engine->config.num_indirect_probes && engine->broadcasts.backlog.count > 0 &&

@@ -1,6 +1,6 @@
 /* Tells down members that we believe them to be down, so that they can refute it if they are back. */
-#ifndef SELKIE_ENGINE_REUNION_H
-#define SELKIE_ENGINE_REUNION_H
+#ifndef SELKIE_ENGINE_RECOVERY_H
+#define SELKIE_ENGINE_RECOVERY_H
 
 #include "selkie/selkie.h"
 
@@ -8,47 +8,47 @@
  * would grow with the square of the cluster. So each member sends a limited number of notices. Together they still tell
  * everybody several times. */
 enum {
-    REUNION_NOTICES_MAX = 32, /* to suspects, in a probe cycle: enough for the last calls of three suspects */
-    REUNION_FAILED_MAX = 16   /* failed members that are told after a member returned */
+    RECOVERY_NOTICES_MAX = 32, /* to suspects, in a probe cycle: enough for the last calls of three suspects */
+    RECOVERY_FAILED_MAX = 16   /* failed members that are told after a member returned */
 };
 
 /* After a member returned, other failed members and the suspects are told what we believe about them, a few at a
  * time. */
-struct reunion {
-    uint32_t failed;  /* how many failed members are still to be told, the latest first */
-    uint32_t skipped; /* if not all of them are told: where we begin. Other members begin elsewhere */
-    bool suspects;    /* suspects from `next_suspect` on are still to be told */
+struct recovery {
+    uint32_t failed; /* how many failed members are still to be told, the latest first */
+    uint32_t offset; /* if not all of them are told: where we begin. Other members begin elsewhere */
+    bool suspects;   /* suspects from `next_suspect` on are still to be told */
     uint32_t next_suspect;
-    uint32_t notices; /* to suspects, since reunion_allow_notices */
+    uint32_t notices; /* to suspects, since recovery_reset_notice_limit */
 };
 
 /* Tells a member that it is suspect or down here, or that its address has another identity. It gets a notice, or a
  * TurnUndead if it is down and cannot refute that. */
-void tell_of_accusation(selkie *engine, const void *identity);
+void send_notice(selkie *engine, const void *identity);
 
-/* The same for a member whose suspicion ends soon, or has just ended. It is not told if REUNION_NOTICES_MAX others
+/* The same for a member whose suspicion ends soon, or has just ended. It is not told if RECOVERY_NOTICES_MAX others
  * were. */
-void tell_suspect_of_accusation(selkie *engine, const void *identity);
+void send_limited_notice(selkie *engine, const void *identity);
 
 /* Tells the source of the current packet about the member in this slot, which has refuted what the packet says. That
  * counts as such a notice. */
-void reunion_correct_source(selkie *engine, uint32_t slot);
+void recovery_correct_sender(selkie *engine, uint32_t slot);
 
 /* Starts to count these notices again: a new probe cycle begins, or a member turned out to be alive, and so others may
  * be, too. */
-void reunion_allow_notices(selkie *engine);
+void recovery_reset_notice_limit(selkie *engine);
 
 /* Sends a notice to a member that repeats its leave update. If it is a node, it waits for that
  * (src/node/join/leave.c). */
-void reunion_confirm(selkie *engine, const void *identity);
+void recovery_confirm_leave(selkie *engine, const void *identity);
 
 /* Starts telling them. A member returned, or others suspected us, so a partition may have healed. */
-void reunion_begin(selkie *engine);
+void recovery_begin(selkie *engine);
 
 /* Tells the next `count` failed members and suspects. */
-void reunion_continue(selkie *engine, uint32_t count);
+void recovery_continue(selkie *engine, uint32_t count);
 
 /* Sends an Announce to a failed member. The latest to fail are the most likely to return. */
-void reunion_announce(selkie *engine);
+void recovery_announce(selkie *engine);
 
 #endif

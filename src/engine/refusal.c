@@ -15,8 +15,8 @@ int refusal_received(selkie *engine, const void *identity) {
         return SELKIE_E_NO_MEMORY;
     }
     accuse_member(engine, refused.as.bytes, members_incarnation(&engine->members, slot));
-    if (state_ends_early(engine) && members_state(&engine->members, slot) == SELKIE_SUSPECT) {
-        note_refusal(engine, slot);
+    if (state_has_early_expiry(engine) && members_state(&engine->members, slot) == SELKIE_SUSPECT) {
+        handle_refusal(engine, slot);
     }
     connection_adjust(engine);
     return SELKIE_OK;

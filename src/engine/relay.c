@@ -6,12 +6,12 @@
 #include "engine/packet.h"
 #include "engine/state.h"
 
-static unsigned char *asker_of(const selkie *engine, uint32_t place) {
-    return engine->relays.identities + (size_t)2 * place * engine->type.size;
+static unsigned char *origin_of(const selkie *engine, uint32_t position) {
+    return engine->relays.identities + (size_t)2 * position * engine->type.size;
 }
 
-static unsigned char *target_of(const selkie *engine, uint32_t place) {
-    return asker_of(engine, place) + engine->type.size;
+static unsigned char *target_of(const selkie *engine, uint32_t position) {
+    return origin_of(engine, position) + engine->type.size;
 }
 
 size_t relays_bytes(const struct selkie_identity_type *type) {
@@ -31,8 +31,8 @@ void relays_free(selkie *engine) {
 }
 
 void relays_clear(selkie *engine) {
-    for (uint32_t place = 0; place < RELAYS_MAX; place++) {
-        engine->relays.of[place].waits = false;
+    for (uint32_t position = 0; position < RELAYS_MAX; position++) {
+        engine->relays.entries[position].is_pending = false;
     }
 }
 
@@ -42,81 +42,81 @@ uint64_t relay_nack_after_us(uint64_t probe_rtt_us) {
 }
 
 /* Returns a free place, or RELAYS_MAX. They take turns, so that we remember as many targets as possible. */
-static uint32_t free_relay(const struct relays *relays) {
+static uint32_t find_free_relay(const struct relays *relays) {
     for (uint32_t i = 0; i < RELAYS_MAX; i++) {
-        uint32_t place = (relays->serial + i) % RELAYS_MAX;
-        if (!relays->of[place].waits) {
-            return place;
+        uint32_t position = (relays->serial + i) % RELAYS_MAX;
+        if (!relays->entries[position].is_pending) {
+            return position;
         }
     }
     return RELAYS_MAX;
 }
 
-void relay_begin(selkie *engine, const void *asker, const void *target, uint8_t number, bool owes_nack) {
-    uint32_t place = free_relay(&engine->relays);
-    if (place == RELAYS_MAX) {
+void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t number, bool nack_requested) {
+    uint32_t position = find_free_relay(&engine->relays);
+    if (position == RELAYS_MAX) {
         return;
     }
-    struct relay *relay = &engine->relays.of[place];
-    struct timer timer = {TIMER_SEND_NACK, 0, place, engine->relays.serial++, {0}};
+    struct relay *relay = &engine->relays.entries[position];
+    struct timer timer = {TIMER_SEND_NACK, 0, position, engine->relays.serial++, {0}};
     relay->serial = timer.serial;
     relay->answered = false;
-    relay->owes_nack = owes_nack;
+    relay->nack_requested = nack_requested;
     relay->number = number;
-    relay->silent_until = 0;
-    memcpy(asker_of(engine, place), asker, engine->type.size);
-    memcpy(target_of(engine, place), target, engine->type.size);
-    relay->waits = timer_submit(engine, timer, relay_nack_after_us(engine->config.probe_rtt_us));
+    relay->unanswered_until = 0;
+    memcpy(origin_of(engine, position), origin, engine->type.size);
+    memcpy(target_of(engine, position), target, engine->type.size);
+    relay->is_pending = timer_submit(engine, timer, relay_nack_after_us(engine->config.probe_rtt_us));
 }
 
-void relay_answered(selkie *engine, const void *asker, const void *target, uint8_t number) {
-    for (uint32_t place = 0; place < RELAYS_MAX; place++) {
-        struct relay *relay = &engine->relays.of[place];
-        if (relay->waits && relay->number == number &&
-            identity_equal(&engine->type, target_of(engine, place), target) &&
-            identity_equal(&engine->type, asker_of(engine, place), asker)) {
+void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t number) {
+    for (uint32_t position = 0; position < RELAYS_MAX; position++) {
+        struct relay *relay = &engine->relays.entries[position];
+        if (relay->is_pending && relay->number == number &&
+            identity_equal(&engine->type, target_of(engine, position), target) &&
+            identity_equal(&engine->type, origin_of(engine, position), origin)) {
             relay->answered = true;
         }
     }
 }
 
 bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct identity *target) {
-    uint32_t place = timer->number % RELAYS_MAX;
-    struct relay *relay = &engine->relays.of[place];
-    if (!relay->waits || relay->serial != timer->serial) {
+    uint32_t position = timer->number % RELAYS_MAX;
+    struct relay *relay = &engine->relays.entries[position];
+    if (!relay->is_pending || relay->serial != timer->serial) {
         return false; /* the runtime repeated the timer */
     }
-    relay->waits = false;
+    relay->is_pending = false;
     if (stale || relay->answered) {
         return false;
     }
-    relay->silent_until = engine->relays.silent_until = engine->probe.cycle + RELAY_MEMORY;
-    identity_copy(&engine->type, target, target_of(engine, place));
-    if (relay->owes_nack) {
-        packet_send(engine, SELKIE_NACK, asker_of(engine, place), target->as.bytes, relay->number);
+    relay->unanswered_until = engine->relays.unanswered_until = engine->probe.cycle + RELAY_UNANSWERED_CYCLES;
+    identity_copy(&engine->type, target, target_of(engine, position));
+    if (relay->nack_requested) {
+        packet_send(engine, SELKIE_NACK, origin_of(engine, position), target->as.bytes, relay->number);
     }
     return true;
 }
 
 /* Returns the first place from `place` on whose target is this member and did not answer, or RELAYS_MAX. */
-static uint32_t find_silent(const selkie *engine, const void *identity, uint32_t place) {
-    if (engine->relays.silent_until <= engine->probe.cycle) {
+static uint32_t find_unanswered(const selkie *engine, const void *identity, uint32_t position) {
+    if (engine->relays.unanswered_until <= engine->probe.cycle) {
         return RELAYS_MAX;
     }
-    while (place < RELAYS_MAX && (engine->relays.of[place].silent_until <= engine->probe.cycle ||
-                                  !identity_equal(&engine->type, target_of(engine, place), identity))) {
-        place++;
+    while (position < RELAYS_MAX && (engine->relays.entries[position].unanswered_until <= engine->probe.cycle ||
+                                     !identity_equal(&engine->type, target_of(engine, position), identity))) {
+        position++;
     }
-    return place;
+    return position;
 }
 
-void relay_heard(selkie *engine, const void *source) {
-    uint32_t place = 0;
-    while ((place = find_silent(engine, source, place)) < RELAYS_MAX) {
-        engine->relays.of[place].silent_until = 0;
+void relay_on_packet(selkie *engine, const void *source) {
+    uint32_t position = 0;
+    while ((position = find_unanswered(engine, source, position)) < RELAYS_MAX) {
+        engine->relays.entries[position].unanswered_until = 0;
     }
 }
 
-bool relay_missed(const selkie *engine, const void *identity) {
-    return find_silent(engine, identity, 0) < RELAYS_MAX;
+bool relay_was_unanswered(const selkie *engine, const void *identity) {
+    return find_unanswered(engine, identity, 0) < RELAYS_MAX;
 }

@@ -11,23 +11,23 @@
 
 enum {
     RELAYS_MAX = 16,
-    RELAY_MEMORY = 3 /* probe cycles for which we remember that a target did not answer */
+    RELAY_UNANSWERED_CYCLES = 3 /* probe cycles for which we remember that a target did not answer */
 };
 
 struct relay {
     uint32_t serial; /* the serial of its timer */
-    bool waits;      /* its timer is in flight, so the place is taken */
+    bool is_pending; /* its timer is in flight, so the place is taken */
     bool answered;
-    bool owes_nack;
-    uint8_t number;        /* the number of the probe */
-    uint32_t silent_until; /* the probe cycle in which we forget that the target did not answer */
+    bool nack_requested;
+    uint8_t number;            /* the number of the probe */
+    uint32_t unanswered_until; /* the probe cycle in which we forget that the target did not answer */
 };
 
 struct relays {
-    struct relay of[RELAYS_MAX];
+    struct relay entries[RELAYS_MAX];
     unsigned char *identities; /* of each relay: the asker's, then the target's. NULL: the codec has no nacks */
     uint32_t serial;           /* the serial of the next relay */
-    uint32_t silent_until;     /* the latest of all relays */
+    uint32_t unanswered_until; /* the latest of all relays */
 };
 
 /* Returns false if there is no memory. */
@@ -42,18 +42,18 @@ uint64_t relay_nack_after_us(uint64_t probe_rtt_us);
 void relays_clear(selkie *engine);
 
 /* We sent a probe to `target` for `asker`, which may want a nack if there is no answer. */
-void relay_begin(selkie *engine, const void *asker, const void *target, uint8_t number, bool owes_nack);
+void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t number, bool nack_requested);
 
 /* `target` answered that probe. */
-void relay_answered(selkie *engine, const void *asker, const void *target, uint8_t number);
+void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t number);
 
 /* Handles the timer SendNack. Returns true if the target did not answer, and copies its identity to *target. */
 bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct identity *target);
 
 /* A packet came from `source`. */
-void relay_heard(selkie *engine, const void *source);
+void relay_on_packet(selkie *engine, const void *source);
 
 /* Returns true if we could not reach this member lately, and have not heard it since. */
-bool relay_missed(const selkie *engine, const void *identity);
+bool relay_was_unanswered(const selkie *engine, const void *identity);
 
 #endif

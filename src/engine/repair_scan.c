@@ -3,15 +3,16 @@
 
 #include "engine/state.h"
 
-enum { PART = 2048 }; /* slots: less than 100 us */
+enum { SCAN_PART_SLOTS = 2048 }; /* slots: less than 100 us */
 
-bool repair_in_slice(const struct repair_ask *ask, uint64_t hash) {
-    return ask->slices <= 1 || (hash >> 32) % ask->slices == ask->slice;
+bool repair_in_slice(const struct repair_request *request, uint64_t hash) {
+    return request->slices <= 1 || (hash >> 32) % request->slices == request->slice;
 }
 
-struct repair_part repair_part_begin(const selkie *engine, const struct repair_walk *walk) {
-    uint32_t left = engine->members.used_slots > walk->next_slot ? engine->members.used_slots - walk->next_slot : 0;
-    struct repair_part part = {walk->next_slot, walk->next_slot + (left < PART ? left : (uint32_t)PART)};
+struct repair_part repair_part_begin(const selkie *engine, const struct repair_scan *scan) {
+    uint32_t left = engine->members.used_slots > scan->next_slot ? engine->members.used_slots - scan->next_slot : 0;
+    struct repair_part part = {scan->next_slot,
+                               scan->next_slot + (left < SCAN_PART_SLOTS ? left : (uint32_t)SCAN_PART_SLOTS)};
     return part;
 }
 
@@ -24,13 +25,13 @@ uint32_t repair_part_next(const selkie *engine, struct repair_part *part) {
     return SELKIE_NO_SLOT;
 }
 
-bool repair_part_end(selkie *engine, struct repair_walk *walk, enum repair_walker walker, struct repair_part part) {
-    walk->next_slot = part.end;
+bool repair_part_end(selkie *engine, struct repair_scan *scan, enum repair_scan_kind kind, struct repair_part part) {
+    scan->next_slot = part.end;
     if (part.end >= engine->members.used_slots) {
-        walk->runs = false;
+        scan->is_running = false;
         return true;
     }
-    struct timer timer = {TIMER_REPAIR_PART, 0, (uint32_t)walker, ++walk->serial, {0}};
-    walk->runs = timer_submit(engine, timer, SELKIE_MS(1));
+    struct timer timer = {TIMER_REPAIR_PART, 0, (uint32_t)kind, ++scan->serial, {0}};
+    scan->is_running = timer_submit(engine, timer, SELKIE_MS(1));
     return false;
 }

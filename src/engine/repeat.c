@@ -15,7 +15,7 @@ static const enum timer_kind repeat_kinds[REPEAT_KINDS] = {
 static uint64_t period_of(const selkie *engine, enum timer_kind kind) {
     switch (kind) {
     case TIMER_PROBE_RANDOM_MEMBER:
-        return health_stretch(engine->config.probe_period_us, engine->awareness);
+        return health_scale(engine->config.probe_period_us, engine->awareness);
     case TIMER_PERIODIC_ANNOUNCE:
         return engine->config.periodic_announce.every_us;
     case TIMER_PERIODIC_ANNOUNCE_DOWN:
@@ -30,14 +30,14 @@ bool repeat_timer(selkie *engine, enum timer_kind kind) {
     if (period == 0) {
         return false;
     }
-    if (engine->bounded && engine->repeats.in_flight[kind] >= REPEATS_MAX) {
-        engine->repeats.waiting[kind] = true;
-        engine->repeats.waiting_epoch[kind] = engine->timer_epoch;
+    if (engine->bounded && engine->repeats.pending[kind] >= REPEATS_MAX) {
+        engine->repeats.deferred[kind] = true;
+        engine->repeats.deferred_epoch[kind] = engine->timer_epoch;
         return true;
     }
     struct timer timer = {kind, 0, 0, 0, {0}};
     if (timer_submit(engine, timer, period)) {
-        engine->repeats.in_flight[kind]++;
+        engine->repeats.pending[kind]++;
     }
     return true;
 }
@@ -60,18 +60,18 @@ bool repeat_while_disconnected(selkie *engine) {
     return engine->repeats.while_disconnected;
 }
 
-void repeat_timer_back(selkie *engine, enum timer_kind kind, bool stale) {
-    if (engine->repeats.in_flight[kind] > 0) {
-        engine->repeats.in_flight[kind]--;
+void repeat_timer_fired(selkie *engine, enum timer_kind kind, bool stale) {
+    if (engine->repeats.pending[kind] > 0) {
+        engine->repeats.pending[kind]--;
     }
     if (!stale && kind == TIMER_PERIODIC_ANNOUNCE_DOWN) {
         engine->repeats.while_disconnected = false;
     }
-    if (!stale || !engine->repeats.waiting[kind]) {
+    if (!stale || !engine->repeats.deferred[kind]) {
         return;
     }
-    engine->repeats.waiting[kind] = false;
-    if (engine->repeats.waiting_epoch[kind] == engine->timer_epoch) {
+    engine->repeats.deferred[kind] = false;
+    if (engine->repeats.deferred_epoch[kind] == engine->timer_epoch) {
         repeat_timer(engine, kind);
     }
 }

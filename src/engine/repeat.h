@@ -9,12 +9,12 @@
 enum { REPEATS_MAX = 8, REPEAT_KINDS = 4 };
 
 struct repeats {
-    uint32_t in_flight[TIMER_KINDS];
+    uint32_t pending[TIMER_KINDS];
 
     /* A timer of this kind could not be submitted, because REPEATS_MAX stale ones are in flight. It is submitted when
      * one of them comes back, if this is still the engine's timer epoch. */
-    bool waiting[TIMER_KINDS];
-    uint32_t waiting_epoch[TIMER_KINDS];
+    bool deferred[TIMER_KINDS];
+    uint32_t deferred_epoch[TIMER_KINDS];
 
     /* PeriodicAnnounceDown was started while we were disconnected. It runs if this is still the engine's timer
      * epoch. */
@@ -35,6 +35,6 @@ bool is_repeating_while_disconnected(const selkie *engine);
 bool repeat_timer(selkie *engine, enum timer_kind kind);
 
 /* A timer came back from the runtime. */
-void repeat_timer_back(selkie *engine, enum timer_kind kind, bool stale);
+void repeat_timer_fired(selkie *engine, enum timer_kind kind, bool stale);
 
 #endif

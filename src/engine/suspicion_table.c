@@ -57,33 +57,33 @@ uint64_t suspicion_table_bytes(const struct selkie_identity_type *type, uint32_t
 
 /* ---- adding and removing ---- */
 
-static void hide(struct suspicion_table *suspicions, uint32_t number) {
-    if (suspicion_table_at(suspicions, number)->findable) {
+static void remove_from_index(struct suspicion_table *suspicions, uint32_t number) {
+    if (suspicion_table_at(suspicions, number)->is_indexed) {
         index_remove(&suspicions->index, number);
-        suspicion_table_at(suspicions, number)->findable = false;
+        suspicion_table_at(suspicions, number)->is_indexed = false;
     }
 }
 
 /* Hides the former suspicion of this address, because a new one begins, even if there is no room for the new one. */
-static void hide_former(struct suspicion_table *suspicions, const void *address) {
-    uint32_t former = index_find(&suspicions->index, address);
-    if (former != INDEX_NONE) {
-        hide(suspicions, former);
+static void unindex_previous(struct suspicion_table *suspicions, const void *address) {
+    uint32_t previous = index_find(&suspicions->index, address);
+    if (previous != INDEX_NONE) {
+        remove_from_index(suspicions, previous);
     }
 }
 
-static void make_findable(struct suspicion_table *suspicions, uint32_t number) {
+static void add_to_index(struct suspicion_table *suspicions, uint32_t number) {
     if (suspicions->accusers > 0) {
         index_insert(&suspicions->index, number);
-        suspicion_table_at(suspicions, number)->findable = true;
+        suspicion_table_at(suspicions, number)->is_indexed = true;
     }
 }
 
 uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *identity, uint16_t incarnation) {
-    hide_former(suspicions, identity);
+    unindex_previous(suspicions, identity);
     uint32_t number = suspicions->free;
     if (number != SUSPICION_NONE) {
-        suspicions->free = suspicion_table_at(suspicions, number)->extra_ms;
+        suspicions->free = suspicion_table_at(suspicions, number)->extension_ms;
     } else if (suspicion_table_reserve(suspicions, suspicions->used + 1)) {
         number = suspicions->used++;
     } else {
@@ -95,40 +95,40 @@ uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *ide
     suspicion->serial = suspicions->serial++;
     suspicion->accuser = SELKIE_NO_SLOT;
     suspicion->incarnation = incarnation;
-    suspicion->last_calls = 0;
-    suspicion->runs = true;
-    make_findable(suspicions, number);
+    suspicion->reminders = 0;
+    suspicion->is_running = true;
+    add_to_index(suspicions, number);
     return number;
 }
 
-static void free_place(struct suspicion_table *suspicions, uint32_t number) {
+static void free_entry_if_unused(struct suspicion_table *suspicions, uint32_t number) {
     struct suspicion *suspicion = suspicion_table_at(suspicions, number);
     if (suspicion->timers == 0) {
-        suspicion->extra_ms = suspicions->free;
+        suspicion->extension_ms = suspicions->free;
         suspicions->free = number;
     }
 }
 
 void suspicion_table_remove(struct suspicion_table *suspicions, uint32_t number) {
-    hide(suspicions, number);
+    remove_from_index(suspicions, number);
     struct suspicion *suspicion = suspicion_table_at(suspicions, number);
-    suspicion->runs = false;
-    free_place(suspicions, number);
+    suspicion->is_running = false;
+    free_entry_if_unused(suspicions, number);
 }
 
-bool suspicion_table_timer_back(struct suspicion_table *suspicions, uint32_t number) {
+bool suspicion_table_timer_fired(struct suspicion_table *suspicions, uint32_t number) {
     struct suspicion *suspicion = suspicion_table_at(suspicions, number);
     suspicion->timers = (uint8_t)(suspicion->timers > 0 ? suspicion->timers - 1 : 0);
-    if (!suspicion->runs) {
-        free_place(suspicions, number);
+    if (!suspicion->is_running) {
+        free_entry_if_unused(suspicions, number);
     }
-    return suspicion->runs;
+    return suspicion->is_running;
 }
 
 void suspicion_table_clear(struct suspicion_table *suspicions) {
     for (uint32_t number = 0; number < suspicions->used; number++) {
         struct suspicion *suspicion = suspicion_table_at(suspicions, number);
-        if (suspicion->runs || suspicion->timers > 0) {
+        if (suspicion->is_running || suspicion->timers > 0) {
             suspicion->timers = 0;
             suspicion_table_remove(suspicions, number);
         }
@@ -142,8 +142,8 @@ uint32_t suspicion_table_of_timer(const struct suspicion_table *suspicions, uint
         return SUSPICION_NONE;
     }
     const struct suspicion *suspicion = suspicion_table_at(suspicions, number);
-    bool taken = suspicion->runs || suspicion->timers > 0;
-    return taken && suspicion->serial == serial ? number : SUSPICION_NONE;
+    bool in_use = suspicion->is_running || suspicion->timers > 0;
+    return in_use && suspicion->serial == serial ? number : SUSPICION_NONE;
 }
 
 /* Serials wrap around, so we compare how far they are behind the next one. */
@@ -162,14 +162,14 @@ uint32_t suspicion_table_find(const struct suspicion_table *suspicions, const vo
     return same && !is_stale(suspicions, suspicion) ? number : SUSPICION_NONE;
 }
 
-void suspicion_table_end_all(struct suspicion_table *suspicions) {
+void suspicion_table_make_stale(struct suspicion_table *suspicions) {
     suspicions->oldest_serial = suspicions->serial;
 }
 
 uint32_t suspicion_table_next(const struct suspicion_table *suspicions, uint32_t number) {
     for (; number < suspicions->used; number++) {
         const struct suspicion *suspicion = suspicion_table_at(suspicions, number);
-        if (suspicion->runs && !is_stale(suspicions, suspicion)) {
+        if (suspicion->is_running && !is_stale(suspicions, suspicion)) {
             return number;
         }
     }

@@ -13,28 +13,29 @@
 
 /* In the table it is between the suspect's identity and the hashes of its accusers. */
 struct suspicion {
-    uint32_t serial;       /* the serial of its timer */
-    uint32_t extra_ms;     /* extra time because this process was paused. In a free place: the next free one */
-    uint32_t accuser;      /* the slot of the latest accuser */
-    uint16_t incarnation;  /* the suspect's incarnation */
-    uint16_t since;        /* how many periodic gossips there were before it began: the lowest bits */
-    uint8_t confirmations; /* with this many it takes the shortest time */
-    uint8_t confirmed;     /* the number of confirmations so far */
-    uint8_t stage;         /* how often its timer was due. Each time, one confirmation fewer is enough to end it */
+    uint32_t serial;                /* the serial of its timer */
+    uint32_t extension_ms;          /* extra time because this process was paused. In a free place: the next free one */
+    uint32_t accuser;               /* the slot of the latest accuser */
+    uint16_t incarnation;           /* the suspect's incarnation */
+    uint16_t start_period;          /* how many periodic gossips there were before it began: the lowest bits */
+    uint8_t required_confirmations; /* with this many it takes the shortest time */
+    uint8_t confirmations;          /* the number of confirmations so far */
+    uint8_t checkpoints;   /* how often its timer was due. Each time, one confirmation fewer is enough to end it */
     uint8_t factor;        /* its longest time is this many times its shortest */
-    uint8_t last_calls;    /* how often the suspect was told in the last call, which ends the suspicion */
+    uint8_t reminders;     /* how often the suspect was told in the last call, which ends the suspicion */
     uint8_t timers;        /* timers in flight: the place stays taken until they are back */
-    bool runs : 1;         /* it has not ended */
-    bool findable : 1;     /* it is in the index, as the latest suspicion of its address */
-    bool is_ours : 1;      /* we are one of the accusers */
-    bool life_sign : 1;    /* somebody got a packet from the suspect since the suspicion began */
-    bool early_later : 1;  /* its timer comes first when it may end early. That does not count as a stage */
-    bool early_now : 1;    /* it may end early from now on */
+    bool is_running : 1;   /* it has not ended */
+    bool is_indexed : 1;   /* it is in the index, as the latest suspicion of its address */
+    bool we_accuse : 1;    /* we are one of the accusers */
+    bool sign_of_life : 1; /* somebody got a packet from the suspect since the suspicion began */
+    bool early_checkpoint_pending : 1; /* its timer comes first when it may end early. That does not count as a stage */
+    bool early_checkpoint_reached : 1; /* it may end early from now on */
 
     /* unreachable.h */
-    bool is_refused : 1;     /* the suspect's machine refused a packet */
-    bool is_reported : 1;    /* another member said that the suspect is down */
-    bool is_unreachable : 1; /* its machine refused a packet when a program that restarts would have run again */
+    bool has_refusal : 1;      /* the suspect's machine refused a packet */
+    bool is_reported_down : 1; /* another member said that the suspect is down */
+    bool
+        has_conclusive_refusal : 1; /* its machine refused a packet when a program that restarts would have run again */
 };
 
 struct suspicion_table {
@@ -45,7 +46,7 @@ struct suspicion_table {
     uint32_t used;          /* places that were ever used */
     uint32_t free;          /* the first free one of those */
     uint32_t serial;        /* the serial of the next suspicion */
-    uint32_t oldest_serial; /* older ones are stale: see suspicion_table_end_all */
+    uint32_t oldest_serial; /* older ones are stale: see suspicion_table_make_stale */
 };
 
 /* Makes a table of at most `limit` suspicions (UINT32_MAX: no limit), each with room for the hashes of `accusers`
@@ -65,7 +66,7 @@ uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *ide
 void suspicion_table_remove(struct suspicion_table *suspicions, uint32_t number);
 
 /* A timer of the suspicion came back. Returns false if the suspicion has ended. */
-bool suspicion_table_timer_back(struct suspicion_table *suspicions, uint32_t number);
+bool suspicion_table_timer_fired(struct suspicion_table *suspicions, uint32_t number);
 
 /* Returns the suspicion that a timer belongs to, or SUSPICION_NONE if its place is free or has another one. */
 uint32_t suspicion_table_of_timer(const struct suspicion_table *suspicions, uint32_t number, uint32_t serial);
@@ -74,7 +75,7 @@ uint32_t suspicion_table_of_timer(const struct suspicion_table *suspicions, uint
 uint32_t suspicion_table_find(const struct suspicion_table *suspicions, const void *identity, uint16_t incarnation);
 
 /* Makes all suspicions stale: their timers have no effect any more. */
-void suspicion_table_end_all(struct suspicion_table *suspicions);
+void suspicion_table_make_stale(struct suspicion_table *suspicions);
 
 /* Removes all suspicions, because their timers are lost. */
 void suspicion_table_clear(struct suspicion_table *suspicions);

@@ -5,7 +5,7 @@
 #include "engine/state.h"
 
 /* Asks the hook check_update, which has to be set. */
-bool is_refused_update(const selkie *engine, const struct selkie_member *update);
+bool is_rejected_update(const selkie *engine, const struct selkie_member *update);
 
 /* Handles an update. `slot` is that of its address, as far as the caller knows, or SELKIE_NO_SLOT. Call
  * connection_adjust after the last one of a packet or call. */

@@ -59,12 +59,12 @@ uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t ma
 }
 
 bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots, unsigned transmissions) {
-    uint32_t room = queue->backlog.entries.limit - queue->backlog.count;
+    uint32_t space = queue->backlog.entries.limit - queue->backlog.count;
     uint32_t leave_updates = queue->leave_updates_live + 1;
     if (leave_updates > queue->leave_updates.limit) {
         leave_updates = queue->leave_updates.limit;
     }
-    return backlog_reserve(&queue->backlog, more < room ? more : room, transmissions) &&
+    return backlog_reserve(&queue->backlog, more < space ? more : space, transmissions) &&
            pages_reserve(&queue->links, slots) && pages_reserve(&queue->leave_updates, leave_updates);
 }
 
@@ -90,8 +90,8 @@ static void drop_leave_update_of(struct update_queue *queue, const void *address
 }
 
 /* First fetches all links, then the entries, then their neighbours. */
-void update_queue_fetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count) {
-    uint32_t entries[MEMBERS_TOGETHER], queued = 0;
+void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count) {
+    uint32_t entries[MEMBERS_BATCH], queued = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != SELKIE_NO_SLOT) {
             prefetch(pages_u32(&queue->links, slots[i]));
@@ -105,7 +105,7 @@ void update_queue_fetch(const struct update_queue *queue, const uint32_t *slots,
         }
     }
     for (uint32_t i = 0; i < queued; i++) {
-        backlog_fetch_neighbours(&queue->backlog, entries[i]);
+        backlog_prefetch_neighbours(&queue->backlog, entries[i]);
     }
 }
 
@@ -159,13 +159,13 @@ void update_queue_put_leave_update(struct update_queue *queue, const struct selk
     if (slot != SELKIE_NO_SLOT) {
         update_queue_remove(queue, slot);
     }
-    uint32_t place = leave_update_place(queue);
-    struct leave_update *kept = leave_update_at(queue, place);
-    kept->entry = backlog_push(&queue->backlog, place | ITEM_LEAVE_UPDATE, 0, transmissions, size) + 1;
+    uint32_t position = leave_update_place(queue);
+    struct leave_update *kept = leave_update_at(queue, position);
+    kept->entry = backlog_push(&queue->backlog, position | ITEM_LEAVE_UPDATE, 0, transmissions, size) + 1;
     kept->serial = queue->leave_update_serial++;
     kept->incarnation = leave_update->incarnation;
     kept->flags = leave_update->flags;
-    memcpy(leave_update_identity(queue, place), leave_update->identity, queue->type->size);
+    memcpy(leave_update_identity(queue, position), leave_update->identity, queue->type->size);
     queue->leave_updates_live++;
 }
 
@@ -179,9 +179,9 @@ bool update_queue_leave_update(const struct update_queue *queue, uint32_t item, 
     return true;
 }
 
-void update_queue_settle(struct update_queue *queue, struct backlog_fill *fill) {
+void update_queue_commit(struct update_queue *queue, struct backlog_fill *fill) {
     uint32_t item;
-    while ((item = backlog_fill_settle(fill)) != BACKLOG_NONE) {
+    while ((item = backlog_fill_commit(fill)) != BACKLOG_NONE) {
         if (item & ITEM_LEAVE_UPDATE) {
             leave_update_at(queue, item & ~ITEM_LEAVE_UPDATE)->entry = 0;
             queue->leave_updates_live--;

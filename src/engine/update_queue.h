@@ -31,7 +31,7 @@ uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t ma
 bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots, unsigned transmissions);
 static inline bool update_queue_reserve(struct update_queue *queue, uint32_t more, uint32_t slots,
                                         unsigned transmissions) {
-    return (backlog_has_room(&queue->backlog, more, transmissions) && slots <= queue->links.capacity &&
+    return (backlog_has_capacity(&queue->backlog, more, transmissions) && slots <= queue->links.capacity &&
             queue->leave_updates_live < queue->leave_updates.capacity) ||
            update_queue_grow(queue, more, slots, transmissions);
 }
@@ -48,8 +48,8 @@ void update_queue_put(struct update_queue *queue, uint32_t slot, const void *ide
 void update_queue_put_leave_update(struct update_queue *queue, const struct selkie_member *leave_update, uint32_t slot,
                                    unsigned transmissions, size_t size);
 
-/* Fetches what update_queue_put reads for these slots (or SELKIE_NO_SLOT), at most MEMBERS_TOGETHER of them. */
-void update_queue_fetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count);
+/* Fetches what update_queue_put reads for these slots (or SELKIE_NO_SLOT), at most MEMBERS_BATCH of them. */
+void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count);
 
 /* Returns true if an update of the member in this slot is queued. */
 bool update_queue_has(const struct update_queue *queue, uint32_t slot);
@@ -61,6 +61,6 @@ void update_queue_remove(struct update_queue *queue, uint32_t slot);
 bool update_queue_leave_update(const struct update_queue *queue, uint32_t item, struct selkie_member *leave_update);
 
 /* Counts one transmission for each update that a fill took, and drops those that have none left. */
-void update_queue_settle(struct update_queue *queue, struct backlog_fill *fill);
+void update_queue_commit(struct update_queue *queue, struct backlog_fill *fill);
 
 #endif

@@ -264,9 +264,9 @@ struct selkie_stats stats_of(const struct fixture *f) {
 }
 
 void set_packet_size(struct fixture *f, uint32_t bytes) {
-    assert_true(bytes <= f->engine->packet_room);
+    assert_true(bytes <= f->engine->packet_capacity);
     f->engine->config.max_packet_size = bytes;
-    packet_measure(f->engine);
+    packet_compute_limits(f->engine);
 }
 
 /* ---- what happens ---- */
@@ -406,7 +406,7 @@ static void even_out(const struct fixture *f, unsigned char *copy, const void *p
 
 void expect_unchanged(const struct fixture *f, unsigned char *before) {
     even_out(f, before, f->engine->counters, sizeof f->engine->counters);
-    even_out(f, before, f->engine->packet, f->engine->packet_room);
+    even_out(f, before, f->engine->packet, f->engine->packet_capacity);
     bool same = memcmp(before, f->memory, f->memory_size) == 0;
     free(before);
     assert_true(same);

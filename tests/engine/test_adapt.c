@@ -190,8 +190,8 @@ static void transmissions_rise_by_the_same_for_all_and_never_exceed_255(void **s
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK);
     learn_and_tell(f, "Y1@0 down");
     assert_int_equal(broadcast(f, "x"), 1);
-    assert_true(backlog_raise(&f->engine->update_queue.backlog, 7)); /* one is possible */
-    assert_true(backlog_raise(&f->engine->broadcasts.backlog, 7));
+    assert_true(backlog_add_transmissions(&f->engine->update_queue.backlog, 7)); /* one is possible */
+    assert_true(backlog_add_transmissions(&f->engine->broadcasts.backlog, 7));
     forget(f);
     for (int i = 0; i < 270; i++) {
         hear(f, "ping 1 from B1@0");

@@ -86,7 +86,7 @@ static void expect_none(const struct world *world, const bool seen[ITEMS], size_
 /* Settle, and count what the list would count. */
 static void settle(struct world *world, struct backlog_fill *fill) {
     uint32_t item, gone = 0, expected = 0;
-    while ((item = backlog_fill_settle(fill)) != BACKLOG_NONE) {
+    while ((item = backlog_fill_commit(fill)) != BACKLOG_NONE) {
         assert_true(world->items[item].taken && world->items[item].transmissions == 1);
         gone++;
     }
@@ -113,7 +113,7 @@ static void fill_packet(struct world *world, size_t left, bool refuse_some) {
         expect_first(world, seen, item, left);
         seen[item] = true;
         if (refuse_some && seed_below(&seed, 4) == 0) {
-            backlog_fill_pass(&fill);
+            backlog_fill_skip(&fill);
         } else {
             backlog_fill_take(&fill);
             world->items[item].taken = true;
@@ -203,7 +203,7 @@ static void a_fill_returns_no_entry_if_none_fits(void **state) {
     }
     struct backlog_fill fill = backlog_fill_begin(&world.backlog);
     assert_int_equal(backlog_fill_next(&fill, 9), BACKLOG_NONE);
-    assert_int_equal(backlog_fill_settle(&fill), BACKLOG_NONE);
+    assert_int_equal(backlog_fill_commit(&fill), BACKLOG_NONE);
     assert_int_equal(world.backlog.count, ITEMS);
     backlog_free(&world.backlog);
 }

@@ -91,7 +91,7 @@ static void send(struct world *world, size_t room) {
     struct selkie_writer writer = {packet, room, false};
     struct backlog_fill fill = backlog_fill_begin(&world->queue.backlog);
     broadcasts_write(&world->queue, &fill, &writer);
-    broadcasts_settle(&world->queue, &fill);
+    broadcasts_commit(&world->queue, &fill);
     assert_false(writer.failed);
     unsigned last_priority = 3;
     for (const unsigned char *at = packet; at < writer.next;) {

@@ -58,7 +58,7 @@ static void with_hooks_answers_begin_with_different_data(void **state) {
     assert_int_equal(receive_changed_data(f, "D1", 1, "d1"), SELKIE_OK);
     for (unsigned salt = 0; salt < DATA_LISTS; salt++) {
         struct fields ask = {.size = 0};
-        put(&ask, DATA_ASK, 1);
+        put(&ask, DATA_REQUEST, 1);
         put(&ask, 0, 8);
         put(&ask, salt, 4);
         put(&ask, 0, 2 + 1); /* the whole, and an empty filter */

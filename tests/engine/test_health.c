@@ -31,15 +31,15 @@ static void the_score_stays_between_zero_and_its_most(void **state) {
     struct fixture *f = *state;
     doubt(f, 3);
     assert_int_equal(score(f), 0);
-    health_better(f->engine);
+    health_decrease_score(f->engine);
     assert_int_equal(score(f), 0);
-    health_worse(f->engine, 2);
+    health_increase_score(f->engine, 2);
     assert_int_equal(score(f), 2);
-    health_worse(f->engine, 2);
+    health_increase_score(f->engine, 2);
     assert_int_equal(score(f), 3);
-    health_worse(f->engine, UINT64_MAX);
+    health_increase_score(f->engine, UINT64_MAX);
     assert_int_equal(score(f), 3);
-    health_better(f->engine);
+    health_decrease_score(f->engine);
     assert_int_equal(score(f), 2);
 }
 
@@ -72,11 +72,11 @@ static void a_healthy_member_has_a_score_of_zero(void **state) {
 
 static void a_stretched_time_does_not_overflow(void **state) {
     (void)state;
-    assert_true(health_stretch(7, 0) == 7);
-    assert_true(health_stretch(7, 8) == 63);
-    assert_true(health_stretch(UINT64_MAX / 9, 8) == UINT64_MAX / 9 * 9);
-    assert_true(health_stretch(UINT64_MAX / 9 + 1, 8) == UINT64_MAX);
-    assert_true(health_stretch(UINT64_MAX, 255) == UINT64_MAX);
+    assert_true(health_scale(7, 0) == 7);
+    assert_true(health_scale(7, 8) == 63);
+    assert_true(health_scale(UINT64_MAX / 9, 8) == UINT64_MAX / 9 * 9);
+    assert_true(health_scale(UINT64_MAX / 9 + 1, 8) == UINT64_MAX);
+    assert_true(health_scale(UINT64_MAX, 255) == UINT64_MAX);
 }
 
 /* ---- probes ---- */
@@ -271,7 +271,7 @@ static void helpers_that_keep_silent_make_it_worse_once(void **state) {
         probe(f, 8);
         fire(f, TIMER_SEND_INDIRECT_PROBE);
         assert_int_equal(count_lines(f, "> ping-req 1 or nack"), 2);
-        health_worse(f->engine, 3);
+        health_increase_score(f->engine, 3);
         for (int heard = 0; heard < 3; heard++) {
             forget(f);
             assert_int_equal(hear(f, cases[i].heard[heard]), SELKIE_OK);

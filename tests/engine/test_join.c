@@ -99,7 +99,7 @@ static void a_member_with_repair_announces_until_its_view_agrees_with_another(vo
     fire(f, TIMER_JOIN); /* only after a second */
     fire(f, TIMER_JOIN);
     assert_int_equal(count_lines(f, "> announce from A1@0 to B1"), 1);
-    f->engine->repair.knows_others = true;
+    f->engine->repair.initial_sync_done = true;
     forget(f);
     fire(f, TIMER_JOIN);
     expect_nothing(f);

@@ -43,7 +43,7 @@ static void begin(struct world *world, uint32_t limit) {
 /* What the table holds already changes nothing, and of the very identity that is known nothing else does. */
 static struct members_change take_in(struct members *members, const struct selkie_member *update,
                                      struct identity *replaced) {
-    struct members_place place = members_locate(members, update->identity);
+    struct members_location place = members_locate(members, update->identity);
     uint32_t slot = place.slot;
     assert_int_equal(slot, members_find(members, update->identity));
     struct selkie_member known = {.slot = SELKIE_NO_SLOT};
@@ -51,7 +51,7 @@ static struct members_change take_in(struct members *members, const struct selki
         members_describe(members, slot, &known);
     }
     bool same = slot != SELKIE_NO_SLOT && memcmp(known.identity, update->identity, members->type->size) == 0;
-    enum members_standing standing = members_compare(members, slot, update);
+    enum members_precedence standing = members_compare(members, slot, update);
     assert_int_equal(standing == MEMBERS_UNKNOWN, slot == SELKIE_NO_SLOT);
     struct members_change change = members_no_change(slot);
     if (slot == SELKIE_NO_SLOT) {
@@ -131,7 +131,7 @@ static void forget_some(struct world *world) {
     uint32_t address = seed_below(&seed, ADDRESSES);
     struct selkie_member *model = &world->model[address];
     if (model->slot != SELKIE_NO_SLOT && model->state == SELKIE_DOWN) {
-        members_forget(&world->members, model->slot);
+        members_remove(&world->members, model->slot);
         model->slot = SELKIE_NO_SLOT;
         world->ids[address][2] = 0;
         world->count--;
@@ -411,11 +411,11 @@ static void only_the_bytes_of_an_alive_member_are_recognised(void **state) {
         unsigned char bytes[ID + 3];
         struct selkie_writer writer = {bytes, sizeof bytes, false};
         assert_true(members_write(&world.members, slot, &writer));
-        assert_int_equal(members_has_written(&world.members, slot, bytes), slot == 0);
-        assert_false(members_has_written(&world.members, SELKIE_NO_SLOT, bytes));
+        assert_int_equal(members_matches_packed(&world.members, slot, bytes), slot == 0);
+        assert_false(members_matches_packed(&world.members, SELKIE_NO_SLOT, bytes));
         for (size_t i = 0; i < sizeof bytes; i++) { /* every byte counts */
             bytes[i] ^= 1;
-            assert_false(members_has_written(&world.members, slot, bytes));
+            assert_false(members_matches_packed(&world.members, slot, bytes));
             bytes[i] ^= 1;
         }
     }
@@ -430,16 +430,16 @@ static void the_timer_mark_stays_with_the_slot(void **state) {
     be_all_active(&world, 2);
     assert_false(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
     assert_false(members_has_timer(&world.members, 7, MEMBERS_REMOVE_TIMER)); /* never used */
-    members_note_timer(&world.members, 0, MEMBERS_REMOVE_TIMER, true);
+    members_set_timer(&world.members, 0, MEMBERS_REMOVE_TIMER, true);
     apply(&world, 0, 1, 0, SELKIE_DOWN);
     assert_true(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
-    members_forget(&world.members, 0);
+    members_remove(&world.members, 0);
     assert_true(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
     assert_false(members_has(&world.members, 0));
     assert_int_equal(apply(&world, 9, 0, 0, SELKIE_ALIVE).slot, 0);
     assert_true(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
     assert_false(members_has_timer(&world.members, 1, MEMBERS_REMOVE_TIMER));
-    members_note_timer(&world.members, 0, MEMBERS_REMOVE_TIMER, false);
+    members_set_timer(&world.members, 0, MEMBERS_REMOVE_TIMER, false);
     assert_false(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
     end(&world);
 }

@@ -28,8 +28,9 @@ static void a_new_suspicion_runs_and_knows_nothing_yet(void **state) {
     assert_memory_equal(suspicion_table_identity(&table, number), "B1", 2);
     assert_int_equal(suspicion->incarnation, 7);
     assert_int_equal(suspicion->accuser, SELKIE_NO_SLOT);
-    assert_int_equal(suspicion->extra_ms | suspicion->confirmed | suspicion->stage | suspicion->confirmations, 0);
-    assert_true(suspicion->runs);
+    assert_int_equal(
+        suspicion->extension_ms | suspicion->confirmations | suspicion->checkpoints | suspicion->confirmations, 0);
+    assert_true(suspicion->is_running);
     for (int i = 0; i < ACCUSERS; i++) {
         assert_int_equal(suspicion_table_accusers(&table, number)[i], 0);
     }
@@ -105,7 +106,7 @@ static void a_stale_suspicion_keeps_its_place_until_its_timer_is_back(void **sta
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
     uint32_t stale = suspicion_table_add(&table, "B1", 7), serial = suspicion_table_at(&table, stale)->serial;
-    suspicion_table_end_all(&table);
+    suspicion_table_make_stale(&table);
     assert_int_equal(suspicion_table_find(&table, "B1", 7), SUSPICION_NONE);
     assert_int_equal(suspicion_table_next(&table, 0), SUSPICION_NONE);
     uint32_t fresh = suspicion_table_add(&table, "C1", 7);
@@ -122,7 +123,7 @@ static void serials_may_wrap(void **state) {
     table_of(&table, UINT32_MAX, ACCUSERS);
     table.serial = table.oldest_serial = UINT32_MAX - 1;
     uint32_t before = suspicion_table_add(&table, "B1", 0);
-    suspicion_table_end_all(&table); /* UINT32_MAX is the oldest that counts */
+    suspicion_table_make_stale(&table); /* UINT32_MAX is the oldest that counts */
     uint32_t last = suspicion_table_add(&table, "C1", 0), first = suspicion_table_add(&table, "D1", 0);
     assert_int_equal(suspicion_table_at(&table, first)->serial, 0);
     assert_int_equal(suspicion_table_find(&table, "B1", 0), SUSPICION_NONE);

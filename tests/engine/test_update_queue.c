@@ -54,7 +54,7 @@ static uint32_t know(struct world *world, uint32_t address) {
     member.identity = identity;
     member.state = SELKIE_DOWN;
     assert_true(members_reserve(&world->members, 1));
-    struct members_place place = members_locate(&world->members, member.identity);
+    struct members_location place = members_locate(&world->members, member.identity);
     if (place.slot == SELKIE_NO_SLOT) {
         members_insert(&world->members, &member, place.hash);
     }
@@ -85,7 +85,7 @@ static void forget(struct world *world, uint32_t address) {
     uint32_t slot = slot_of(world, address);
     if (slot != SELKIE_NO_SLOT) {
         update_queue_remove(&world->queue, slot);
-        members_forget(&world->members, slot);
+        members_remove(&world->members, slot);
         world->left[address] = world->leave_update[address] ? world->left[address] : NEVER;
     }
 }
@@ -120,7 +120,7 @@ static void send(struct world *world, uint32_t count) {
         sent[*(const unsigned char *)member.identity] = true;
         backlog_fill_take(&fill);
     }
-    update_queue_settle(&world->queue, &fill);
+    update_queue_commit(&world->queue, &fill);
     for (uint32_t address = 0; address < ADDRESSES; address++) {
         world->left[address] -= sent[address];
     }
