@@ -1,6 +1,8 @@
-/* Adapts max_transmissions and suspect_to_down_after_us to the size of the cluster, with the formulas of the presets.
- * The time to refute is never less than confirmed_down_after_us, for which members may be silent in any cluster.
- * They are computed again when the number of active members has doubled or halved since the last time. */
+/* Adapts max_transmissions and suspect_to_down_after_us to the size of the cluster, with the formulas of the presets
+ * (P22.6 to P22.11). An update needs more transmissions and more time to reach all members of a larger cluster.
+ *
+ * The suspicion timeout never falls below confirmed_down_after_us, because a member may be silent for that long in a
+ * cluster of any size. */
 #include "engine/adapt.h"
 
 #include "engine/config.h"
@@ -24,15 +26,15 @@ void adapt_init(struct adapt *adapt, struct selkie_config *config) {
     }
 }
 
-/* Gives what is queued already more transmissions, because the cluster is larger now. Without memory for that nothing
- * changes. */
+/* P22.8: the cluster has grown, so the queued updates and broadcasts get `by` more transmissions. If there is no memory
+ * for that, they keep their counts. */
 static void add_transmissions_to_queues(selkie *engine, unsigned by) {
     (void)backlog_add_transmissions(&engine->update_queue.backlog, by);
     (void)backlog_add_transmissions(&engine->broadcasts.backlog, by);
 }
 
-/* Until there are twice as many members, the values stay. So they are computed for that many, and are never below those
- * of the presets. */
+/* P22.7: the values stay in force until the number of members has doubled. They are therefore computed for the largest
+ * size before that point, so that they are never below those of the presets. */
 static void recompute(selkie *engine, uint32_t members) {
     struct selkie_config *config = &engine->config;
     uint8_t before = config->max_transmissions;
@@ -53,13 +55,14 @@ void adapt_to_size(selkie *engine) {
     }
     uint32_t active = engine->members.active;
     uint32_t members = active == 0 ? 1 : active, last = engine->adapt.members;
+    /* P22.6: recompute on request (last == 0), or when the cluster has doubled or halved. */
     if (last == 0 || members / 2 >= last || members <= last / 2) {
         recompute(engine, members);
     }
 }
 
-/* Returns true if the caller did not change a setting: it has the value in force, which selkie_get_config returns, or
- * the one that the caller gave last. */
+/* Returns true if the application did not change a setting. It either passed back the value in force, which
+ * selkie_get_config returns, or repeated the value that it configured last (P22.9). */
 static bool is_unchanged(uint64_t value, uint64_t in_force, uint64_t given_last) {
     return value == in_force || value == given_last;
 }
@@ -73,6 +76,8 @@ void adapt_configure(selkie *engine, struct selkie_config *config) {
                      is_unchanged(config->suspect_to_down_after_us, current->suspect_to_down_after_us,
                                   adapt->suspect_to_down_after_us);
     store_configured(adapt, config);
+    /* P22.10: adaptation ends if the application turned it off, or set one of the two values itself. A new multiplier
+     * overrides the latter, and restarts adaptation (P22.11). */
     if (config->adapt_multiplier == 0 || (!restarts && !continues)) {
         config->adapt_multiplier = 0;
         return;
@@ -80,6 +85,6 @@ void adapt_configure(selkie *engine, struct selkie_config *config) {
     config->max_transmissions = current->max_transmissions;
     config->suspect_to_down_after_us = current->suspect_to_down_after_us;
     if (restarts || config->confirmed_down_after_us != current->confirmed_down_after_us) {
-        adapt->members = 0; /* makes adapt_to_size compute again */
+        adapt->members = 0; /* makes the next adapt_to_size recompute the values */
     }
 }

@@ -5,20 +5,23 @@
 #include "selkie/selkie.h"
 
 struct adapt {
-    uint32_t members;   /* active members at the last computation */
-    uint8_t multiplier; /* the caller's latest value, like the next two */
+    uint32_t members; /* the number of active members at the last computation; 0 forces a new computation */
+
+    /* The values that the application configured most recently. The engine's config has the adapted values. */
+    uint8_t multiplier;
     uint8_t max_transmissions;
     uint64_t suspect_to_down_after_us;
 };
 
-/* Remembers the configuration that an engine starts with, and adapts it to an empty cluster. */
+/* Stores the initial configuration, and adapts it to an empty cluster. */
 void adapt_init(struct adapt *adapt, struct selkie_config *config);
 
-/* Adapts to the number of active members, which may have changed. */
+/* Recomputes both settings if the number of active members has doubled or halved. Call it after each change of the
+ * member table. */
 void adapt_to_size(selkie *engine);
 
-/* Prepares a new configuration. While adapting goes on, *config gets the adapted values. Adapting ends if the caller
- * changed one of them. If it starts, the next adapt_to_size computes them. */
+/* Prepares *config, a new configuration from selkie_set_config. If adaptation continues, *config gets the adapted
+ * values that are in force. If the application changed one of the two settings, adaptation is turned off. */
 void adapt_configure(selkie *engine, struct selkie_config *config);
 
 #endif

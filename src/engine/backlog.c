@@ -1,6 +1,6 @@
-/* The backlog. Entries of the same rank are in one bucket. The buckets form a treap (Seidel, Aragon 1996) ordered by
- * rank. Each node also knows the smallest size below it, so the first entry that fits is found without looking at those
- * that do not. */
+/* The transmit queue. The rank of an entry combines its priority, transmissions left and size, and entries of equal
+ * rank share a bucket. The buckets form a treap (Seidel, Aragon 1996) that is ordered by rank. Each node also stores
+ * the smallest size in its subtree, so a search for the first entry that fits skips whole subtrees. */
 #include "engine/backlog.h"
 
 #include "base/inline.h"
@@ -8,19 +8,21 @@
 #include "base/prefetch.h"
 
 struct bucket {
-    uint32_t rank;                    /* smaller ones go first: see rank_of */
-    uint32_t left, right;             /* in the treap; `left` also links free buckets */
-    uint16_t weight;                  /* random; no child has a larger one */
-    uint16_t smallest;                /* the smallest size in this bucket and below */
-    uint32_t first, last;             /* its entries; if there are none, links to the bucket itself */
-    uint32_t taken_first, taken_last; /* entries that a fill has taken and not settled yet, or BACKLOG_NONE */
+    uint32_t rank;                    /* lower ranks are sent first: see rank_of */
+    uint32_t left, right;             /* its children in the treap; `left` also links the free list */
+    uint16_t weight;                  /* the random heap priority of the treap; no child has a larger one */
+    uint16_t smallest;                /* the smallest entry size in this subtree */
+    uint32_t first, last;             /* its entries; in an empty bucket, both link to the bucket itself */
+    uint32_t taken_first, taken_last; /* entries that a fill has taken but not yet committed, or BACKLOG_NONE */
     uint32_t taken_next;              /* the next bucket from which the same fill took entries */
 };
 
 enum { TRANSMISSIONS_MAX = 255, PRIORITY_MAX = 3, SIZE_MAX_16 = 65535, ENTRIES_MAX = INT32_MAX };
 
-#define RANK_LEVEL ((uint32_t)1 << 16) /* the difference in rank of one transmission */
+#define RANK_LEVEL ((uint32_t)1 << 16) /* one transmission fewer raises the rank by this much */
 
+/* Packs the sort key into one number: priority in bits 24 and up, transmissions in bits 16 to 23, size in bits 0 to 15.
+ * Each field is inverted, so that a larger value gives a lower rank and is sent earlier. */
 static uint32_t rank_of(unsigned priority, unsigned transmissions, size_t size) {
     return (uint32_t)(PRIORITY_MAX - priority) << 24 | (uint32_t)(TRANSMISSIONS_MAX - transmissions) << 16 |
            (uint32_t)(SIZE_MAX_16 - size);
@@ -42,7 +44,7 @@ static uint32_t smaller(uint32_t a, uint32_t b) {
     return a < b ? a : b;
 }
 
-/* There is at most one bucket for each entry, and for each possible rank. */
+/* Returns the maximum number of buckets: there cannot be more buckets than entries, nor more than distinct ranks. */
 static uint32_t buckets_needed(uint32_t entries, uint32_t sizes, uint32_t levels) {
     uint64_t ranks = (uint64_t)sizes * levels;
     return ranks < entries ? (uint32_t)ranks : entries;
@@ -77,7 +79,7 @@ uint64_t backlog_bytes(uint32_t limit, uint32_t sizes) {
            pages_bytes(sizeof(struct bucket), buckets_needed(limit, sizes, levels_max));
 }
 
-/* The entries and levels grow last, so that there are always buckets for all of them. */
+/* The buckets grow first. If a later allocation fails, there are still enough buckets for all entries and levels. */
 bool backlog_grow(struct backlog *backlog, uint32_t more, uint32_t levels) {
     if (more > backlog->entries.limit - backlog->count) {
         return false;
@@ -125,7 +127,7 @@ static void treap_split(struct backlog *backlog, uint32_t node, uint32_t rank, u
     update_smallest(backlog, bucket);
 }
 
-/* Joins two treaps. All buckets of the first go before all of the second. */
+/* Joins two treaps, and returns the new root. Every rank in `before` must be lower than every rank in `after`. */
 static uint32_t treap_join(struct backlog *backlog, uint32_t before, uint32_t after) {
     if (before == BACKLOG_NONE || after == BACKLOG_NONE) {
         return before == BACKLOG_NONE ? after : before;
@@ -157,7 +159,8 @@ static void treap_remove(struct backlog *backlog, uint32_t rank) {
     backlog->root = treap_join(backlog, before, after);
 }
 
-/* Returns the first bucket from `rank` on with a size of at most `left`. */
+/* Returns the lowest-ranked bucket in the subtree `node` whose rank is at least `rank` and whose entries fit into
+ * `left` bytes, or BACKLOG_NONE. */
 static uint32_t treap_first_fitting(const struct backlog *backlog, uint32_t node, uint32_t rank, size_t left) {
     if (node == BACKLOG_NONE || bucket_at(backlog, node)->smallest > left) {
         return BACKLOG_NONE;
@@ -179,6 +182,8 @@ static bool is_entry(uint32_t link) {
     return (link & BACKLOG_BUCKET) == 0;
 }
 
+/* next_of and previous_of return the address of a link field in the circular list. `link` may refer to an entry or to
+ * the bucket, whose `first` and `last` play the roles of `next` and `previous`. */
 static uint32_t *next_of(const struct backlog *backlog, uint32_t link) {
     return is_entry(link) ? &backlog_entry_at(backlog, link)->next : &bucket_at(backlog, link & ~BACKLOG_BUCKET)->first;
 }
@@ -210,6 +215,7 @@ static uint32_t bucket_new(struct backlog *backlog, uint32_t rank) {
     return number;
 }
 
+/* Returns the bucket with this rank. Creates it and inserts it into the treap if it does not exist. */
 static uint32_t bucket_for(struct backlog *backlog, uint32_t rank) {
     uint32_t number = treap_find(backlog, rank);
     if (number != BACKLOG_NONE) {
@@ -222,7 +228,7 @@ static uint32_t bucket_for(struct backlog *backlog, uint32_t rank) {
     return number;
 }
 
-/* Frees a bucket that has no entries. */
+/* Frees a bucket unless it has entries, including entries that a fill has taken but not yet committed. */
 static void bucket_release_if_empty(struct backlog *backlog, uint32_t number) {
     struct bucket *bucket = bucket_at(backlog, number);
     if (bucket_has_entries(bucket) || bucket->taken_first != BACKLOG_NONE) {
@@ -233,7 +239,7 @@ static void bucket_release_if_empty(struct backlog *backlog, uint32_t number) {
     backlog->free_bucket = number;
 }
 
-/* Moves linked entries, from `first` to `last`, to the end of a bucket. */
+/* Appends the linked entries from `first` to `last` to a bucket. */
 static void bucket_append(struct backlog *backlog, uint32_t number, uint32_t first, uint32_t last) {
     struct bucket *bucket = bucket_at(backlog, number);
     backlog_entry_at(backlog, first)->previous = bucket->last;
@@ -274,7 +280,7 @@ uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority,
 
 static void unlink_entry(struct backlog *backlog, uint32_t entry) {
     uint32_t after = bucket_unlink(backlog, entry, entry);
-    if (!is_entry(after)) { /* it was the last one in its bucket */
+    if (!is_entry(after)) { /* the entry was the last in its bucket, which may now be empty */
         bucket_release_if_empty(backlog, after & ~BACKLOG_BUCKET);
     }
 }
@@ -302,7 +308,8 @@ size_t backlog_first_size(const struct backlog *backlog) {
     return node == BACKLOG_NONE ? 0 : rank_size(bucket_at(backlog, node)->rank);
 }
 
-/* Returns the most transmissions that any entry has left. Free buckets are seen too, but have no entries. */
+/* Returns the highest number of transmissions that any entry has left. The loop also visits free buckets, which have no
+ * entries. */
 static unsigned highest_transmissions(const struct backlog *backlog) {
     unsigned maximum = 0;
     for (uint32_t number = 0; number < backlog->used_buckets; number++) {
@@ -315,7 +322,7 @@ static unsigned highest_transmissions(const struct backlog *backlog) {
     return maximum;
 }
 
-/* All ranks change by the same amount, so the order in the treap stays. */
+/* All ranks change by the same amount, so the treap stays ordered and need not be rebuilt. */
 bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
     unsigned maximum = highest_transmissions(backlog);
     by = by < TRANSMISSIONS_MAX - maximum ? by : TRANSMISSIONS_MAX - maximum;
@@ -336,13 +343,14 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
     return true;
 }
 
-/* ---- filling ----
+/* ---- filling a packet ----
  *
- * Taken entries leave their bucket in runs. For example, if the first two entries are taken and the third is passed,
- * the first two are a run. When it ends, both move together to the list of taken entries of that bucket.
+ * Taken entries leave their bucket in runs, because moving a run costs no more than moving one entry. For example, if
+ * the first two entries are taken and the third is skipped, the first two form a run. When the run ends, both move to
+ * the bucket's list of taken entries.
  *
- * The two OUTLINE functions run once for many entries. Outside the loop over the entries they save a quarter of the
- * time of a full packet. */
+ * The two OUTLINE functions run only once for many entries. Keeping them out of the loop over the entries saves a
+ * quarter of the time that a full packet takes. */
 
 struct backlog_fill backlog_fill_begin(struct backlog *backlog) {
     struct backlog_fill fill;
@@ -355,7 +363,7 @@ struct backlog_fill backlog_fill_begin(struct backlog *backlog) {
     return fill;
 }
 
-/* Adds a bucket to the chain of those to settle, when its first entries are taken. */
+/* Appends a bucket to the fill's list of buckets to commit. Called when the first run is taken from that bucket. */
 static void add_to_commit_list(struct backlog_fill *fill, uint32_t number) {
     if (fill->commit_first == BACKLOG_NONE) {
         fill->commit_first = number;
@@ -365,8 +373,7 @@ static void add_to_commit_list(struct backlog_fill *fill, uint32_t number) {
     fill->commit_last = number;
 }
 
-/* Ends a run of taken entries, at an entry that is not taken or at the end of the bucket. The run moves to the taken
- * entries of that bucket as a whole. */
+/* Ends the current run, and moves its entries to the bucket's list of taken entries. */
 static OUTLINE void end_run(struct backlog_fill *fill) {
     struct backlog *backlog = fill->backlog;
     struct bucket *bucket = bucket_at(backlog, fill->bucket);
@@ -394,7 +401,8 @@ void backlog_fill_rewind(struct backlog_fill *fill) {
     fill->entry = BACKLOG_NONE;
 }
 
-/* Goes to the next bucket whose size fits. Buckets whose entries were all taken are still in the treap, empty. */
+/* Advances to the next bucket whose entries fit into `left` bytes. Returns false if there is none. A bucket whose
+ * entries were all taken is still in the treap, and is skipped. */
 static OUTLINE bool fill_next_bucket(struct backlog_fill *fill, size_t left) {
     struct backlog *backlog = fill->backlog;
     end_run_if_any(fill);
@@ -412,8 +420,11 @@ static OUTLINE bool fill_next_bucket(struct backlog_fill *fill, size_t left) {
 }
 
 uint32_t backlog_fill_next(struct backlog_fill *fill, size_t left) {
-    bool here = is_entry(fill->entry) && fill->size <= left;
-    return here || fill_next_bucket(fill, left) ? backlog_entry_at(fill->backlog, fill->entry)->item : BACKLOG_NONE;
+    bool current_fits = is_entry(fill->entry) && fill->size <= left;
+    if (!current_fits && !fill_next_bucket(fill, left)) {
+        return BACKLOG_NONE;
+    }
+    return backlog_entry_at(fill->backlog, fill->entry)->item;
 }
 
 void backlog_fill_take(struct backlog_fill *fill) {
@@ -430,7 +441,7 @@ void backlog_fill_skip(struct backlog_fill *fill) {
     fill->entry = next;
 }
 
-/* Removes the first bucket from the chain of those to settle: none of its entries are left. */
+/* Removes the first bucket from the fill's list of buckets to commit, after all its taken entries were handled. */
 static void pop_commit_list(struct backlog_fill *fill) {
     struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
     uint32_t number = fill->commit_first;
@@ -439,7 +450,8 @@ static void pop_commit_list(struct backlog_fill *fill) {
     bucket_release_if_empty(fill->backlog, number);
 }
 
-/* Entries of the same rank have the same new rank, so they move together. */
+/* Commits the taken entries of the first bucket in the list. They all have one transmission fewer now, so they move to
+ * the bucket of that rank together. */
 static void commit_bucket(struct backlog_fill *fill) {
     const struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
     uint32_t first = bucket->taken_first, last = bucket->taken_last, rank = bucket->rank;
@@ -447,7 +459,7 @@ static void commit_bucket(struct backlog_fill *fill) {
     bucket_append(fill->backlog, bucket_for(fill->backlog, rank + RANK_LEVEL), first, last);
 }
 
-/* Drops an entry that has no transmissions left. Returns its item. */
+/* Drops one taken entry that has just had its last transmission, and returns its item. */
 static uint32_t commit_last_transmission(struct backlog_fill *fill) {
     struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
     uint32_t number = bucket->taken_first;

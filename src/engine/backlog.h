@@ -1,6 +1,8 @@
-/* A queue of entries to send, each a number of times. The entry with the highest priority goes first, then the one with
- * the most transmissions left, then the largest one that fits. Each operation takes O(1) or O(log n), also when nothing
- * fits. */
+/* The backlog is a transmit queue: each entry is sent a given number of times, and is then dropped. The engine has one
+ * backlog for updates and one for broadcasts.
+ *
+ * Entries are sent in order of priority, then of most transmissions left, then of largest size. Entries that do not fit
+ * into the packet are skipped (P13.4, P13.5, P14.9). Each operation takes O(1) or O(log n), even if nothing fits. */
 #ifndef SELKIE_ENGINE_BACKLOG_H
 #define SELKIE_ENGINE_BACKLOG_H
 
@@ -9,45 +11,47 @@
 
 #define BACKLOG_NONE UINT32_MAX
 
-/* The entries of a bucket and the bucket itself are linked in a circle. So no entry needs to know its bucket, and a
- * series of entries moves to another bucket in one step. */
-#define BACKLOG_BUCKET ((uint32_t)1 << 31) /* set in links to the bucket with this number, not to an entry */
+/* A bucket holds all entries with the same priority, transmissions left and size. The entries and the bucket itself
+ * form a circular doubly linked list. An entry therefore needs no reference to its bucket, and a series of entries can
+ * move to another bucket in one step. */
+#define BACKLOG_BUCKET ((uint32_t)1 << 31) /* set in a link that refers to a bucket instead of an entry */
 
 struct backlog_entry {
-    uint32_t item;
+    uint32_t item; /* the owner's number for what is to be sent */
     uint32_t previous;
-    uint32_t next; /* also links free and taken entries */
+    uint32_t next; /* also links the free list, and the entries that a fill has taken */
 };
 
 struct backlog {
     struct random *random;
     struct pages entries;
-    struct pages buckets; /* lists of entries with equal priority, transmissions and size; nodes of a treap */
-    uint32_t count;       /* the number of entries */
-    uint32_t free_entry;
-    uint32_t used_entries;
+    struct pages buckets;  /* struct bucket; the nodes of a treap */
+    uint32_t count;        /* the number of entries */
+    uint32_t free_entry;   /* the head of the list of free entries */
+    uint32_t used_entries; /* the number of entries that were ever used */
     uint32_t free_bucket;
     uint32_t used_buckets;
     uint32_t root;   /* root of the treap */
     uint32_t sizes;  /* the number of different sizes that entries can have */
-    uint32_t levels; /* the number of pairs of priority and transmissions that there are buckets for */
+    uint32_t levels; /* the number of (priority, transmissions) pairs that memory is reserved for */
 };
 
 static inline struct backlog_entry *backlog_entry_at(const struct backlog *backlog, uint32_t number) {
     return (struct backlog_entry *)pages_at_sized(&backlog->entries, number, sizeof(struct backlog_entry));
 }
 
-/* Makes an empty backlog for at most `limit` entries (UINT32_MAX: no limit) of at most `sizes` different sizes.
+/* Initialises an empty backlog for at most `limit` entries (UINT32_MAX: no limit) of at most `sizes` different sizes.
  * Allocates nothing. */
 void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
                   uint32_t limit, uint32_t sizes);
 void backlog_free(struct backlog *backlog);
 
-/* Returns the bytes of an arena that a backlog of `limit` entries takes at most. */
+/* Returns the maximum number of arena bytes that a backlog of `limit` entries needs. */
 uint64_t backlog_bytes(uint32_t limit, uint32_t sizes);
 
-/* Makes room for `more` pushes with up to `levels` different pairs of priority and transmissions. Such pushes cannot
- * fail. Returns false if there is no memory, or if the limit would be exceeded. */
+/* backlog_reserve reserves memory for `more` pushes with up to `levels` different (priority, transmissions) pairs, so
+ * that these pushes cannot fail. It returns false if there is no memory, or if the limit would be exceeded.
+ * backlog_grow is its slow path. */
 bool backlog_grow(struct backlog *backlog, uint32_t more, uint32_t levels);
 static inline bool backlog_has_capacity(const struct backlog *backlog, uint32_t more, uint32_t levels) {
     return more <= backlog->entries.capacity - backlog->count && levels <= backlog->levels;
@@ -56,52 +60,53 @@ static inline bool backlog_reserve(struct backlog *backlog, uint32_t more, uint3
     return backlog_has_capacity(backlog, more, levels) || backlog_grow(backlog, more, levels);
 }
 
-/* Makes room for everything that the limit allows. */
+/* Reserves memory for as many entries as the limit allows. */
 bool backlog_reserve_all(struct backlog *backlog);
 
-/* Adds an entry that stands for `item`, with 1 to 255 transmissions and a size up to 65,535. There must be room.
- * Returns its number. */
+/* Adds an entry for `item`, with 1 to 255 transmissions and a size of up to 65,535. Memory must have been reserved.
+ * Returns the number of the entry. */
 uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority, unsigned transmissions, size_t size);
 
 /* Gives an entry a new priority, size and number of transmissions. */
 void backlog_renew(struct backlog *backlog, uint32_t entry, unsigned priority, unsigned transmissions, size_t size);
 
-/* Fetches what backlog_renew and backlog_remove read next to the entry. */
+/* Prefetches the list neighbours of an entry, which backlog_renew and backlog_remove will access. */
 void backlog_prefetch_neighbours(const struct backlog *backlog, uint32_t entry);
 
 void backlog_remove(struct backlog *backlog, uint32_t entry);
 
-/* Returns the size of the entry that goes first, or 0 if there is none. */
+/* Returns the size of the entry that is sent first, or 0 if the backlog is empty. */
 size_t backlog_first_size(const struct backlog *backlog);
 
-/* Gives every entry `by` more transmissions, or fewer if one of them would exceed 255. Returns false, and changes
+/* Gives every entry `by` more transmissions. `by` is reduced if an entry would exceed 255. Returns false, and changes
  * nothing, if there is no memory. */
 bool backlog_add_transmissions(struct backlog *backlog, unsigned by);
 
-/* Fills one packet: look at each candidate in order, take it or pass it, then settle. Meanwhile the backlog must not
- * change in another way. */
+/* An iterator that fills one packet. Get each candidate with backlog_fill_next, and either take it or skip it. Then
+ * call backlog_fill_commit to count the transmissions. The backlog must not be changed in any other way meanwhile. */
 struct backlog_fill {
     struct backlog *backlog;
     uint32_t bucket;              /* the bucket of the next candidate */
     uint32_t size;                /* the size of its entries */
     uint32_t entry;               /* the next candidate */
-    uint32_t run_first, run_last; /* the current run: taken entries that are still in the bucket, one after the other */
-    uint32_t commit_first, commit_last; /* chain of the buckets with taken entries, in order */
+    uint32_t run_first, run_last; /* the current run: consecutive taken entries that are still linked in the bucket */
+    uint32_t commit_first, commit_last; /* the list of buckets from which entries were taken */
 };
 
 struct backlog_fill backlog_fill_begin(struct backlog *backlog);
 
-/* Returns the item of the next candidate that fits into `left` bytes, or BACKLOG_NONE. Then either take it into the
- * packet, or pass it. A passed entry is not offered again, except after backlog_fill_rewind. */
+/* Returns the item of the next candidate that fits into `left` bytes, or BACKLOG_NONE. Then call backlog_fill_take if
+ * the item was written to the packet, and backlog_fill_skip if not. A skipped entry is offered again only after
+ * backlog_fill_rewind. */
 uint32_t backlog_fill_next(struct backlog_fill *fill, size_t left);
 void backlog_fill_take(struct backlog_fill *fill);
 void backlog_fill_skip(struct backlog_fill *fill);
 
-/* Starts again with the first candidate. Taken entries are skipped. */
+/* Restarts at the first candidate. Entries that were already taken are not offered again. */
 void backlog_fill_rewind(struct backlog_fill *fill);
 
-/* Counts one transmission for each taken entry. Returns the item of the next entry that has none left, and drops it.
- * Call it until it returns BACKLOG_NONE. */
+/* Counts one transmission for each taken entry. Each call drops one entry that has no transmissions left, and returns
+ * its item so that the owner can free it. Call it until it returns BACKLOG_NONE. */
 uint32_t backlog_fill_commit(struct backlog_fill *fill);
 
 #endif

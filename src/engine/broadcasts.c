@@ -1,5 +1,5 @@
-/* The queue of custom broadcasts. Their bytes are in chunks, their keys in a separate array. The backlog decides which
- * one goes first, and the program's handler knows what the bytes mean. */
+/* The queue of broadcasts. Payloads are stored in chunks, and keys in a separate array. The backlog decides which
+ * broadcast is sent next. */
 #include "engine/broadcasts.h"
 
 #include "base/cursor.h"
@@ -8,16 +8,16 @@
 
 enum { CHUNK_BYTES = 28, PRIORITIES = 4, SIZES = 65536 };
 
-/* `next` is the number + 1 of the next chunk, or 0 in the last one. In a free chunk it is the number of the next free
- * one. */
+/* In a chunk that is in use, `next` is the number of the next chunk plus 1, or 0 at the end of the payload. In a free
+ * chunk, it is the number of the next free chunk. */
 struct chunk {
     uint32_t next;
     unsigned char bytes[CHUNK_BYTES];
 };
 
 struct broadcast {
-    uint32_t entry; /* its number in the backlog + 1; 0: this place is free */
-    uint32_t chunk; /* the first chunk; in a free place: the next free one */
+    uint32_t entry; /* its backlog entry plus 1; 0 if this item is free */
+    uint32_t chunk; /* the first chunk of the payload; in a free item, the next free item */
     uint32_t size;
 };
 
@@ -25,7 +25,8 @@ static uint32_t chunks_for(uint32_t size) {
     return size / CHUNK_BYTES + (size % CHUNK_BYTES != 0);
 }
 
-/* Enough for max_bytes, whatever the sizes of the broadcasts: each wastes less than one chunk. */
+/* Returns enough chunks for max_bytes, whatever the sizes of the broadcasts: each broadcast wastes less than one
+ * chunk. */
 static uint32_t chunk_limit(uint32_t max_count, uint32_t max_bytes) {
     if (max_count == UINT32_MAX || max_bytes == UINT32_MAX) {
         return UINT32_MAX;
@@ -34,11 +35,12 @@ static uint32_t chunk_limit(uint32_t max_count, uint32_t max_bytes) {
     return limit < UINT32_MAX ? (uint32_t)limit : UINT32_MAX;
 }
 
-/* Each key is followed by the link of the index. */
+/* Returns the size of an element of `keys`: the key, followed by the link that the index needs. */
 static size_t key_bytes(const struct selkie_broadcasts *handler) {
     return (size_t)handler->key_size + INDEX_LINK_BYTES;
 }
 
+/* P14.4: without an `invalidates` callback, a broadcast replaces the queued broadcast with an equal key. */
 static bool replaces_equal_keys(const struct selkie_broadcasts *handler) {
     return !handler->invalidates;
 }
@@ -101,7 +103,7 @@ bool broadcasts_reserve(struct broadcasts *broadcasts, size_t size, unsigned tra
     uint32_t items = broadcasts->backlog.count + 1;
     uint32_t chunks = chunks_for(broadcasts->bytes) + broadcasts->backlog.count + chunks_for((uint32_t)size);
     if (broadcasts->backlog.count == broadcasts->items.limit) {
-        return true;
+        return true; /* the queue is at its limit, so more memory would not help */
     }
     if (chunks > broadcasts->chunks.limit) {
         chunks = broadcasts->chunks.limit;
@@ -135,7 +137,8 @@ static uint32_t chunk_allocate(struct broadcasts *broadcasts) {
     return broadcasts->used_chunks++;
 }
 
-/* Copies bytes into chunks. The last one is written first, so that each can link to the next. */
+/* Copies a payload into chunks, and returns the number of the first chunk. The chunks are filled from last to first, so
+ * that each can link to its successor. */
 static uint32_t chunks_store(struct broadcasts *broadcasts, const unsigned char *bytes, uint32_t size) {
     uint32_t next = 0;
     for (uint32_t i = chunks_for(size); i-- > 0;) {
@@ -149,6 +152,7 @@ static uint32_t chunks_store(struct broadcasts *broadcasts, const unsigned char 
     return next - 1;
 }
 
+/* Writes the payload of `size` bytes that starts in the chunk `number`. */
 static void chunks_write(const struct broadcasts *broadcasts, uint32_t number, uint32_t size,
                          struct selkie_writer *writer) {
     while (size > 0) {
@@ -170,7 +174,7 @@ static uint32_t allocate_item(struct broadcasts *broadcasts) {
     return broadcasts->used_items++;
 }
 
-/* Frees the memory of an item. Its entry must be out of the backlog already. */
+/* Frees an item and its chunks. Its entry must already have been removed from the backlog. */
 static void release_item(struct broadcasts *broadcasts, uint32_t item) {
     struct broadcast *broadcast = broadcast_at(broadcasts, item);
     uint32_t number = broadcast->chunk;
@@ -188,15 +192,16 @@ static void release_item(struct broadcasts *broadcasts, uint32_t item) {
     broadcasts->free_item = item;
 }
 
-/* ---- ending and adding broadcasts ---- */
+/* ---- removing and adding broadcasts ---- */
 
-/* Frees an item whose entry is out of the backlog, and tells the program. */
+/* Frees an item whose entry has left the backlog, and calls the handler's `done` with an aligned copy of its key
+ * (P14.12). */
 static void finish_item(struct broadcasts *broadcasts, uint32_t item, enum selkie_broadcast_end end) {
     uint64_t key[SELKIE_BROADCAST_KEY_MAX / sizeof(uint64_t)];
     memcpy(key, pages_at(&broadcasts->keys, item), broadcasts->handler.key_size);
     release_item(broadcasts, item);
     if (broadcasts->backlog.count == 0) {
-        broadcasts->carried_over = 0;
+        broadcasts->carried_over = 0; /* P14.15: no broadcast is waiting for space */
     }
     if (broadcasts->handler.done) {
         broadcasts->handler.done(broadcasts->handler.ctx, key, end);
@@ -222,7 +227,7 @@ void broadcasts_set_size_limit(struct broadcasts *broadcasts, size_t largest) {
     }
 }
 
-/* Calls `invalidates` with an aligned copy of the queued key. */
+/* Returns true if the key `newer` invalidates the queued item. The callback gets an aligned copy of the item's key. */
 static bool is_invalidated(const struct broadcasts *broadcasts, const void *newer, uint32_t item) {
     uint64_t queued[SELKIE_BROADCAST_KEY_MAX / sizeof(uint64_t)];
     memcpy(queued, pages_at(&broadcasts->keys, item), broadcasts->handler.key_size);
@@ -270,6 +275,8 @@ enum selkie_verdict broadcasts_offer(struct broadcasts *broadcasts, const void *
         return verdict == SELKIE_KNOWN ? SELKIE_KNOWN : SELKIE_REFUSED;
     }
     remove_invalidated(broadcasts, key);
+    /* P14.19, P25.4: a broadcast that is too large, or finds the queue full, is still new to the handler, but is not
+     * forwarded. */
     if (size <= broadcasts->largest && !broadcasts_full(broadcasts, size) &&
         broadcasts_reserve(broadcasts, size, transmissions)) {
         enqueue_broadcast(broadcasts, key, bytes, (uint32_t)size, priority, transmissions);
@@ -312,10 +319,14 @@ void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill)
 size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t packet, size_t space, unsigned percent) {
     uint64_t reserved = broadcasts->carried_over + (uint64_t)packet * percent / 100;
     size_t first = backlog_first_size(&broadcasts->backlog) + LENGTH_BYTES;
+    /* P14.15: the first broadcast is too large for the reserved space, but would fit into this packet. The space is
+     * carried over to the next packet, and so grows until the broadcast fits. */
     if (first > reserved && first <= space) {
         broadcasts->carried_over = (size_t)reserved;
         return 0;
     }
+    /* The first broadcast is sent now, which uses up the carried-over space. If it cannot fit into this packet at all,
+     * the carried-over space is kept for a later packet (P14.16). */
     if (first <= space) {
         broadcasts->carried_over = 0;
     }

@@ -1,4 +1,5 @@
-/* Custom broadcasts: bytes of the program, queued to be sent on, and the program's handler. */
+/* Broadcasts: messages of the application that are gossiped like updates (P14). This module queues them, and calls the
+ * application's handler, which alone knows what their bytes mean. */
 #ifndef SELKIE_ENGINE_BROADCASTS_H
 #define SELKIE_ENGINE_BROADCASTS_H
 
@@ -7,66 +8,66 @@
 #include "engine/backlog.h"
 #include "engine/index.h"
 
-enum { LENGTH_BYTES = 2 }; /* of the length before each broadcast in a packet */
+enum { LENGTH_BYTES = 2 }; /* the size of the length field before each broadcast in a packet */
 
 struct broadcasts {
-    struct selkie_broadcasts handler; /* struct_size is 0 if there is none */
+    struct selkie_broadcasts handler; /* its struct_size is 0 if the application has no handler */
     struct backlog backlog;
     struct pages items;  /* struct broadcast */
     struct pages keys;   /* the keys, by item */
-    struct pages chunks; /* the bytes, in linked chunks of one size, so that memory is not fragmented */
-    struct index index;  /* finds items by key, if equal keys replace each other */
+    struct pages chunks; /* the payloads, in linked chunks of equal size to avoid fragmentation */
+    struct index index;  /* finds items by key; used only if the handler has no `invalidates` */
     uint32_t used_items;
     uint32_t free_item;
     uint32_t used_chunks;
     uint32_t free_chunk;
     uint32_t bytes;      /* the number of queued bytes */
     uint32_t max_bytes;  /* UINT32_MAX: no limit */
-    size_t carried_over; /* bytes of their share that earlier packets did not use: see broadcasts_reserved_space */
-    size_t largest;      /* bytes of the largest broadcast that a packet has room for */
-    uint64_t sent, replaced, dropped;
+    size_t carried_over; /* reserved space that earlier packets left unused: see broadcasts_reserved_space */
+    size_t largest;      /* the size of the largest broadcast that fits into a packet */
+    uint64_t sent, replaced, dropped; /* counters of the ways in which broadcasts left the queue */
 };
 
-/* Without a `handler` every broadcast is refused. `max_count` and `max_bytes`: UINT32_MAX for no limit. */
+/* Without a `handler`, every broadcast is rejected (P14.7). UINT32_MAX as `max_count` or `max_bytes` means no limit. */
 void broadcasts_init(struct broadcasts *broadcasts, const struct selkie_broadcasts *handler,
                      const struct selkie_allocator *allocator, struct random *random, const struct hash_key *hash_key,
                      uint32_t max_count, uint32_t max_bytes);
 void broadcasts_free(struct broadcasts *broadcasts);
 uint64_t broadcasts_bytes(const struct selkie_broadcasts *handler, uint32_t max_count, uint32_t max_bytes);
 
-/* Sets the largest size that packets have room for, and drops queued broadcasts that are larger. */
+/* Sets the largest size that fits into a packet, and drops the queued broadcasts that are larger (P14.19). */
 void broadcasts_set_size_limit(struct broadcasts *broadcasts, size_t largest);
 
 /* Returns true if one more broadcast of `size` bytes would exceed a limit. */
 bool broadcasts_full(const struct broadcasts *broadcasts, size_t size);
 
-/* Makes sure that there is memory for one more broadcast of `size` bytes, up to the limits. Returns false if there is
- * none. */
+/* Reserves memory for one more broadcast of `size` bytes, as far as the limits allow. Returns false if there is no
+ * memory. */
 bool broadcasts_reserve(struct broadcasts *broadcasts, size_t size, unsigned transmissions);
 
 /* Allocates memory for everything that the limits allow. */
 bool broadcasts_reserve_all(struct broadcasts *broadcasts);
 
-/* Gives a broadcast to the handler. If it is new, it replaces those that it makes obsolete, and is queued if there is
- * room. *queued says whether it was. */
+/* Passes a broadcast to the handler, and returns its verdict. A new broadcast first removes the queued broadcasts that
+ * it invalidates (P14.3), and is then queued if the limits allow. *queued reports whether it was queued. */
 enum selkie_verdict broadcasts_offer(struct broadcasts *broadcasts, const void *bytes, size_t size, const void *sender,
                                      unsigned priority, unsigned transmissions, bool *queued);
 
-/* Removes those that a new broadcast with this key makes obsolete. The key need not be aligned. */
+/* Removes the queued broadcasts that this key invalidates (P14.20). The key need not be aligned. */
 void broadcasts_withdraw(struct broadcasts *broadcasts, const void *key);
 
-/* Returns true if broadcasts may be sent to this member. `identity` is aligned. */
+/* Returns true if the handler wants this member to receive broadcasts (P14.10). `identity` is aligned. */
 bool broadcasts_wanted(const struct broadcasts *broadcasts, const void *identity);
 
-/* Writes as many broadcasts as fit, each after its length. */
+/* Writes as many broadcasts as fit, each preceded by its length. */
 void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *fill, struct selkie_writer *writer);
 
-/* Counts one transmission for each broadcast that a fill took. */
+/* Counts one transmission for each broadcast that the fill took, and drops the broadcasts that have none left. */
 void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill);
 
-/* Returns how many bytes to keep for broadcasts in a packet of at most `packet` bytes that has `room` bytes left. That
- * is their share, and what earlier packets saved because the first broadcast did not fit. If it does not fit this time
- * either, the share is saved again, and the result is 0. */
+/* Returns how many bytes of a packet to reserve for broadcasts, so that updates cannot starve them (P14.13). `packet`
+ * is the maximum packet size, and `space` is what this packet has left. The reservation is `percent` of `packet`, plus
+ * the space that earlier packets carried over. It is 0 if the space is carried over once more. */
 size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t packet, size_t space, unsigned percent);
 
 #endif

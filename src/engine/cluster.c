@@ -1,5 +1,5 @@
-/* Names of clusters. Packets carry a four-byte hash of the name. It protects against mistakes, not against attackers,
- * because anybody who knows the name can compute it. */
+/* Cluster names. Packets carry a four-byte hash of the name (P26.2). The hash protects against misconfiguration, but
+ * not against attackers, because anybody who knows the name can compute it. */
 #include "engine/cluster.h"
 
 #include "base/cursor.h"

@@ -1,4 +1,4 @@
-/* The prefix that packets of a named cluster start with, so that two clusters on one network stay separate. */
+/* The prefix at the start of each packet of a named cluster. It keeps two clusters on one network apart (P26). */
 #ifndef SELKIE_ENGINE_CLUSTER_H
 #define SELKIE_ENGINE_CLUSTER_H
 
@@ -6,13 +6,13 @@
 
 struct cluster {
     unsigned char prefix[SELKIE_CLUSTER_PREFIX];
-    uint8_t size; /* size of the prefix; 0: the cluster has no name */
+    uint8_t size; /* the size of the prefix; 0 if the cluster has no name */
 };
 
-/* Returns the cluster with this name. NULL and "" stand for no name. */
+/* Returns the cluster with this name. NULL and "" mean that it has no name. */
 struct cluster cluster_named(const char *name);
 
-/* Write and read the prefix of a cluster that has a name. */
+/* The slow paths of cluster_put and cluster_get, for a cluster that has a name. */
 bool cluster_put_prefix(const struct cluster *cluster, struct selkie_writer *writer);
 bool cluster_get_prefix(const struct cluster *cluster, struct selkie_reader *reader);
 

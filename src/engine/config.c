@@ -1,4 +1,4 @@
-/* The presets, and all checks of options and configurations. */
+/* The presets, and the validation of options and configurations (P22). */
 #include "engine/config.h"
 
 #include "base/fixed.h"
@@ -18,7 +18,7 @@ static void set_periodic(struct selkie_periodic *periodic, uint64_t every_us, ui
     periodic->members = members;
 }
 
-/* floor(4 log10(n + 1)), and at least 6. */
+/* Computes floor(4 log10(n + 1)), but at least 6. */
 uint8_t config_transmissions_for(uint32_t members) {
     enum { MINIMUM = 6 };
     members = members == 0 ? 1 : members;
@@ -27,14 +27,15 @@ uint8_t config_transmissions_for(uint32_t members) {
     return transmissions < MINIMUM ? (uint8_t)MINIMUM : (uint8_t)transmissions;
 }
 
-/* multiplier * max(1, log10 n) periods, or UINT64_MAX if that is too large. */
+/* Computes multiplier * max(1, log10 n) probe periods, saturating at UINT64_MAX. */
 uint64_t config_suspicion_for(uint32_t members, uint8_t multiplier, uint64_t period_us) {
     uint64_t log = fixed_log10(members == 0 ? 1 : members);
-    uint64_t min_us = multiplier == 0 || period_us <= UINT64_MAX / multiplier ? multiplier * period_us : UINT64_MAX;
+    bool overflows = multiplier != 0 && period_us > UINT64_MAX / multiplier;
+    uint64_t min_us = overflows ? UINT64_MAX : multiplier * period_us;
     return fixed_scale(min_us, log < FIXED_ONE ? FIXED_ONE : log);
 }
 
-/* What lan and wan turn on beyond plain SWIM. */
+/* Turns on the extensions of SWIM that the presets lan and wan share. */
 static void preset_extensions(struct selkie_config *config, uint8_t multiplier, uint64_t confirmed_down_after_us) {
     config->num_indirect_probes = 5;
     config->awareness_max = 8;
@@ -82,7 +83,7 @@ void selkie_config_lan_(struct selkie_config *config, size_t struct_size, uint32
 void selkie_config_wan_(struct selkie_config *config, size_t struct_size, uint32_t expected_members) {
     struct selkie_config wan;
     preset_common(&wan);
-    wan.max_packet_size = 1232; /* what IPv6 carries everywhere without fragments: 1280, less 48 for IP and UDP */
+    wan.max_packet_size = 1232; /* the minimum MTU of IPv6, 1280, less 48 bytes of IP and UDP headers */
     wan.probe_period_us = SELKIE_S(2);
     wan.probe_rtt_us = SELKIE_S(1);
     wan.max_transmissions = config_transmissions_for(expected_members);
@@ -91,13 +92,14 @@ void selkie_config_wan_(struct selkie_config *config, size_t struct_size, uint32
     set_periodic(&wan.periodic_announce, SELKIE_S(60), 2);
     set_periodic(&wan.periodic_announce_to_down_members, SELKIE_S(125), 3);
     set_periodic(&wan.periodic_gossip, SELKIE_MS(500), 4);
-    preset_extensions(&wan, 6, SELKIE_S(10)); /* connections can be interrupted for some seconds */
+    preset_extensions(&wan, 6, SELKIE_S(10)); /* wide-area links can be interrupted for several seconds */
     versioned_give(config, struct_size, &wan, sizeof wan);
 }
 
 /* ---- configuration ---- */
 
-/* The size of each struct in its first version. */
+/* The size of each public struct in its first release. An application may have been compiled with any size from there
+ * on. */
 #define CONFIG_OLDEST (offsetof(struct selkie_config, observe) + sizeof(uint32_t))
 #define OPTIONS_OLDEST (offsetof(struct selkie_options, max_broadcast_bytes) + sizeof(uint32_t))
 #define TYPE_OLDEST (offsetof(struct selkie_identity_type, wins) + sizeof(void *))
@@ -298,7 +300,8 @@ static const char *load_limits(struct settings *settings, const struct selkie_op
     return NULL;
 }
 
-/* Returns true if an update of ourselves fits into a packet. Updates of more than SCRATCH bytes are not tested. */
+/* Encodes our own update into a scratch buffer to see whether it fits. The test is skipped if every update fits, or if
+ * packets have more space than the buffer. */
 bool config_fits(const struct selkie_config *config, const struct selkie_codec *codec, const struct cluster *cluster,
                  const struct selkie_identity_type *type, const void *ours) {
     enum { SCRATCH = 1024 };
@@ -316,7 +319,28 @@ bool config_fits(const struct selkie_config *config, const struct selkie_codec *
     member.identity = identity.as.bytes;
     member.state = SELKIE_DOWN;
     bool written = codec->encode_member(codec, &writer, &member);
-    return written || !writer.failed; /* only `failed` means that it is too large */
+    return written || !writer.failed; /* the writer fails only for lack of space; other encoding errors do not count */
+}
+
+/* Copies and validates each struct that the options point to. Returns the first error message, or NULL. */
+static const char *load_structs(struct settings *settings, const struct selkie_options *options) {
+    const char *errmsg = load_type(settings, options->type);
+    if (errmsg) {
+        return errmsg;
+    }
+    errmsg = load_runtime(settings, options->runtime);
+    if (errmsg) {
+        return errmsg;
+    }
+    errmsg = load_codec(settings, options->codec);
+    if (errmsg) {
+        return errmsg;
+    }
+    errmsg = load_broadcasts(settings, options->broadcasts);
+    if (errmsg) {
+        return errmsg;
+    }
+    return load_config(settings, options->config);
 }
 
 const char *settings_load(struct settings *settings, const struct selkie_options *user) {
@@ -325,30 +349,36 @@ const char *settings_load(struct settings *settings, const struct selkie_options
     if (!user || !versioned_take(&options, sizeof options, user, OPTIONS_OLDEST)) {
         return "options are missing, or their struct_size is wrong";
     }
-    const char *errmsg = load_type(settings, options.type);
-    errmsg = errmsg ? errmsg : load_runtime(settings, options.runtime);
-    errmsg = errmsg ? errmsg : load_codec(settings, options.codec);
-    errmsg = errmsg ? errmsg : load_broadcasts(settings, options.broadcasts);
-    errmsg = errmsg ? errmsg : load_config(settings, options.config);
-    errmsg = errmsg ? errmsg : load_limits(settings, &options);
-    if (!errmsg && !options.identity) {
-        errmsg = "identity is missing";
+    const char *errmsg = load_structs(settings, &options);
+    if (errmsg) {
+        return errmsg;
     }
-    if (!errmsg && !identity_is_valid(&settings->type, options.identity)) {
-        errmsg = "identity has an address that no member can have: type.is_valid_address refuses it";
+    errmsg = load_limits(settings, &options);
+    if (errmsg) {
+        return errmsg;
+    }
+    if (!options.identity) {
+        return "identity is missing";
+    }
+    if (!identity_is_valid(&settings->type, options.identity)) {
+        return "identity has an address that no member can have: type.is_valid_address refuses it";
     }
     settings->identity = options.identity;
     settings->cluster = cluster_named(options.cluster);
-    if (!errmsg &&
-        !config_fits(&settings->config, &settings->codec, &settings->cluster, &settings->type, settings->identity)) {
-        errmsg = "config.max_packet_size is too small for this identity";
+    if (!config_fits(&settings->config, &settings->codec, &settings->cluster, &settings->type, settings->identity)) {
+        return "config.max_packet_size is too small for this identity";
     }
-    return errmsg;
+    return NULL;
 }
 
 bool settings_bounded(const struct settings *settings) {
-    return settings->max_members != 0 &&
-           (!settings->has_broadcasts || (settings->max_broadcasts != 0 && settings->max_broadcast_bytes != 0));
+    if (settings->max_members == 0) {
+        return false;
+    }
+    if (!settings->has_broadcasts) {
+        return true;
+    }
+    return settings->max_broadcasts != 0 && settings->max_broadcast_bytes != 0;
 }
 
 const char *selkie_options_validate(const struct selkie_options *options) {

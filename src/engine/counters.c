@@ -1,15 +1,19 @@
-/* Counts messages and errors. Their counters are in the same order as their numbers. */
+/* The counters (P23.7). The counters of messages and of errors are in the same order as the message numbers and error
+ * codes, so their indexes can be computed. */
 #include "engine/counters.h"
 
 #include "base/memory.h"
 #include "base/versioned.h"
 #include "engine/state.h"
 
+/* Each message has the same group of counters. COUNTERS_PER_MESSAGE is the size of a group, and RECEIVED_OFFSET is the
+ * position of the counters for received packets within it. */
 enum {
     COUNTERS_PER_MESSAGE = COUNTER_ack_sent - COUNTER_ping_sent,
     RECEIVED_OFFSET = COUNTER_ping_received - COUNTER_ping_sent
 };
 
+/* Expands each element of a list to `+1`, which counts the elements at compile time. */
 #define ONE_MORE(...) +1
 enum {
     MESSAGE_COUNTERS = 0 SELKIE_COUNTERS_OF_MESSAGES(ONE_MORE),
@@ -21,6 +25,7 @@ _Static_assert((int)MESSAGE_COUNTERS == (int)SELKIE_MESSAGE_COUNT * (int)COUNTER
 _Static_assert((int)ERROR_COUNTERS == 0 SELKIE_ERRORS(ONE_MORE), "each error is counted");
 #undef ONE_MORE
 
+/* Each packet counter is directly followed by its byte counter. */
 static void count_packet(selkie *engine, int counter, size_t size) {
     engine->counters[counter]++;
     engine->counters[counter + 1] += size;
@@ -36,6 +41,7 @@ void count_received(selkie *engine, uint8_t message, size_t size) {
 
 void count_error(selkie *engine, int result) {
     if (result < 0) {
+        /* Error codes are consecutive negative numbers that start at SELKIE_E_DATA_TOO_BIG. */
         engine->counters[(int)COUNTER_error_data_too_big + (int)SELKIE_E_DATA_TOO_BIG - result]++;
     }
 }
@@ -53,7 +59,7 @@ void count_maximum(selkie *engine, enum counter counter, uint32_t now) {
     }
 }
 
-/* The public struct has room for more counters after each of its three lists. */
+/* Copies the three lists of counters separately, because the public struct has reserved space after each list. */
 static void fill_stats(const selkie *engine, struct selkie_stats *stats) {
     const uint64_t *counters = engine->counters;
     unsigned char *to = (unsigned char *)stats;
@@ -75,6 +81,7 @@ void selkie_get_stats_(const selkie *engine, struct selkie_stats *stats, size_t 
         fill_stats(engine, stats);
         return;
     }
+    /* The application was compiled with another version of the struct. */
     struct selkie_stats all;
     fill_stats(engine, &all);
     versioned_give(stats, struct_size, &all, sizeof all);

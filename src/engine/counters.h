@@ -11,17 +11,17 @@ enum counter {
         COUNTERS
 };
 
-/* Counts a packet with this message and this many bytes. */
+/* Count one packet of this message type, and its bytes. */
 void count_sent(selkie *engine, uint8_t message, size_t size);
 void count_received(selkie *engine, uint8_t message, size_t size);
 
 /* Counts the result of a call, if it is an error. */
 void count_error(selkie *engine, int result);
 
-/* Counts the handler's verdict on a broadcast, which may be queued now. */
+/* Counts the handler's verdict on a broadcast, and updates the high-water mark of the broadcast queue. */
 void count_verdict(selkie *engine, enum selkie_verdict verdict);
 
-/* Raises a counter that holds a maximum. */
+/* Updates a counter that holds a high-water mark. */
 void count_maximum(selkie *engine, enum counter counter, uint32_t now);
 
 #endif

@@ -1,4 +1,5 @@
-/* Sends requests for data that we lack. Each has a filter of the data that we hold. */
+/* Sends requests for missing member data. Each request has a Bloom filter of the items that we already store
+ * (P18.21). */
 #include "engine/data.h"
 
 #include "base/cursor.h"
@@ -8,8 +9,8 @@
 #include "engine/state.h"
 
 enum {
-    DATA_PARALLEL_PARTS = 8, /* parts that are requested at once: an answer is only one packet */
-    DATA_PARALLEL_DEPTH = 3  /* 2^3 parts */
+    DATA_PARALLEL_PARTS = 8, /* the number of parts requested at once, since each response is only one packet */
+    DATA_PARALLEL_DEPTH = 3  /* the depth that has that many parts */
 };
 
 static void fill_data_filter(const selkie *engine, const struct filter *filter, struct data_lists lists) {
@@ -34,7 +35,7 @@ static void put_data_request(selkie *engine, struct selkie_writer *writer, const
     const struct data_part *part = (const struct data_part *)ctx;
     struct data_lists lists = data_lists_of(*part);
     data_put_request(engine, writer, DATA_REQUEST, engine->data->salt, *part);
-    size_t wanted = 2 * (size_t)count_items(engine, lists) + 8;
+    size_t wanted = 2 * (size_t)count_items(engine, lists) + 8; /* P18.21: two bytes for each item, if they fit */
     size_t space = writer->left < REPAIR_FILTER_MAX ? writer->left : (size_t)REPAIR_FILTER_MAX;
     struct filter filter = {NULL, (uint32_t)(wanted < space ? wanted : space), engine->data->salt};
     filter.bytes = writer_take(writer, filter.size);
@@ -49,12 +50,13 @@ static void request_part(selkie *engine, const void *to, uint32_t depth, uint32_
     packet_send_body(engine, SELKIE_MEMBER_DATA, to, put_data_request, &part);
 }
 
-/* Returns the lowest depth at which the filter of each part fits into a packet. */
+/* P18.22: returns the lowest depth at which the filter of a part, with one byte for each item, fits into a packet. */
 static uint32_t depth_for_filter_size(const selkie *engine) {
-    size_t space = data_packet_space(engine), filter = space > DATA_REQUEST_FIELDS ? space - DATA_REQUEST_FIELDS : 1;
+    size_t space = data_packet_space(engine);
+    size_t filter = space > DATA_REQUEST_FIELDS ? space - DATA_REQUEST_FIELDS : 1;
     uint32_t depth = 0;
     filter = filter < REPAIR_FILTER_MAX ? filter : (size_t)REPAIR_FILTER_MAX;
-    while (depth < DATA_DEPTH_MAX && engine->data->index.count >> depth > filter) {
+    while (depth < DATA_DEPTH_MAX && (engine->data->index.count >> depth) > filter) {
         depth++;
     }
     return depth;
@@ -63,6 +65,7 @@ static uint32_t depth_for_filter_size(const selkie *engine) {
 void data_send_request(selkie *engine, const void *to) {
     struct data *data = engine->data;
     uint32_t depth = depth_for_filter_size(engine);
+    /* P18.22: one response was not enough, so request several parts, each of which gets its own response. */
     if (data->was_truncated && depth < DATA_PARALLEL_DEPTH) {
         depth = DATA_PARALLEL_DEPTH;
     }
@@ -75,7 +78,7 @@ void data_send_request(selkie *engine, const void *to) {
     }
 }
 
-/* A large part is divided into smaller ones first. */
+/* A part of a low depth is split into its subparts at DATA_PARALLEL_DEPTH, which are requested in parallel. */
 void data_request_rest(selkie *engine, const void *to, struct data_part part) {
     uint32_t deeper = part.depth < DATA_PARALLEL_DEPTH ? (uint32_t)DATA_PARALLEL_DEPTH - part.depth : 0;
     for (uint32_t i = 0; i < 1u << deeper; i++) {

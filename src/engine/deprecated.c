@@ -1,4 +1,4 @@
-/* Functions under their former names. */
+/* Deprecated names of public functions. */
 #include "selkie/deprecated.h"
 
 int selkie_broadcast(selkie *engine) {

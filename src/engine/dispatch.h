@@ -1,4 +1,4 @@
-/* Handles timers that come back from the runtime. */
+/* Handles the timers that the runtime delivers. */
 #ifndef SELKIE_ENGINE_DISPATCH_H
 #define SELKIE_ENGINE_DISPATCH_H
 

@@ -1,5 +1,5 @@
-/* A Bloom filter of members' hashes. It says for certain that a member was not added. Filters with different salts err
- * about different members. */
+/* A Bloom filter of 64-bit hashes, in the wire format of repair requests (P17.8). It has false positives, but no false
+ * negatives. Each salt gives different false positives, so repeated requests eventually find every missing element. */
 #ifndef SELKIE_ENGINE_FILTER_H
 #define SELKIE_ENGINE_FILTER_H
 
@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* With so many bits for each member, 2.4 % of the members that were not added seem to be in the filter. */
+/* With FILTER_BITS bits for each element, of which it sets FILTER_PROBES, the false positive rate is 2.4 %. */
 enum { FILTER_BITS = 8, FILTER_PROBES = 4 };
 
 struct filter {
@@ -16,14 +16,16 @@ struct filter {
     uint32_t salt;
 };
 
-enum { FILTER_MAX = 8192 }; /* each probe selects a bit with 16 bits of the hash */
+enum { FILTER_MAX = 8192 }; /* each probe uses 16 bits of the hash, and so can address 65,536 bits */
 
+/* Mixes the salt into a hash. The constants are part of the protocol. */
 static inline uint64_t filter_mix(const struct filter *filter, uint64_t hash) {
     uint64_t x = (hash ^ filter->salt * UINT64_C(0x9e3779b97f4a7c15)) * UINT64_C(0xbf58476d1ce4e5b9);
     x = (x ^ x >> 31) * UINT64_C(0x94d049bb133111eb);
     return x ^ x >> 32;
 }
 
+/* Scales the 16 bits of `mixed` that belong to this probe to a bit position in the filter. */
 static inline uint32_t filter_bit(const struct filter *filter, uint64_t mixed, unsigned probe) {
     return (uint32_t)((mixed >> 16 * probe & 0xffff) * ((uint64_t)filter->size * 8) >> 16);
 }

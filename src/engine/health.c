@@ -1,4 +1,4 @@
-/* Our health score, the local health multiplier of Lifeguard. The callers decide what raises and lowers it. */
+/* The local health score, which is Lifeguard's local health multiplier. The callers decide which events change it. */
 #include "engine/health.h"
 
 void health_decrease_score(selkie *engine) {

@@ -1,17 +1,17 @@
-/* Compares, checks and renews identities with the functions of the program's identity type. */
+/* Compares, validates and renews identities with the callbacks of the application's identity type. */
 #include "engine/identity.h"
 
 #include "base/memory.h"
 
 bool identity_wins(const struct selkie_identity_type *type, const void *a, const void *b) {
-    if (!type->wins) { /* the addresses are equal, so comparing all bytes compares the rest */
+    if (!type->wins) { /* P1.3: the addresses are equal, so only the bytes after them decide */
         return memcmp(a, b, type->size) > 0;
     }
     struct identity aligned_a, aligned_b;
     identity_copy(type, &aligned_a, a);
     identity_copy(type, &aligned_b, b);
     return type->wins(type->ctx, aligned_a.as.bytes, aligned_b.as.bytes) &&
-           !type->wins(type->ctx, aligned_b.as.bytes, aligned_a.as.bytes); /* if both claim to win, neither does */
+           !type->wins(type->ctx, aligned_b.as.bytes, aligned_a.as.bytes); /* P1.2: if each wins, neither does */
 }
 
 bool identity_is_accepted(const struct selkie_identity_type *type, const void *identity) {
@@ -22,7 +22,7 @@ bool identity_is_accepted(const struct selkie_identity_type *type, const void *i
 
 bool identity_renew(const struct selkie_identity_type *type, struct identity *identity) {
     struct identity renewed = *identity;
-    const void *own_type = type; /* selkie_renew_by_one gets the type, whatever the program's context is */
+    const void *own_type = type; /* selkie_renew_by_one needs the type as its context, instead of type->ctx */
     void *ctx = type->renew == selkie_renew_by_one ? (void *)(uintptr_t)own_type : type->ctx;
     if (!type->renew || !type->renew(ctx, renewed.as.bytes)) {
         return false;
@@ -35,6 +35,7 @@ bool identity_renew(const struct selkie_identity_type *type, struct identity *id
     return true;
 }
 
+/* Increments the bytes after the address as a big-endian number. Returns false if that number would overflow. */
 bool selkie_renew_by_one(void *ctx, void *identity) {
     const struct selkie_identity_type *type = (const struct selkie_identity_type *)ctx;
     unsigned char *bytes = (unsigned char *)identity;

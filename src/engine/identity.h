@@ -1,4 +1,5 @@
-/* Identities are bytes of one size. They are copied to aligned memory wherever a function of the program sees them. */
+/* Identities are byte strings of a fixed size (P1). The tables store them unaligned, so an identity is copied to
+ * aligned memory before a callback of the application sees it. */
 #ifndef SELKIE_ENGINE_IDENTITY_H
 #define SELKIE_ENGINE_IDENTITY_H
 
@@ -28,7 +29,7 @@ static inline bool identity_same_address(const struct selkie_identity_type *type
     return small_equal(a, b, type->addr_size);
 }
 
-/* Describes a member of which only this is known. The identity is borrowed. */
+/* Initialises a member without flags, accuser or slot. The identity is not copied. */
 static inline void member_init(struct selkie_member *member, const void *identity, uint16_t incarnation,
                                uint8_t state) {
     memset(member, 0, sizeof *member);
@@ -39,16 +40,18 @@ static inline void member_init(struct selkie_member *member, const void *identit
     member->slot = SELKIE_NO_SLOT;
 }
 
-/* Returns true if `a` replaces `b`, for different identities with the same address. */
+/* Returns true if `a` replaces `b` (P1.2). They must be different identities with the same address. */
 bool identity_wins(const struct selkie_identity_type *type, const void *a, const void *b);
 
-/* Returns true if a member can have the address of this identity. */
+/* identity_is_valid returns true if a member can have the address of this identity (P1.7). identity_is_accepted is its
+ * slow path, which calls the application. */
 bool identity_is_accepted(const struct selkie_identity_type *type, const void *identity);
 static inline bool identity_is_valid(const struct selkie_identity_type *type, const void *identity) {
     return !type->is_valid_address || identity_is_accepted(type, identity);
 }
 
-/* Renews *identity. Returns false, and changes nothing, if its type cannot, or if the result does not win. */
+/* Replaces *identity with its successor (P8.6). Returns false, and changes nothing, if the type cannot renew
+ * identities, or if the result does not win against the original. */
 bool identity_renew(const struct selkie_identity_type *type, struct identity *identity);
 
 #endif

@@ -1,6 +1,6 @@
-/* The hash index. Each bucket is a chain of items, which are linked through the items themselves. There are at least
- * four buckets for five items. For each bucket that is added at the end, about half of the items of one other bucket
- * move there. So the index grows by a page of buckets at a time, and never copies the whole table. */
+/* The hash index. Each bucket is a chain whose links are stored in the items. There are at least four buckets for every
+ * five items. Each new bucket takes about half of the items of one existing bucket. The index therefore grows by one
+ * page of buckets at a time, and never rehashes the whole table. */
 #include "engine/index.h"
 
 #include "base/inline.h"
@@ -9,7 +9,7 @@
 #include "base/prefetch.h"
 #include "base/small.h"
 
-/* Returns the number of buckets for so many items: four for every five. */
+/* Returns the number of buckets for this many items: four for every five. */
 static uint32_t buckets_for(uint32_t items) {
     return items - items / 5;
 }
@@ -37,13 +37,13 @@ uint64_t index_bytes(uint32_t capacity) {
     return pages_bytes(sizeof(uint32_t), buckets_for(capacity));
 }
 
-/* Each item starts with its key. */
+/* `key` may also be an item, because each item starts with its key. */
 static uint64_t hash_of(const struct index *index, const void *key) {
     return hash_key_of(&index->hash_key, key, index->key_size);
 }
 
-/* Returns the bucket of a hash, which the lower bits select. If that bucket does not exist yet, its items are still in
- * the bucket that will be split to make it. That one's number has one bit less. */
+/* Returns the bucket of a hash. If the masked hash selects a bucket that does not exist yet, the items are still in the
+ * bucket that will be split to create it. The number of that bucket is the same without the top bit. */
 static uint32_t *bucket_of(const struct index *index, uint64_t hash) {
     uint32_t bucket = (uint32_t)(hash >> 32) & index->mask;
     bool exists = bucket < index->bucket_count;
@@ -62,14 +62,15 @@ static unsigned char *item_of(const struct index *index, uint32_t link) {
     return (unsigned char *)pages_at(index->items, link - 1);
 }
 
-/* Short keys are compared as numbers, without a call. */
+/* Compares an item's key with `key`. A key of up to 8 bytes (`is_short`) is compared as the integer `number`, which
+ * avoids a call. */
 static INLINE bool has_key(const struct index *index, const unsigned char *item, const void *key, uint64_t number,
                            bool is_short) {
     return is_short ? small_number(item, index->key_size) == number : small_equal(item, key, index->key_size);
 }
 
-/* Two of five searches end after the first item of a bucket, and the processor cannot guess which, so passing it has no
- * branch. That saves a sixth of the time of a packet of known updates. */
+/* Searches the chain of the key's bucket. The first item is tested without a branch, because the CPU cannot predict the
+ * outcome: two in five searches end there. That saves a sixth of the time for a packet of known updates. */
 static INLINE struct index_location locate(const struct index *index, const void *key, bool is_short) {
     uint64_t number = is_short ? small_number(key, index->key_size) : 0;
     uint64_t hash = is_short ? hash_number(&index->hash_key, number) : hash_of(index, key);
@@ -86,7 +87,7 @@ static INLINE struct index_location locate(const struct index *index, const void
         }
         link = link_of(index, item);
     }
-    struct index_location location = {link - 1, hash};
+    struct index_location location = {link - 1, hash}; /* link 0 wraps around to INDEX_NONE */
     return location;
 }
 
@@ -106,7 +107,8 @@ uint32_t index_find(const struct index *index, const void *key) {
     return index->count > 0 ? index_locate(index, key).item : INDEX_NONE;
 }
 
-/* First fetches all buckets, then the first item of each, then the second. */
+/* Prefetches in three passes, so that the cache misses of all keys overlap: the buckets, then the first item of each
+ * chain, then the second. */
 void index_prefetch(const struct index *index, const void *const *keys, uint32_t count) {
     uint32_t *buckets[INDEX_BATCH], links[INDEX_BATCH];
     if (index->count == 0) {
@@ -132,6 +134,7 @@ void index_prefetch(const struct index *index, const void *const *keys, uint32_t
 
 /* ---- growing ---- */
 
+/* Sets the number of buckets, and widens the mask to cover them. */
 static void set_bucket_count(struct index *index, uint32_t count) {
     index->bucket_count = count;
     while (index->mask + 1 < count) {
@@ -139,17 +142,18 @@ static void set_bucket_count(struct index *index, uint32_t count) {
     }
 }
 
-/* Fills the last bucket, which is new, with the items of another one whose hashes have the bit that tells the two
- * apart. */
+/* Fills the newly added last bucket by splitting the bucket that has the same number without the top bit. The items
+ * whose masked hash has that bit set move to the new bucket. */
 static void fill_last_bucket(struct index *index) {
     uint32_t last = index->bucket_count - 1, lower_mask = index->mask >> 1;
     uint32_t *split = pages_u32(&index->buckets, last & lower_mask);
-    uint32_t heads[2] = {0, 0}; /* items that stay, items that move */
+    uint32_t heads[2] = {0, 0}; /* the chains of the items that stay, and of those that move */
     uint32_t link = *split;
     while (link != 0) {
         unsigned char *item = item_of(index, link);
         uint32_t next = link_of(index, item);
-        uint32_t *head = &heads[(hash_of(index, item) >> 32 & index->mask) > lower_mask];
+        bool moves = (hash_of(index, item) >> 32 & index->mask) > lower_mask;
+        uint32_t *head = &heads[moves];
         link_to(index, item, *head);
         *head = link;
         link = next;
@@ -158,8 +162,8 @@ static void fill_last_bucket(struct index *index) {
     *pages_u32(&index->buckets, last) = heads[1];
 }
 
-/* Fetches the first item of the bucket that will be split a few buckets later. With a million members, new ones take a
- * fifth less time. */
+/* Prefetches the first item of a bucket that will be split a few steps later. With a million members, this makes
+ * insertions a fifth faster. */
 static void prefetch_next_split(const struct index *index) {
     uint32_t later = index->bucket_count + INDEX_BATCH;
     uint32_t link = *pages_u32(&index->buckets, later & index->mask >> 1);
@@ -173,7 +177,7 @@ bool index_reserve(struct index *index, uint32_t capacity) {
         return false;
     }
     if (index->count == 0) {
-        set_bucket_count(index, index->buckets.capacity);
+        set_bucket_count(index, index->buckets.capacity); /* there are no items, so no bucket has to be split */
     }
     while (index->bucket_count < index->buckets.capacity) {
         if (index->count >= INDEX_LARGE) {
@@ -185,7 +189,7 @@ bool index_reserve(struct index *index, uint32_t capacity) {
     return true;
 }
 
-/* ---- entering and taking out ---- */
+/* ---- inserting and removing ---- */
 
 void index_insert(struct index *index, uint32_t item) {
     index_insert_hashed(index, item, hash_of(index, item_of(index, item + 1)));

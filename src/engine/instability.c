@@ -2,8 +2,9 @@
 
 #include "engine/state.h"
 
-/* Returns a number for the current period. They start again after 255 periods, which is a day. So a refutation can count
- * once more a day later. 0 stands for none. */
+/* Returns the number of the current refutation window, from 1 to 255, so that it fits into one byte of a member's
+ * record, where 0 means "never". The numbers wrap around after about a day. An old refutation can then look recent,
+ * which only delays an expiry. */
 static uint8_t current_window(const selkie *engine) {
     return (uint8_t)(engine->probe.cycle / REFUTATION_WINDOW % UINT8_MAX + 1);
 }
@@ -31,7 +32,8 @@ void instability_count_refutation(selkie *engine, uint32_t slot) {
     members_set_last_refutation(&engine->members, slot, current_window(engine));
 }
 
-/* Returns true if many members fail at once. That is probably the network, and they will be back. */
+/* Returns true if more than confirmed_most_percent of the members are Suspect or failed recently. A network fault is
+ * then more likely than that many crashes. */
 static bool many_members_fail(const selkie *engine) {
     uint32_t failing = engine->members.suspects;
     for (uint32_t i = 0; i < FAILURE_WINDOW; i++) {
@@ -41,12 +43,15 @@ static bool many_members_fail(const selkie *engine) {
     return failing > 1 && (uint64_t)failing * 100 > percent * (engine->members.active + 1u);
 }
 
-/* Returns true if there were more refutations than half of the members: packets get lost everywhere. */
+/* Returns true if the last two windows had more than 8 refutations, and more than one for every two active members.
+ * That many false suspicions indicate widespread packet loss. */
 static bool many_members_refute(const selkie *engine) {
     uint64_t refuted = (uint64_t)engine->instability.refuted + engine->instability.refuted_before;
     return refuted > 8 && refuted * 2 > engine->members.active;
 }
 
+/* Returns true if this member refuted a suspicion in the current or the previous window, and so is known to be
+ * unreliable. */
 static bool refuted_recently(const selkie *engine, uint32_t slot) {
     uint8_t refuted = members_last_refutation(&engine->members, slot);
     return refuted != 0 && (refuted == current_window(engine) || refuted == previous_window(engine));

@@ -1,26 +1,27 @@
-/* Reasons to doubt that a silent member crashed: it may be the network, or we. Then a suspicion lasts its usual time. The
- * engine has no clock, so this is counted in probe cycles. */
+/* Detects instability: evidence that the network or this member is at fault, and not the silent suspect (P7.33). A
+ * suspicion does not expire early while there is such evidence. The engine has no clock, so time is counted in probe
+ * cycles. */
 #ifndef SELKIE_ENGINE_INSTABILITY_H
 #define SELKIE_ENGINE_INSTABILITY_H
 
 #include "selkie/selkie.h"
 
 enum {
-    FAILURE_WINDOW = 8,     /* probe cycles for which we remember how many members failed */
-    REFUTATION_WINDOW = 300 /* probe cycles for which we remember refutations, at least */
+    FAILURE_WINDOW = 8,     /* failures are remembered for this many probe cycles */
+    REFUTATION_WINDOW = 300 /* the length of a refutation window, in probe cycles */
 };
 
 struct instability {
-    uint32_t failed[FAILURE_WINDOW];  /* members that failed, by probe cycle */
-    uint32_t refuted, refuted_before; /* refutations in this period of REFUTATION_WINDOW cycles, and in the last one */
+    uint32_t failed[FAILURE_WINDOW];  /* a ring buffer: the number of members that failed in each probe cycle */
+    uint32_t refuted, refuted_before; /* the number of refutations in the current and in the previous window */
 };
 
-/* A probe cycle begins, a member failed, or the one in this slot refuted. */
+/* Record that a probe cycle begins, that a member failed, or that the member in this slot refuted a suspicion. */
 void instability_next_cycle(selkie *engine);
 void instability_count_failure(selkie *engine);
 void instability_count_refutation(selkie *engine, uint32_t slot);
 
-/* Returns true if the silence of the member in this slot may have another reason than a crash. */
+/* Returns true if the silence of the member in this slot may have another cause than a crash (P7.33). */
 bool is_unstable(const selkie *engine, uint32_t slot);
 
 #endif

@@ -5,37 +5,38 @@
 #include "engine/identity.h"
 #include "engine/timer.h"
 
-enum { JOIN_TIMERS = 2 }; /* the most timers in flight */
+enum { JOIN_TIMERS = 2 }; /* the maximum number of pending Join timers */
 
 struct join {
-    unsigned char *seeds; /* their identities, one after the other */
-    size_t capacity;      /* the size of that memory */
+    unsigned char *seeds; /* an array of `count` identities */
+    size_t capacity;      /* the allocated size of `seeds`, in bytes */
     uint32_t count;
-    uint64_t delay_us;         /* before the next attempt */
-    uint64_t pending_delay_us; /* the length of the current pause, if `waiting` */
-    bool waiting;              /* the timer with this `serial` is in flight; others are outdated */
+    uint64_t delay_us;         /* the backoff delay for the next timer */
+    uint64_t pending_delay_us; /* the delay of the current timer, if `waiting` */
+    bool waiting;              /* the timer with this `serial` is pending; all others are outdated */
     uint32_t serial;
-    uint32_t timers; /* timers in flight, including outdated ones */
+    uint32_t timers; /* the number of pending timers, including outdated ones */
 };
 
-/* Allocates memory for SELKIE_SEEDS_MAX seeds, for an engine that cannot allocate later. Returns false if there is
- * none. */
+/* Allocates memory for SELKIE_SEEDS_MAX seeds, for an engine that cannot allocate later. Returns false if there is no
+ * memory. */
 bool join_reserve(selkie *engine);
 size_t join_bytes(const struct selkie_identity_type *type);
 void join_free(selkie *engine);
 
-/* Replaces the seeds, and announces to the new ones. */
+/* Implements selkie_join: replaces the list of seeds, and makes the first join attempt (P16.1). */
 int join_seeds(selkie *engine, const void *identities, size_t count);
 
-/* Starts again with short pauses, after we lost all other members or changed our identity. */
+/* Resets the backoff to its first delay, and schedules a join attempt unless one is due by then (P16.4). */
 void join_reset_backoff(selkie *engine);
 
-/* A member left or failed. If it is a seed, we announce to it until it is back. */
+/* Call this when a member goes Down. If it is a seed, join attempts resume until it is back (P16.4). */
 void join_on_member_down(selkie *engine, const void *identity);
 
+/* Handles the timer Join. */
 void join_timeout(selkie *engine, const struct timer *timer);
 
-/* Starts again after all timers were lost. */
+/* Resumes the join attempts after the runtime lost all timers. */
 void join_restart_timers(selkie *engine);
 
 #endif

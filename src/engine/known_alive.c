@@ -16,7 +16,7 @@ uint32_t known_alive_count(const selkie *engine) {
     return count < KNOWN_ALIVE_MAX ? count : (uint32_t)KNOWN_ALIVE_MAX;
 }
 
-/* Returns the place of this identity among the members, or KNOWN_ALIVE_MAX. */
+/* Returns the index of this identity in the list, or KNOWN_ALIVE_MAX if it is not there. */
 static uint32_t find_known_alive(const selkie *engine, uint64_t identity_hash) {
     for (uint32_t i = 0; i < known_alive_count(engine); i++) {
         if (engine->known_alive.members[i].identity_hash == identity_hash) {
@@ -35,7 +35,7 @@ void known_alive_add(selkie *engine, const void *identity) {
     uint64_t hash = state_identity_hash(engine, identity);
     uint32_t position = find_known_alive(engine, hash);
     if (position == KNOWN_ALIVE_MAX) {
-        position = known_alive->count++ % KNOWN_ALIVE_MAX;
+        position = known_alive->count++ % KNOWN_ALIVE_MAX; /* overwrites the oldest entry */
     }
     known_alive->members[position].identity_hash = hash;
     known_alive->members[position].slot = slot;
@@ -48,7 +48,11 @@ bool known_alive_allows(const selkie *engine, const void *identity) {
 
 uint32_t known_alive_at(const selkie *engine, uint32_t nth) {
     const struct known_alive_member *member = &engine->known_alive.members[nth];
-    bool here = members_has(&engine->members, member->slot) && members_is_active(&engine->members, member->slot) &&
-                state_identity_hash(engine, members_identity(&engine->members, member->slot)) == member->identity_hash;
-    return here ? member->slot : SELKIE_NO_SLOT;
+    if (!members_has(&engine->members, member->slot) || !members_is_active(&engine->members, member->slot)) {
+        return SELKIE_NO_SLOT;
+    }
+    if (state_identity_hash(engine, members_identity(&engine->members, member->slot)) != member->identity_hash) {
+        return SELKIE_NO_SLOT; /* the slot now belongs to another identity */
+    }
+    return member->slot;
 }

@@ -1,12 +1,14 @@
-/* Which members we name to others after we may have missed changes. While we were paused or cut off, others may have
- * declared members down, and forgotten them. A newcomer that learned these from us would take them for alive. So until
- * we agree with another member, we only name members that have answered us or joined since. */
+/* Limits which members we pass on to others while our view is outdated (P17.23, P17.24).
+ *
+ * While we were paused or cut off, the other members may have declared some members Down and removed them. A joining
+ * member that learned these from us would consider them alive. So until our digest matches that of another member, our
+ * Feeds and Shares list only the members that have recently replied to us or become active. */
 #ifndef SELKIE_ENGINE_KNOWN_ALIVE_H
 #define SELKIE_ENGINE_KNOWN_ALIVE_H
 
 #include "selkie/selkie.h"
 
-enum { KNOWN_ALIVE_MAX = 8 }; /* enough for a newcomer to find the others */
+enum { KNOWN_ALIVE_MAX = 8 }; /* enough for a joining member to find the rest of the cluster */
 
 struct known_alive_member {
     uint64_t identity_hash;
@@ -14,24 +16,25 @@ struct known_alive_member {
 };
 
 struct known_alive {
-    bool view_outdated; /* we name only these members */
-    uint32_t count;     /* the latest of them are in `members` */
+    bool view_outdated; /* Feeds and Shares may list only the members below */
+    uint32_t count;     /* the number of members added so far; the ring buffer `members` has the latest */
     struct known_alive_member members[KNOWN_ALIVE_MAX];
 };
 
-/* We may have missed changes. */
+/* Marks our view as outdated, and empties the list of members that are known to be alive. */
 void known_alive_begin(selkie *engine);
 
-/* We agree with another member, or know none. */
+/* Lifts the restriction, because our digest matched that of another member, or because we are no longer Connected. */
 void known_alive_end(selkie *engine);
 
-/* A member answered us, or became active. */
+/* Adds a member that replied to us or became active. Does nothing unless our view is outdated. */
 void known_alive_add(selkie *engine, const void *identity);
 
-/* Returns true if we may name this member. */
+/* Returns true if a Feed or Share may list this member. That is true of every member unless our view is outdated. */
 bool known_alive_allows(const selkie *engine, const void *identity);
 
-/* The number of these members, and the slot of the nth, or SELKIE_NO_SLOT if it is not active any more. */
+/* Return the length of the list, and the slot of its nth member. The slot is SELKIE_NO_SLOT if that member is no longer
+ * active. */
 uint32_t known_alive_count(const selkie *engine);
 uint32_t known_alive_at(const selkie *engine, uint32_t nth);
 

@@ -1,5 +1,5 @@
-/* Names and texts of errors, messages and notifications, from the lists in selkie.h. Also says which messages have
- * which fields. */
+/* The names and texts of errors, messages and notifications, generated from the lists in selkie.h, and other public
+ * helpers that need no engine. */
 #include "selkie/codec.h"
 
 #include "base/memory.h"

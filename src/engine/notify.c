@@ -1,4 +1,5 @@
-/* Notifies the program. Identities are copied to aligned memory here, so no other file has to care. */
+/* Delivers notifications to the application. The identities of members are copied to aligned memory here, so callers
+ * may pass identities that point into the tables. */
 #include "engine/notify.h"
 
 #include "base/memory.h"
@@ -67,6 +68,7 @@ void notify_probe_failed(selkie *engine) {
     if (slot != SELKIE_NO_SLOT) {
         members_describe(&engine->members, slot, &notification.member);
     }
+    /* If the probed identity has left the table meanwhile, report the incarnation that it had when the probe began. */
     if (slot == SELKIE_NO_SLOT || !identity_equal(&engine->type, notification.member.identity, target)) {
         notification.member.incarnation = engine->probe.incarnation;
         notification.member.slot = SELKIE_NO_SLOT;

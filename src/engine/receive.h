@@ -1,4 +1,4 @@
-/* Handles packets. */
+/* Handles received packets. */
 #ifndef SELKIE_ENGINE_RECEIVE_H
 #define SELKIE_ENGINE_RECEIVE_H
 

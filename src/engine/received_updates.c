@@ -1,5 +1,5 @@
-/* Updates are decoded in groups. So the engine finds the members of a whole group at once, which takes a third less
- * time if the member table does not fit into the processor's caches. */
+/* Updates are decoded in groups, so that the members of a whole group can be looked up together. That takes a third
+ * less time if the member table does not fit into the CPU caches. */
 #include "engine/received_updates.h"
 
 #include "base/cursor.h"
@@ -7,12 +7,13 @@
 
 struct group {
     uint32_t count;
-    uint32_t slots[MEMBERS_BATCH]; /* of the members' addresses, before any update of the group is applied */
+    uint32_t slots[MEMBERS_BATCH]; /* looked up before any update of the group is applied */
     struct selkie_member updates[MEMBERS_BATCH];
-    struct identity storage[2]; /* for the identities of all updates. If they are long, the group is smaller */
+    struct identity storage[2]; /* aligned storage for all identities; long identities make the group smaller */
 };
 
-/* Decodes the next updates, at most `left` of them. */
+/* Decodes the next group of at most `left` updates. Each update uses two aligned buffers of the group's storage: one
+ * for its identity, and one for its accuser. */
 static int decode_group(const selkie *engine, struct selkie_reader *reader, uint32_t left, struct group *group) {
     size_t align = _Alignof(struct identity), size = (engine->type.size + align - 1) / align * align;
     unsigned char *position = group->storage[0].as.bytes, *end = position + sizeof group->storage;
@@ -37,9 +38,10 @@ static void find_group(const selkie *engine, struct group *group) {
     members_find_several(&engine->members, addresses, group->count, group->slots);
 }
 
-/* ---- checking ---- */
+/* ---- validating ---- */
 
-/* Returns true if an update certainly changes nothing. */
+/* Returns true if an update certainly has no effect. Even an update that is not newer can matter if it is an
+ * accusation, has the flag SELKIE_LEFT, or is about our own address. */
 static bool is_known(const selkie *engine, uint32_t slot, const struct selkie_member *update) {
     return members_compare(&engine->members, slot, update) == MEMBERS_NOT_NEWER && update->state != SELKIE_SUSPECT &&
            update->flags == 0 && !state_has_our_address(engine, update->identity);
@@ -54,8 +56,8 @@ static bool is_group_known(const selkie *engine, struct group *group) {
     return known;
 }
 
-/* Returns how many of the members at `bytes` are written there as the table would write them. So these updates change
- * nothing. Stops at the first other one. */
+/* `bytes` holds `count` updates in the packed format. Returns how many of them, from the start, are byte for byte equal
+ * to our record of another Alive member, and so change nothing. */
 static uint32_t count_unchanged(const selkie *engine, const unsigned char *bytes, uint32_t count) {
     size_t size = engine->codec.member_min;
     const void *addresses[MEMBERS_BATCH];
@@ -72,15 +74,17 @@ static uint32_t count_unchanged(const selkie *engine, const unsigned char *bytes
     return unchanged;
 }
 
-/* Skips the first updates as long as their bytes show that they change nothing. Returns their number. This saves a
- * fifth of the time of a packet of known updates. */
+/* For the packed codec: skips the leading updates that are equal to our records, without decoding them, and returns
+ * their number. This saves a fifth of the time for a packet of known updates. */
 static uint32_t skip_unchanged(const selkie *engine, struct selkie_reader *reader, uint32_t count) {
     size_t size = engine->codec.member_min;
     uint32_t skipped = 0, batch, unchanged;
     do {
         uint32_t left = count - skipped;
         batch = left < MEMBERS_BATCH ? left : (uint32_t)MEMBERS_BATCH;
-        batch = batch * size <= reader->left ? batch : (uint32_t)(reader->left / size);
+        if (batch * size > reader->left) {
+            batch = (uint32_t)(reader->left / size); /* do not read past the end of a truncated packet */
+        }
         unchanged = count_unchanged(engine, reader->next, batch);
         reader_take(reader, unchanged * size);
         skipped += unchanged;
@@ -91,13 +95,17 @@ static uint32_t skip_unchanged(const selkie *engine, struct selkie_reader *reade
 int check_received_updates(const selkie *engine, struct selkie_reader *reader, uint32_t count, bool *all_known) {
     struct group group;
     uint32_t left = engine->has_packed_codec ? count - skip_unchanged(engine, reader, count) : count;
-    *all_known = left == 0 || !engine->has_packed_codec; /* skip_written stops at an update that may be new */
+    /* With the packed codec, any update that was not skipped may be new. With other codecs, each decoded group is
+     * compared with the table. */
+    *all_known = left == 0 || !engine->has_packed_codec;
     for (; left > 0; left -= group.count) {
         int error = decode_group(engine, reader, left, &group);
         if (error != SELKIE_OK) {
             return error;
         }
-        *all_known = *all_known && is_group_known(engine, &group);
+        if (*all_known && !is_group_known(engine, &group)) {
+            *all_known = false;
+        }
     }
     return SELKIE_OK;
 }

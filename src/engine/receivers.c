@@ -1,4 +1,4 @@
-/* Sends one message to several random members: gossip, periodic tasks, broadcasts. */
+/* Chooses the random receivers of gossip, periodic tasks and broadcasts. */
 #include "engine/receivers.h"
 
 #include "engine/packet.h"
@@ -20,10 +20,13 @@ uint32_t receivers_next(const selkie *engine, struct receivers *receivers) {
         receivers->deferred[receivers->deferred_count++] = slot;
         slot = members_sample_next(&receivers->sample);
     }
-    return slot == SELKIE_NO_SLOT && receivers->deferred_count > 0 ? receivers->deferred[--receivers->deferred_count]
-                                                                   : slot;
+    if (slot == SELKIE_NO_SLOT && receivers->deferred_count > 0) {
+        return receivers->deferred[--receivers->deferred_count]; /* only deferred suspects are left */
+    }
+    return slot;
 }
 
+/* Sends a message to up to `count` members of the sample. Only Gossip avoids suspects. */
 static void send_to_sample(selkie *engine, struct members_sample sample, enum selkie_message message, uint32_t count) {
     struct receivers receivers;
     receivers.sample = sample;
@@ -45,7 +48,8 @@ void send_to_random_active(selkie *engine, enum selkie_message message, uint32_t
 
 void send_to_random_down(selkie *engine, enum selkie_message message, uint32_t count) {
     struct members *members = &engine->members;
-    bool all = !state_refutable_down(engine); /* otherwise members that left never return under the same identity */
+    /* P15.3: with refutable_down, final members are left out, because they never return under the same identity. */
+    bool all = !state_refutable_down(engine);
     send_to_sample(engine, all ? members_sample_down(members) : members_sample_failed(members), message, count);
 }
 

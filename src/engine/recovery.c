@@ -1,5 +1,5 @@
-/* After a partition each side believes that the other is down. Each member refutes that as soon as it hears it, so we
- * only have to tell them. We start when the first of them returns. */
+/* After a network partition, each side considers the other side Down. A member refutes that as soon as it learns of it,
+ * so a notice is all that it needs. We start sending notices when the first member of the other side returns. */
 #include "engine/recovery.h"
 
 #include "engine/packet.h"
@@ -9,7 +9,8 @@ void send_notice(selkie *engine, const void *identity) {
     if (!engine->config.notify_down_members) {
         return;
     }
-    /* A member without refutable_down that left would rejoin for a notice. It ignores a TurnUndead. */
+    /* P4.8: a final member gets a TurnUndead. If it has left and runs without refutable_down, a notice would make it
+     * rejoin, whereas it ignores a TurnUndead. */
     if (state_refutable_down(engine) && members_find_final(&engine->members, identity) == SELKIE_NO_SLOT) {
         packet_send_notice(engine, identity);
     } else {
@@ -18,14 +19,18 @@ void send_notice(selkie *engine, const void *identity) {
 }
 
 void send_limited_notice(selkie *engine, const void *identity) {
-    if (state_refutable_down(engine) && engine->recovery.notices++ >= RECOVERY_NOTICES_MAX) {
-        return;
+    if (state_refutable_down(engine)) {
+        if (engine->recovery.notices >= RECOVERY_NOTICES_MAX) {
+            return;
+        }
+        engine->recovery.notices++;
     }
     send_notice(engine, identity);
 }
 
 void recovery_correct_sender(selkie *engine, uint32_t slot) {
-    if (engine->source && engine->recovery.notices++ < RECOVERY_NOTICES_MAX) {
+    if (engine->source && engine->recovery.notices < RECOVERY_NOTICES_MAX) {
+        engine->recovery.notices++;
         packet_send_update(engine, engine->source, slot);
     }
 }
@@ -48,6 +53,7 @@ void recovery_begin(selkie *engine) {
     uint32_t failed = members_failed(&engine->members);
     bool all = failed <= RECOVERY_FAILED_MAX;
     engine->recovery.failed = all ? failed : (uint32_t)RECOVERY_FAILED_MAX;
+    /* If there are too many failed members, each member starts at a random offset, so that together they cover all. */
     engine->recovery.offset = all ? 0 : random_below(&engine->random, failed);
     engine->recovery.suspects = true;
     engine->recovery.next_suspect = 0;
@@ -57,16 +63,17 @@ static void send_notices_to_failed(selkie *engine, uint32_t count) {
     struct recovery *recovery = &engine->recovery;
     uint32_t failed = members_failed(&engine->members);
     if (recovery->failed > failed) {
-        recovery->failed = failed;
+        recovery->failed = failed; /* members have returned or were removed meanwhile */
     }
     for (; count > 0 && recovery->failed > 0; count--) {
-        uint32_t nth = failed - recovery->failed-- + recovery->offset;
+        uint32_t nth = failed - recovery->failed + recovery->offset;
+        recovery->failed--;
         uint32_t slot = members_failed_at(&engine->members, nth % failed);
         send_notice(engine, members_identity(&engine->members, slot));
     }
 }
 
-/* A suspicion stays in the table for a while after it was refuted. */
+/* Returns true if this identity is still Suspect. A refuted suspicion stays in the table until its timer fires. */
 static bool is_still_suspect(const selkie *engine, const void *identity) {
     uint32_t slot = members_find_identity(&engine->members, identity);
     return slot != SELKIE_NO_SLOT && members_state(&engine->members, slot) == SELKIE_SUSPECT;
@@ -92,8 +99,8 @@ void recovery_continue(selkie *engine, uint32_t count) {
     send_notices_to_suspects(engine, count);
 }
 
-/* Chooses among the latest 1, 2, 4, 8 ... with equal chances. So members that failed long ago do not hide the
- * latest. */
+/* First draws a power of two (1, 2, 4 and so on, until it covers all failed members), and then one of that many most
+ * recent failures. A long list of old failures therefore does not hide the recent ones. */
 void recovery_announce(selkie *engine) {
     uint32_t failed = members_failed(&engine->members), log2_failed = 0;
     if (failed == 0) {

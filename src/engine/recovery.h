@@ -1,54 +1,56 @@
-/* Tells down members that we believe them to be down, so that they can refute it if they are back. */
+/* Notices and partition recovery (P9). A notice tells a member that we consider it Suspect or Down, so that it can
+ * refute if it is alive. */
 #ifndef SELKIE_ENGINE_RECOVERY_H
 #define SELKIE_ENGINE_RECOVERY_H
 
 #include "selkie/selkie.h"
 
-/* Most suspect and down members have really failed. If each member told each of them, the packets of a mass failure
- * would grow with the square of the cluster. So each member sends a limited number of notices. Together they still tell
- * everybody several times. */
+/* Most Suspect and Down members have really failed. If every member sent notices to all of them, the traffic after a
+ * mass failure would grow with the square of the cluster size. So each member sends only a limited number (P9.5,
+ * P9.11). Together, the members still reach every suspect several times. */
 enum {
-    RECOVERY_NOTICES_MAX = 32, /* to suspects, in a probe cycle: enough for the last calls of three suspects */
-    RECOVERY_FAILED_MAX = 16   /* failed members that are told after a member returned */
+    RECOVERY_NOTICES_MAX = 32, /* for each probe cycle: enough for the grace periods of three suspects */
+    RECOVERY_FAILED_MAX = 16   /* the number of failed members that get a notice in one recovery */
 };
 
-/* After a member returned, other failed members and the suspects are told what we believe about them, a few at a
- * time. */
+/* The progress of a partition recovery, which sends notices to a few failed members and suspects in each gossip
+ * period. */
 struct recovery {
-    uint32_t failed; /* how many failed members are still to be told, the latest first */
-    uint32_t offset; /* if not all of them are told: where we begin. Other members begin elsewhere */
-    bool suspects;   /* suspects from `next_suspect` on are still to be told */
+    uint32_t failed; /* the number of failed members that still have to get a notice */
+    uint32_t offset; /* a random offset into the failed members, if there are too many to cover */
+    bool suspects;   /* the suspicions from `next_suspect` on still have to be visited */
     uint32_t next_suspect;
-    uint32_t notices; /* to suspects, since recovery_reset_notice_limit */
+    uint32_t notices; /* rate-limited notices since recovery_reset_notice_limit */
 };
 
-/* Tells a member that it is suspect or down here, or that its address has another identity. It gets a notice, or a
- * TurnUndead if it is down and cannot refute that. */
+/* Tells a member that we consider it Suspect or Down, or that its address has another identity (P4.8). If the member
+ * cannot refute that, it gets a TurnUndead instead of a notice. */
 void send_notice(selkie *engine, const void *identity);
 
-/* The same for a member whose suspicion ends soon, or has just ended. It is not told if RECOVERY_NOTICES_MAX others
- * were. */
+/* Like send_notice, but does nothing once RECOVERY_NOTICES_MAX such notices have been sent in this probe cycle
+ * (P9.11). */
 void send_limited_notice(selkie *engine, const void *identity);
 
-/* Tells the source of the current packet about the member in this slot, which has refuted what the packet says. That
- * counts as such a notice. */
+/* Sends our record of the member in this slot to the sender of the current packet, which missed that member's
+ * refutation (P7.35). Counts towards the limit of send_limited_notice. */
 void recovery_correct_sender(selkie *engine, uint32_t slot);
 
-/* Starts to count these notices again: a new probe cycle begins, or a member turned out to be alive, and so others may
- * be, too. */
+/* Resets that limit. Called when a probe cycle begins, and when a suspect turns out to be alive, since others may be
+ * too. */
 void recovery_reset_notice_limit(selkie *engine);
 
-/* Sends a notice to a member that repeats its leave update. If it is a node, it waits for that
- * (src/node/join/leave.c). */
+/* Confirms a repeated leave update with a notice (P9.10). A node that leaves waits for this (src/node/join/leave.c). */
 void recovery_confirm_leave(selkie *engine, const void *identity);
 
-/* Starts telling them. A member returned, or others suspected us, so a partition may have healed. */
+/* Starts a partition recovery (P9.5). Called when a failed member returns or we refute a suspicion, since both suggest
+ * that a partition has healed. */
 void recovery_begin(selkie *engine);
 
-/* Tells the next `count` failed members and suspects. */
+/* Sends the next notices of the recovery: to up to `count` failed members, and up to `count` suspects. */
 void recovery_continue(selkie *engine, uint32_t count);
 
-/* Sends an Announce to a failed member. The latest to fail are the most likely to return. */
+/* Sends an Announce to a random failed member (P6.4). Prefers recent failures, because those members are the most
+ * likely to return. */
 void recovery_announce(selkie *engine);
 
 #endif

@@ -1,4 +1,5 @@
-/* A program that crashed and one that restarts look the same for a moment. So one refusal is only an accusation. */
+/* A process that crashed and a process that is restarting both refuse packets for a moment. A first refusal therefore
+ * only makes the member Suspect. unreachable.c decides when a refusal is conclusive. */
 #include "engine/refusal.h"
 
 #include "engine/apply.h"

@@ -1,10 +1,11 @@
-/* What we learn from packets that a machine refused, because no program listens there. */
+/* Handles a refusal: a member's machine reported that no process listens on its port (ICMP port unreachable). */
 #ifndef SELKIE_ENGINE_REFUSAL_H
 #define SELKIE_ENGINE_REFUSAL_H
 
 #include "engine/identity.h"
 
-/* A packet to this member was refused. That counts as a failed probe. Returns SELKIE_E_NO_MEMORY if nothing happened. */
+/* Implements selkie_unreachable. The refusal counts as a failed probe of this member (P6.18). Returns
+ * SELKIE_E_NO_MEMORY, without any effect, if there is no memory. */
 int refusal_received(selkie *engine, const void *identity);
 
 #endif

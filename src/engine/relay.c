@@ -1,5 +1,5 @@
-/* A helper gives up if it has no answer from the target after four fifths of the round-trip time. A place stays taken
- * until its timer is back, so there are never more timers than places. */
+/* A helper waits for the target's reply for four fifths of the round-trip time. An entry stays in use until its timer
+ * has fired, so there are never more pending timers than entries (P10.7). */
 #include "engine/relay.h"
 
 #include "base/memory.h"
@@ -36,12 +36,13 @@ void relays_clear(selkie *engine) {
     }
 }
 
-/* Returns four fifths, rounded down. */
+/* Computes four fifths, rounded down, without overflow. */
 uint64_t relay_nack_after_us(uint64_t probe_rtt_us) {
     return probe_rtt_us - probe_rtt_us / 5 - (probe_rtt_us % 5 != 0);
 }
 
-/* Returns a free place, or RELAYS_MAX. They take turns, so that we remember as many targets as possible. */
+/* Returns a free entry, or RELAYS_MAX. Entries are used round-robin, so that unanswered probes are overwritten as late
+ * as possible. */
 static uint32_t find_free_relay(const struct relays *relays) {
     for (uint32_t i = 0; i < RELAYS_MAX; i++) {
         uint32_t position = (relays->serial + i) % RELAYS_MAX;
@@ -84,7 +85,7 @@ bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct
     uint32_t position = timer->number % RELAYS_MAX;
     struct relay *relay = &engine->relays.entries[position];
     if (!relay->is_pending || relay->serial != timer->serial) {
-        return false; /* the runtime repeated the timer */
+        return false; /* the runtime delivered the timer twice */
     }
     relay->is_pending = false;
     if (stale || relay->answered) {
@@ -98,16 +99,18 @@ bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct
     return true;
 }
 
-/* Returns the first place from `place` on whose target is this member and did not answer, or RELAYS_MAX. */
+/* Returns the first entry from `position` on that records a recent unanswered probe of this member, or RELAYS_MAX. */
 static uint32_t find_unanswered(const selkie *engine, const void *identity, uint32_t position) {
     if (engine->relays.unanswered_until <= engine->probe.cycle) {
         return RELAYS_MAX;
     }
-    while (position < RELAYS_MAX && (engine->relays.entries[position].unanswered_until <= engine->probe.cycle ||
-                                     !identity_equal(&engine->type, target_of(engine, position), identity))) {
-        position++;
+    for (; position < RELAYS_MAX; position++) {
+        bool is_recent = engine->relays.entries[position].unanswered_until > engine->probe.cycle;
+        if (is_recent && identity_equal(&engine->type, target_of(engine, position), identity)) {
+            return position;
+        }
     }
-    return position;
+    return RELAYS_MAX;
 }
 
 void relay_on_packet(selkie *engine, const void *source) {

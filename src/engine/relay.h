@@ -1,8 +1,10 @@
-/* Probes that we relayed as a helper.
+/* Tracks the probes that we relay as a helper, for two purposes:
  *
- * We may owe the asker a nack: the message that we are alive, but got no answer from the target. Only members without
- * refutable_down ask for nacks. And we remember for a while which targets did not answer: if we hear that such a member is
- * suspect, we can confirm that. */
+ * The origin of the probe may have requested a nack, which tells it that we are reachable but the target did not reply
+ * (P10.9). Only members without refutable_down request nacks.
+ *
+ * We also remember for a while which targets did not reply. If such a member becomes Suspect, we can confirm the
+ * suspicion without another probe (P7.30). */
 #ifndef SELKIE_ENGINE_RELAY_H
 #define SELKIE_ENGINE_RELAY_H
 
@@ -11,49 +13,51 @@
 
 enum {
     RELAYS_MAX = 16,
-    RELAY_UNANSWERED_CYCLES = 3 /* probe cycles for which we remember that a target did not answer */
+    RELAY_UNANSWERED_CYCLES = 3 /* an unanswered probe is remembered for this many probe cycles */
 };
 
 struct relay {
-    uint32_t serial; /* the serial of its timer */
-    bool is_pending; /* its timer is in flight, so the place is taken */
-    bool answered;
-    bool nack_requested;
-    uint8_t number;            /* the number of the probe */
-    uint32_t unanswered_until; /* the probe cycle in which we forget that the target did not answer */
+    uint32_t serial;           /* the serial of its timer */
+    bool is_pending;           /* its timer is pending, so this entry is in use */
+    bool answered;             /* the target has replied */
+    bool nack_requested;       /* the origin requested a nack */
+    uint8_t number;            /* the probe number */
+    uint32_t unanswered_until; /* if the target did not reply: the probe cycle in which that is forgotten */
 };
 
 struct relays {
     struct relay entries[RELAYS_MAX];
-    unsigned char *identities; /* of each relay: the asker's, then the target's. NULL: the codec has no nacks */
+    unsigned char *identities; /* the origin and the target of each entry; NULL if the codec has no nacks */
     uint32_t serial;           /* the serial of the next relay */
-    uint32_t unanswered_until; /* the latest of all relays */
+    uint32_t unanswered_until; /* the maximum over all entries, which lets most searches end immediately */
 };
 
-/* Returns false if there is no memory. */
+/* Allocates the storage for the identities. Returns false if there is no memory. */
 bool relays_reserve(selkie *engine);
 size_t relays_bytes(const struct selkie_identity_type *type);
 void relays_free(selkie *engine);
 
-/* Returns how long a helper waits for the target's answer. */
+/* Returns how long a helper waits for the target's reply (P10.6). */
 uint64_t relay_nack_after_us(uint64_t probe_rtt_us);
 
-/* Forgets all relays, because their timers are lost. */
+/* Frees all entries, because their timers were lost. */
 void relays_clear(selkie *engine);
 
-/* We sent a probe to `target` for `asker`, which may want a nack if there is no answer. */
+/* Starts tracking a probe that we sent to `target` on behalf of `origin`. Does nothing if all entries are in use
+ * (P10.7). */
 void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t number, bool nack_requested);
 
-/* `target` answered that probe. */
+/* Records that `target` replied to that probe, which cancels the nack (P10.8). */
 void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t number);
 
-/* Handles the timer SendNack. Returns true if the target did not answer, and copies its identity to *target. */
+/* Handles the timer SendNack. If the target has not replied, sends the nack if one was requested, copies the target's
+ * identity to *target, and returns true. */
 bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct identity *target);
 
-/* A packet came from `source`. */
+/* Forgets the unanswered probes of `source`, because a packet from it has arrived. */
 void relay_on_packet(selkie *engine, const void *source);
 
-/* Returns true if we could not reach this member lately, and have not heard it since. */
+/* Returns true if this member recently failed to reply to a relayed probe, and has sent us nothing since. */
 bool relay_was_unanswered(const selkie *engine, const void *identity);
 
 #endif

@@ -1,5 +1,4 @@
-/* Sends requests. Members that do not know the message Sync answer only an Announce, so until a Share has come, every
- * other request is an Announce. */
+/* Builds and sends repair requests (P17.7 to P17.10). repair.h explains the protocol. */
 #include "engine/repair.h"
 
 #include "base/cursor.h"
@@ -11,7 +10,7 @@
 
 static void put_repair_request(selkie *engine, struct selkie_writer *writer, const void *ctx) {
     const struct repair_request *request = (const struct repair_request *)ctx;
-    writer_put_big16(writer, 0); /* no updates */
+    writer_put_big16(writer, 0); /* the update count */
     writer_put_number(writer, view_digest(engine), 8);
     writer_put_number(writer, request->salt, 4);
     writer_put_number(writer, request->known, 8);
@@ -24,24 +23,24 @@ static void put_repair_request(selkie *engine, struct selkie_writer *writer, con
     }
 }
 
-/* Returns how many bytes a packet has for a filter. */
+/* Returns the maximum size of a filter that fits into a request. */
 static uint32_t filter_space(const selkie *engine) {
-    enum { COUNT = 2, FIELDS = 25 };
+    enum { COUNT = 2, FIELDS = 25 }; /* the update count, and the fields before the filter (P17.2) */
     size_t overhead = config_header_max(&engine->codec, &engine->cluster) + COUNT + FIELDS;
     size_t packet = engine->config.max_packet_size;
     size_t space = packet > overhead ? packet - overhead : 0;
     return space < REPAIR_FILTER_MAX ? (uint32_t)space : (uint32_t)REPAIR_FILTER_MAX;
 }
 
-/* Starts a filter of all active members and ourselves, or of the next slice of them. Returns false if there is no room
- * for it. */
+/* Prepares a request with an empty filter. If a filter of our whole view would not fit into a packet, the request
+ * covers the next slice of it (P17.9). Returns false if packets are too small for any filter. */
 static bool begin_request(selkie *engine, struct repair_request *request) {
     struct repair *repair = &engine->repair;
     uint32_t space = filter_space(engine);
     if (space == 0) {
         return false;
     }
-    uint64_t wanted = ((uint64_t)engine->members.active + 1) * FILTER_BITS / 8 + 8;
+    uint64_t wanted = ((uint64_t)engine->members.active + 1) * FILTER_BITS / 8 + 8; /* P17.8, in bytes */
     uint64_t slices = (wanted + space - 1) / space;
     repair->slices = (uint16_t)(slices < UINT16_MAX ? slices : UINT16_MAX);
     repair->slice = (uint16_t)((repair->slice + 1) % repair->slices);
@@ -57,6 +56,7 @@ static bool begin_request(selkie *engine, struct repair_request *request) {
     return true;
 }
 
+/* Adds a member to the filter, if it belongs to the request's slice. */
 static void add_to_filter(const selkie *engine, struct repair_request *request, const void *identity) {
     uint64_t hash = view_hash(engine, identity);
     if (repair_in_slice(request, hash)) {
@@ -83,11 +83,15 @@ void repair_request_start(selkie *engine, const void *to) {
     struct repair *repair = &engine->repair;
     struct repair_outgoing *outgoing = &repair->work->outgoing;
     if (outgoing->scan.is_running) {
-        return;
+        return; /* the previous request is still being built */
     }
     identity_copy(&engine->type, &outgoing->to, to);
+    /* P17.10: a member without repair replies only to an Announce. So until we have received a Share, every other
+     * request is an Announce. */
     bool announce = !repair->got_share && repair->attempts % 2 == 0;
-    repair->attempts = repair->attempts < UINT8_MAX ? (uint8_t)(repair->attempts + 1) : (uint8_t)UINT8_MAX;
+    if (repair->attempts < UINT8_MAX) {
+        repair->attempts++; /* counts as unproductive until its response changes something */
+    }
     outgoing->request.filter.bytes = outgoing->filter;
     if (announce || !begin_request(engine, &outgoing->request)) {
         packet_send(engine, SELKIE_ANNOUNCE, outgoing->to.as.bytes, NULL, 0);

@@ -1,4 +1,4 @@
-/* Answers a request with a Share. repair.h explains both. */
+/* Responds to a repair request with a Share (P17.11, P17.12). repair.h explains the protocol. */
 #include "engine/repair.h"
 
 #include "base/cursor.h"
@@ -8,10 +8,12 @@
 #include "engine/state.h"
 #include "engine/view.h"
 
-enum { SHARE_COUNT = 2, SHARE_FIELDS = 12 }; /* bytes before and after the updates */
+enum { SHARE_COUNT = 2, SHARE_FIELDS = 12 }; /* the bytes before and after the updates of a Share */
 
-/* ---- finding members ---- */
+/* ---- scanning the member table ---- */
 
+/* An active member is either in the requester's filter, or missing at the requester. All missing members are counted,
+ * but only as many are listed as a Share can hold. */
 static void scan_active_member(struct repair_incoming *incoming, uint32_t slot, uint64_t hash) {
     if (filter_has(&incoming->request.filter, hash)) {
         incoming->common_sum += hash;
@@ -23,6 +25,7 @@ static void scan_active_member(struct repair_incoming *incoming, uint32_t slot, 
     incoming->missing_count++;
 }
 
+/* A Down member that is in the filter is disputed: the requester seems to consider it active. */
 static void scan_down_member(struct repair_incoming *incoming, uint32_t slot, uint64_t hash) {
     if (incoming->disputed_count < REPAIR_DISPUTED_MAX && filter_has(&incoming->request.filter, hash)) {
         incoming->disputed[incoming->disputed_count++] = slot;
@@ -47,14 +50,14 @@ static bool put_member(selkie *engine, struct selkie_writer *writer, uint32_t sl
     return members_has(&engine->members, slot) && packet_put_slot(engine, writer, slot);
 }
 
-/* Writes the members that the asker lacks, as many as fit. Returns their number. */
+/* Writes the members that the requester is missing, as many as fit. Returns their number. */
 static uint32_t put_missing(selkie *engine, struct selkie_writer *writer, const struct repair_incoming *incoming) {
     uint32_t maximum = REPAIR_MISSING_MAX, count = 0;
     uint32_t listed = incoming->missing_count < maximum ? incoming->missing_count : maximum;
     for (uint32_t i = 0; i < listed; i++) {
         uint32_t slot = incoming->missing[i];
         if (!known_alive_allows(engine, members_identity(&engine->members, slot))) {
-            continue;
+            continue; /* P17.24: our view is outdated, and this member may be gone */
         }
         if (!put_member(engine, writer, slot)) {
             break;
@@ -64,13 +67,14 @@ static uint32_t put_missing(selkie *engine, struct selkie_writer *writer, const 
     return count;
 }
 
-/* Writes a member that is down here, and that the asker seems to know. A member that left is always written. A member
- * that failed may refute. If it does not, and the asker's requests stay without result, the asker never learned that it
- * failed. Then it gets our suspicion. */
+/* P17.12: writes a disputed member, and returns true if it did. A final member is always written. A failed member is
+ * normally left out, because it gets a notice and may refute. If the requests stay unproductive, the requester
+ * evidently missed the failure. The member is then written as Suspect, so that the requester's own timeout removes
+ * it. */
 static bool put_disputed(selkie *engine, struct selkie_writer *writer, uint32_t slot, uint8_t attempts) {
     struct selkie_member failed;
     if (!members_has(&engine->members, slot) || members_is_active(&engine->members, slot)) {
-        return false;
+        return false; /* the member changed during the scan */
     }
     if (members_is_final(&engine->members, slot)) {
         return put_member(engine, writer, slot);
@@ -85,14 +89,16 @@ static bool put_disputed(selkie *engine, struct selkie_writer *writer, uint32_t 
 static void put_share(selkie *engine, struct selkie_writer *writer, const void *ctx) {
     const struct repair_incoming *incoming = (const struct repair_incoming *)ctx;
     struct selkie_writer count_writer = *writer;
-    if (writer->left < SHARE_COUNT + SHARE_FIELDS) { /* the codec wrote a longer header than it promised */
+    if (writer->left < SHARE_COUNT + SHARE_FIELDS) { /* the codec wrote a longer header than its header_max */
         return;
     }
     writer_take(writer, SHARE_COUNT);
-    writer->left -= SHARE_FIELDS;
+    writer->left -= SHARE_FIELDS; /* keep the members from using the space of the trailing fields */
     uint32_t count = 0;
     for (uint32_t i = 0; i < incoming->disputed_count; i++) {
-        count += put_disputed(engine, writer, incoming->disputed[i], incoming->request.attempts) ? 1 : 0;
+        if (put_disputed(engine, writer, incoming->disputed[i], incoming->request.attempts)) {
+            count++;
+        }
     }
     count += put_missing(engine, writer, incoming);
     writer->left += SHARE_FIELDS;
@@ -101,12 +107,14 @@ static void put_share(selkie *engine, struct selkie_writer *writer, const void *
     writer_put_number(writer, incoming->request.salt, 4);
 }
 
-/* Sends the Share, and then a notice to the failed members. If one of them is alive, its answer ends the difference.
- * Returns true if the asker knows a member that we lack. */
+/* Sends the Share, and then a notice to each disputed member that can refute. If such a member is alive, its refutation
+ * resolves the mismatch. Returns true if the requester knows a member that we are missing. */
 static bool send_share(selkie *engine) {
     struct repair_incoming *incoming = &engine->repair.work->incoming;
+    /* If the sums match, every member that the requester knows is active in our table too. The disputed members were
+     * then false positives of the filter. */
     if (incoming->common_sum == incoming->request.known) {
-        incoming->disputed_count = 0; /* all that the asker knows is active here, so the filter erred */
+        incoming->disputed_count = 0;
     }
     if (packet_fits_update(engine, SHARE_FIELDS)) {
         packet_send_body(engine, SELKIE_SHARE, incoming->requester.as.bytes, put_share, incoming);
@@ -129,9 +137,14 @@ bool repair_response_continue(selkie *engine) {
     while ((slot = repair_part_next(engine, &part)) != SELKIE_NO_SLOT) {
         scan_member(engine, incoming, slot);
     }
-    return repair_part_end(engine, &incoming->scan, REPAIR_SCAN_RESPONSE, part) && send_share(engine);
+    if (!repair_part_end(engine, &incoming->scan, REPAIR_SCAN_RESPONSE, part)) {
+        return false;
+    }
+    return send_share(engine);
 }
 
+/* Parses the fields that follow the digest (P17.2), and copies the filter, because the scan may outlast the packet.
+ * Returns false if the fields are malformed. */
 static bool parse_request(struct repair_incoming *incoming, struct selkie_reader fields) {
     struct repair_request *request = &incoming->request;
     uint64_t salt = 0, slices = 0, slice = 0, attempts = 0;
@@ -156,7 +169,7 @@ int repair_respond(selkie *engine, const void *requester, struct selkie_reader f
     struct repair_incoming *incoming = &engine->repair.work->incoming;
     *we_miss_member = false;
     if (incoming->scan.is_running) {
-        return SELKIE_OK; /* one at a time: the asker will ask another member */
+        return SELKIE_OK; /* P17.11: one request at a time. The requester will try another member */
     }
     if (!parse_request(incoming, fields)) {
         return SELKIE_E_MALFORMED_PACKET;
@@ -167,6 +180,7 @@ int repair_respond(selkie *engine, const void *requester, struct selkie_reader f
     incoming->common_sum = 0;
     incoming->missing_count = 0;
     incoming->disputed_count = 0;
+    /* We are part of our own view, but the scan will not find us in the member table. */
     uint64_t own = view_hash(engine, engine->identity.as.bytes);
     if (repair_in_slice(&incoming->request, own) && filter_has(&incoming->request.filter, own)) {
         incoming->common_sum += own;

@@ -1,9 +1,9 @@
-/* Requests and answers walk through the member table in parts, so that no call takes long. */
+/* Requests and responses scan the member table in parts, so that no single call takes long (P17.18). */
 #include "engine/repair.h"
 
 #include "engine/state.h"
 
-enum { SCAN_PART_SLOTS = 2048 }; /* slots: less than 100 us */
+enum { SCAN_PART_SLOTS = 2048 }; /* slots scanned in one call, which takes under 100 us */
 
 bool repair_in_slice(const struct repair_request *request, uint64_t hash) {
     return request->slices <= 1 || (hash >> 32) % request->slices == request->slice;

@@ -3,7 +3,7 @@
 
 #include "engine/health.h"
 
-/* They are started in this order. */
+/* The timers are scheduled in this order (P5.5). */
 static const enum timer_kind repeat_kinds[REPEAT_KINDS] = {
     TIMER_PROBE_RANDOM_MEMBER,
     TIMER_PERIODIC_ANNOUNCE,
@@ -11,7 +11,8 @@ static const enum timer_kind repeat_kinds[REPEAT_KINDS] = {
     TIMER_PERIODIC_GOSSIP,
 };
 
-/* Returns 0 if the task is not configured. */
+/* Returns the period of a timer, or 0 if its task is turned off. The probe period grows with the health score
+ * (P10.4). */
 static uint64_t period_of(const selkie *engine, enum timer_kind kind) {
     switch (kind) {
     case TIMER_PROBE_RANDOM_MEMBER:

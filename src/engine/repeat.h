@@ -1,40 +1,41 @@
-/* The four timers that repeat while we are connected: for probing, and for three periodic tasks. */
+/* The four timers that repeat while we are Connected: ProbeRandomMember, and those of the three periodic tasks. */
 #ifndef SELKIE_ENGINE_REPEAT_H
 #define SELKIE_ENGINE_REPEAT_H
 
 #include "engine/timer.h"
 
-/* The most timers of one kind in flight in a bounded engine. There can be several, because stale ones stay with the
- * runtime until they are due. */
+/* In an engine with max_members, at most REPEATS_MAX timers of each kind are pending (P19.7). There can be several,
+ * because the runtime keeps stale timers until they fire. */
 enum { REPEATS_MAX = 8, REPEAT_KINDS = 4 };
 
 struct repeats {
     uint32_t pending[TIMER_KINDS];
 
-    /* A timer of this kind could not be submitted, because REPEATS_MAX stale ones are in flight. It is submitted when
-     * one of them comes back, if this is still the engine's timer epoch. */
+    /* A timer of this kind was deferred, because REPEATS_MAX stale timers are pending. It is scheduled when one of them
+     * fires, provided that the timer epoch has not changed again. */
     bool deferred[TIMER_KINDS];
     uint32_t deferred_epoch[TIMER_KINDS];
 
-    /* PeriodicAnnounceDown was started while we were disconnected. It runs if this is still the engine's timer
-     * epoch. */
+    /* PeriodicAnnounceDown was scheduled while we were Disconnected (P5.11). That timer is valid only while the timer
+     * epoch is unchanged. */
     bool while_disconnected;
     uint32_t while_disconnected_epoch;
 };
 
-/* Submits all configured timers. PeriodicAnnounceDown is skipped if it already runs. */
+/* Schedules all repeating timers that are configured (P5.5). Skips PeriodicAnnounceDown if it is already pending
+ * (P5.12). */
 void repeat_all(selkie *engine);
 
-/* Submits PeriodicAnnounceDown while we are not connected. Returns false if it is not configured. */
+/* Schedules PeriodicAnnounceDown while we are Disconnected. Returns false if that task is turned off. */
 bool repeat_while_disconnected(selkie *engine);
 
-/* Returns true if that timer runs, with the current timer epoch. */
+/* Returns true if the timer of repeat_while_disconnected is pending and not stale. */
 bool is_repeating_while_disconnected(const selkie *engine);
 
-/* Submits a timer again. Returns false if its task is no longer configured. */
+/* Schedules the timer of this kind after its period. Returns false if its task is turned off. */
 bool repeat_timer(selkie *engine, enum timer_kind kind);
 
-/* A timer came back from the runtime. */
+/* Records that a repeating timer has fired. If it is stale, it makes way for a deferred timer of its kind. */
 void repeat_timer_fired(selkie *engine, enum timer_kind kind, bool stale);
 
 #endif

@@ -1,10 +1,11 @@
-/* The table of suspicions. It keeps identities, because a timer has no room for them, and because the member table may
- * have another identity at that address when the timer comes back. Of accusers it keeps only hashes, which are enough
- * to tell whether an accuser is new. */
+/* The table of tracked suspicions. It stores the suspect's identity, because a timer is too small for it, and because
+ * the member table may have another identity for that address when the timer fires. For accusers it stores only hashes,
+ * which are enough to tell whether an accuser is new. */
 #include "engine/suspicion_table.h"
 
 #include "base/memory.h"
 
+/* Returns the size of an identity, padded so that the struct suspicion after it is aligned. */
 static size_t identity_bytes(const struct selkie_identity_type *type) {
     return ((size_t)type->size + 3) / 4 * 4;
 }
@@ -64,7 +65,7 @@ static void remove_from_index(struct suspicion_table *suspicions, uint32_t numbe
     }
 }
 
-/* Hides the former suspicion of this address, because a new one begins, even if there is no room for the new one. */
+/* Removes the previous suspicion of this address from the index, because a new suspicion supersedes it. */
 static void unindex_previous(struct suspicion_table *suspicions, const void *address) {
     uint32_t previous = index_find(&suspicions->index, address);
     if (previous != INDEX_NONE) {
@@ -101,6 +102,7 @@ uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *ide
     return number;
 }
 
+/* Puts the entry of an ended suspicion on the free list, unless a pending timer still refers to it. */
 static void free_entry_if_unused(struct suspicion_table *suspicions, uint32_t number) {
     struct suspicion *suspicion = suspicion_table_at(suspicions, number);
     if (suspicion->timers == 0) {
@@ -118,7 +120,9 @@ void suspicion_table_remove(struct suspicion_table *suspicions, uint32_t number)
 
 bool suspicion_table_timer_fired(struct suspicion_table *suspicions, uint32_t number) {
     struct suspicion *suspicion = suspicion_table_at(suspicions, number);
-    suspicion->timers = (uint8_t)(suspicion->timers > 0 ? suspicion->timers - 1 : 0);
+    if (suspicion->timers > 0) {
+        suspicion->timers--;
+    }
     if (!suspicion->is_running) {
         free_entry_if_unused(suspicions, number);
     }
@@ -146,7 +150,8 @@ uint32_t suspicion_table_of_timer(const struct suspicion_table *suspicions, uint
     return in_use && suspicion->serial == serial ? number : SUSPICION_NONE;
 }
 
-/* Serials wrap around, so we compare how far they are behind the next one. */
+/* Returns true if the suspicion began before the last suspicion_table_make_stale. Serials wrap around, so this compares
+ * their distances from the next serial. */
 static bool is_stale(const struct suspicion_table *suspicions, const struct suspicion *suspicion) {
     return suspicions->serial - suspicion->serial > suspicions->serial - suspicions->oldest_serial;
 }

@@ -1,4 +1,5 @@
-/* Packs timers for the runtime, reads them back, and orders them. dispatch.c knows what each one leads to. */
+/* Packs timers into the opaque struct that the runtime stores, unpacks them, and orders them. dispatch.c handles
+ * them. */
 #include "engine/timer.h"
 
 #include "engine/state.h"
@@ -29,10 +30,13 @@ bool timer_read(const struct selkie_timer *packed, struct timer *timer) {
 
 int selkie_timer_compare(const struct selkie_timer *a, const struct selkie_timer *b) {
     uint32_t kind_a = packed_kind(a), kind_b = packed_kind(b);
-    return kind_a < kind_b ? -1 : kind_a > kind_b ? 1 : 0;
+    if (kind_a == kind_b) {
+        return 0;
+    }
+    return kind_a < kind_b ? -1 : 1;
 }
 
-/* Programs add the delay to the time of their clock. Half of the range leaves room for every clock. */
+/* P19.8: the runtime adds the delay to its clock, so delays are limited to half of the range to avoid an overflow. */
 #define DELAY_MAX (UINT64_MAX / 2)
 
 bool timer_submit(selkie *engine, struct timer timer, uint64_t delay_us) {

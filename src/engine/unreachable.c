@@ -3,27 +3,31 @@
 #include "engine/accusers.h"
 #include "engine/state.h"
 
-/* A program that restarts within this time does not fail. */
+/* A process that restarts within this time is not declared Down because of refusals. */
 #define RESTART_US SELKIE_MS(800)
 
-/* Returns after how many periodic gossips that time has passed. The first one may come at once. */
+/* Returns the restart window in gossip periods. It is rounded up and has one extra period, because the first
+ * PeriodicGossip may come immediately after the suspicion began. */
 static uint32_t restart_window(const selkie *engine) {
     uint64_t every_us = engine->config.periodic_gossip.every_us;
-    return every_us == 0 || every_us >= RESTART_US ? 2 : (uint32_t)((RESTART_US + every_us - 1) / every_us) + 1;
+    if (every_us == 0 || every_us >= RESTART_US) {
+        return 2;
+    }
+    return (uint32_t)((RESTART_US + every_us - 1) / every_us) + 1;
 }
 
-/* Returns how many periodic gossips there were since a suspicion began. */
+/* Returns the age of a suspicion, in gossip periods. */
 static uint32_t suspicion_age(const selkie *engine, const struct suspicion *suspicion) {
     return (uint16_t)(engine->gossip_periods - suspicion->start_period);
 }
 
-/* Returns the age from which a refusal is proof. A member that reported the failure may have a fast clock, so its word
- * saves only one periodic gossip. */
+/* Returns the age from which a refusal is conclusive. Another member's report that the suspect is Down lowers it by
+ * only one gossip period, because that member's clock may be fast. */
 static uint32_t conclusive_age(const selkie *engine, const struct suspicion *suspicion) {
     return restart_window(engine) - (suspicion->is_reported_down ? 1 : 0);
 }
 
-/* Returns NULL if it is not tracked. */
+/* Returns the suspicion of the member in this slot, or NULL if it is not tracked. */
 static struct suspicion *suspicion_in_slot(const selkie *engine, uint32_t slot) {
     struct selkie_member member;
     members_describe(&engine->members, slot, &member);
@@ -31,7 +35,7 @@ static struct suspicion *suspicion_in_slot(const selkie *engine, uint32_t slot) 
     return number != SUSPICION_NONE ? suspicion_table_at(&engine->suspicions, number) : NULL;
 }
 
-/* A notice also lets a live member refute. */
+/* Sends the suspect a notice. A machine without the process refuses it, and a live member refutes it. */
 static void check_suspect(selkie *engine, uint32_t slot) {
     send_limited_notice(engine, members_identity(&engine->members, slot));
 }
@@ -49,7 +53,8 @@ void unreachable_on_reported_down(selkie *engine, uint32_t slot) {
     if (suspicion) {
         suspicion->is_reported_down = true;
     }
-    /* A machine refuses only a few packets of one sender, so we save them until a refusal is proof. */
+    /* Machines limit the rate of their refusals. If the suspect's machine has already refused a packet, we therefore
+     * wait with the next check until its refusal would be conclusive. */
     if (!suspicion || !suspicion->has_refusal ||
         suspicion_age(engine, suspicion) >= conclusive_age(engine, suspicion)) {
         check_suspect(engine, slot);
@@ -63,23 +68,27 @@ void unreachable_on_refusal(selkie *engine, uint32_t slot) {
     }
     bool first = !suspicion->has_refusal;
     suspicion->has_refusal = true;
-    suspicion->has_conclusive_refusal =
-        suspicion->has_conclusive_refusal || suspicion_age(engine, suspicion) >= conclusive_age(engine, suspicion);
+    if (suspicion_age(engine, suspicion) >= conclusive_age(engine, suspicion)) {
+        suspicion->has_conclusive_refusal = true;
+    }
     if (first && !suspicion->has_conclusive_refusal) {
-        check_suspect(engine,
-                      slot); /* the refusal may be forged: a live member refutes long before another one is proof */
+        /* The refusal may be forged. The notice lets a live member refute long before a refusal is conclusive. */
+        check_suspect(engine, slot);
     }
 }
 
-/* A member that was refused checks again as soon as that is proof. Most others hear of the result then. The few that do
- * not check a moment later. */
+/* P6.22: returns true if the suspect is to be checked in this gossip period. */
 static bool is_check_due(const selkie *engine, const struct suspicion *suspicion) {
     enum { LATER = 2 };
     uint32_t age = suspicion_age(engine, suspicion), window = restart_window(engine);
     if (suspicion->is_reported_down && age == conclusive_age(engine, suspicion)) {
-        return true;
+        return true; /* it was reported Down, and a refusal has just become conclusive */
     }
-    return suspicion->has_refusal ? age % window == 0 : age == window + LATER;
+    if (suspicion->has_refusal) {
+        return age % window == 0; /* we have seen a refusal, so we check at the end of each restart window */
+    }
+    /* We check only once, and a little later, because by then most members have learned the result from gossip. */
+    return age == window + LATER;
 }
 
 void unreachable_on_gossip_period(selkie *engine) {
@@ -94,6 +103,7 @@ void unreachable_on_gossip_period(selkie *engine) {
             continue;
         }
         uint32_t slot = members_find_identity(&engine->members, suspicion_table_identity(&engine->suspicions, number));
+        /* Skip a suspicion that was refuted or superseded, and only remains in the table until its timer fires. */
         if (slot != SELKIE_NO_SLOT && members_state(&engine->members, slot) == SELKIE_SUSPECT &&
             suspicion_in_slot(engine, slot) == suspicion) {
             check_suspect(engine, slot);

@@ -1,22 +1,28 @@
-/* Suspects whose machine refuses our packets, because no program listens there. That is the quickest sign of a crash,
- * but a program that restarts looks the same for a moment. So a refusal is proof only some time after the suspicion
- * began. What we know of a suspect is in its suspicion. */
+/* Detects crashed processes from refusals (P6.20 to P6.22). If a process has ended and its machine still runs, the
+ * machine refuses our packets (ICMP port unreachable). That is the fastest sign of a crash, but a process that is
+ * restarting looks the same for a moment. So a refusal is *conclusive* only once the suspicion has outlasted the
+ * *restart window*.
+ *
+ * To *check* a suspect means to send it a notice, which provokes either a refusal or a refutation. The results are
+ * stored in its suspicion. */
 #ifndef SELKIE_ENGINE_UNREACHABLE_H
 #define SELKIE_ENGINE_UNREACHABLE_H
 
 #include "selkie/selkie.h"
 
-/* Others say that the member in this slot is suspect. About refusal_checks of all members send it a packet at once, to
- * see whether its machine refuses that. */
+/* P6.21: call this when another member's update makes the member in this slot Suspect. We check the suspect with a
+ * probability such that about refusal_checks members of the cluster do so. */
 void unreachable_on_suspected(selkie *engine, uint32_t slot);
 
-/* Another member says that the suspect in this slot is down. We check that at once. */
+/* P7.16: call this when another member reports the suspect in this slot Down. We usually check the suspect
+ * immediately. */
 void unreachable_on_reported_down(selkie *engine, uint32_t slot);
 
-/* The machine of the suspect in this slot refused a packet. */
+/* Records that the machine of the suspect in this slot refused a packet (P6.20). */
 void unreachable_on_refusal(selkie *engine, uint32_t slot);
 
-/* A periodic gossip is due. Checks suspects when a program that restarts would run again. */
+/* Runs at each PeriodicGossip. Advances the clock engine->gossip_periods, and checks the suspects that are due
+ * (P6.22). */
 void unreachable_on_gossip_period(selkie *engine);
 
 #endif

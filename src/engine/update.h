@@ -1,14 +1,14 @@
-/* Updates, from a packet or from the caller. */
+/* The entry point for updates, whether they come from a packet or from selkie_apply_many. */
 #ifndef SELKIE_ENGINE_UPDATE_H
 #define SELKIE_ENGINE_UPDATE_H
 
 #include "engine/state.h"
 
-/* Asks the hook check_update, which has to be set. */
+/* Returns true if the hook check_update rejects the update (P18.28). The hook must be set. */
 bool is_rejected_update(const selkie *engine, const struct selkie_member *update);
 
-/* Handles an update. `slot` is that of its address, as far as the caller knows, or SELKIE_NO_SLOT. Call
- * connection_adjust after the last one of a packet or call. */
+/* Handles one update. `slot` is a hint: the slot that its address had at an earlier look-up, or SELKIE_NO_SLOT. With
+ * `disseminate`, a change is queued for gossip. Call connection_adjust after the last update of a batch (P12.3). */
 void handle_update(selkie *engine, uint32_t slot, struct selkie_member *update, bool disseminate);
 
 #endif

@@ -1,5 +1,5 @@
-/* What the entries of the backlog stand for. An item is a slot of the member table, or the number of a leave update
- * with ITEM_LEAVE_UPDATE set. The backlog decides in which order they are sent. */
+/* The update queue, on top of a backlog that decides the order of sending. A backlog item is either a slot of the
+ * member table, or the number of a leave update with the bit ITEM_LEAVE_UPDATE set. */
 #include "engine/update_queue.h"
 
 #include "base/memory.h"
@@ -9,10 +9,10 @@
 #define ITEM_LEAVE_UPDATE ((uint32_t)1 << 31)
 
 struct leave_update {
-    uint32_t entry;  /* its number in the backlog + 1; 0: this place is free */
-    uint32_t serial; /* older ones have lower numbers */
+    uint32_t entry;  /* its backlog entry plus 1; 0 if this element is free */
+    uint32_t serial; /* older leave updates have lower serials */
     uint16_t incarnation;
-    uint8_t flags; /* of enum selkie_member_flag */
+    uint8_t flags; /* bits of enum selkie_member_flag */
 };
 
 static struct leave_update *leave_update_at(const struct update_queue *queue, uint32_t number) {
@@ -64,8 +64,11 @@ bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots
     if (leave_updates > queue->leave_updates.limit) {
         leave_updates = queue->leave_updates.limit;
     }
-    return backlog_reserve(&queue->backlog, more < space ? more : space, transmissions) &&
-           pages_reserve(&queue->links, slots) && pages_reserve(&queue->leave_updates, leave_updates);
+    if (more > space) {
+        more = space; /* the queue cannot exceed its limit, because an address has at most one update */
+    }
+    return backlog_reserve(&queue->backlog, more, transmissions) && pages_reserve(&queue->links, slots) &&
+           pages_reserve(&queue->leave_updates, leave_updates);
 }
 
 bool update_queue_reserve_all(struct update_queue *queue, uint32_t max_members) {
@@ -89,7 +92,8 @@ static void drop_leave_update_of(struct update_queue *queue, const void *address
     }
 }
 
-/* First fetches all links, then the entries, then their neighbours. */
+/* Prefetches in three passes, so that the cache misses overlap: the links, then the backlog entries, then their list
+ * neighbours. */
 void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count) {
     uint32_t entries[MEMBERS_BATCH], queued = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -134,8 +138,9 @@ void update_queue_put(struct update_queue *queue, uint32_t slot, const void *ide
     }
 }
 
-/* Returns a free place, or that of the oldest leave update, which is dropped. */
-static uint32_t leave_update_place(struct update_queue *queue) {
+/* Returns the number of a free element for a leave update. If all are in use, drops the oldest leave update and returns
+ * its number. */
+static uint32_t allocate_leave_update(struct update_queue *queue) {
     uint32_t oldest = 0;
     for (uint32_t i = 0; i < queue->leave_updates_used; i++) {
         if (leave_update_at(queue, i)->entry == 0) {
@@ -159,7 +164,7 @@ void update_queue_put_leave_update(struct update_queue *queue, const struct selk
     if (slot != SELKIE_NO_SLOT) {
         update_queue_remove(queue, slot);
     }
-    uint32_t position = leave_update_place(queue);
+    uint32_t position = allocate_leave_update(queue);
     struct leave_update *kept = leave_update_at(queue, position);
     kept->entry = backlog_push(&queue->backlog, position | ITEM_LEAVE_UPDATE, 0, transmissions, size) + 1;
     kept->serial = queue->leave_update_serial++;

@@ -1,22 +1,24 @@
-/* The queue of updates to send, with at most one update for each address. An update of a member in the table is written
- * as the table holds it at that time. Leave updates, which say that our current or former identity is down, need not be
- * in the table. The queue keeps them whole. */
+/* The queue of updates to gossip, with at most one update for each address (P13.2).
+ *
+ * For a member of the table, the queue stores only its slot, so each packet carries the member's current record
+ * (P13.8). A leave update says that our current or a previous identity is Down. That identity need not be in the table,
+ * so the queue stores a full copy (P13.9). */
 #ifndef SELKIE_ENGINE_UPDATE_QUEUE_H
 #define SELKIE_ENGINE_UPDATE_QUEUE_H
 
 #include "engine/backlog.h"
 #include "engine/members.h"
 
-/* The most leave updates in a bounded engine. A new one replaces the oldest. */
+/* The maximum number of leave updates in an engine with max_members. One more replaces the oldest. */
 enum { UPDATE_QUEUE_LEAVE_UPDATES = 4 };
 
 struct update_queue {
     const struct selkie_identity_type *type;
     struct backlog backlog;
-    struct pages links;         /* by slot: its entry in the backlog + 1, or 0 */
-    struct pages leave_updates; /* struct leave_update, each followed by an identity */
-    uint32_t leave_updates_used;
-    uint32_t leave_updates_live;
+    struct pages links;          /* for each slot, its backlog entry plus 1; 0 if no update is queued */
+    struct pages leave_updates;  /* struct leave_update, each followed by an identity */
+    uint32_t leave_updates_used; /* the number of elements that were ever used */
+    uint32_t leave_updates_live; /* the number of queued leave updates */
     uint32_t leave_update_serial;
 };
 
@@ -26,29 +28,30 @@ void update_queue_init(struct update_queue *queue, const struct selkie_identity_
 void update_queue_free(struct update_queue *queue);
 uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t max_members, uint32_t sizes);
 
-/* Makes room for `more` updates, one of which may be a leave update, in a table of `slots` slots. Returns false if
- * there is no memory. */
+/* update_queue_reserve reserves memory for `more` updates, one of which may be a leave update, for a member table of
+ * `slots` slots. It returns false if there is no memory. update_queue_grow is its slow path. */
 bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots, unsigned transmissions);
 static inline bool update_queue_reserve(struct update_queue *queue, uint32_t more, uint32_t slots,
                                         unsigned transmissions) {
-    return (backlog_has_capacity(&queue->backlog, more, transmissions) && slots <= queue->links.capacity &&
-            queue->leave_updates_live < queue->leave_updates.capacity) ||
-           update_queue_grow(queue, more, slots, transmissions);
+    bool has_capacity = backlog_has_capacity(&queue->backlog, more, transmissions) && slots <= queue->links.capacity &&
+                        queue->leave_updates_live < queue->leave_updates.capacity;
+    return has_capacity || update_queue_grow(queue, more, slots, transmissions);
 }
 
-/* Makes room for everything that the limits allow. */
+/* Reserves memory for as many updates as the limits allow. */
 bool update_queue_reserve_all(struct update_queue *queue, uint32_t max_members);
 
-/* Queues an update of the member in this slot, with all its transmissions. `size` is its encoded size now. There must
- * be room. */
+/* Queues an update of the member in this slot, and replaces any queued update of the same address. `size` is its
+ * current encoded size. Memory must have been reserved. */
 void update_queue_put(struct update_queue *queue, uint32_t slot, const void *identity, unsigned transmissions,
                       size_t size);
 
-/* Queues a copy of `leave_update`. `slot` is that of the member with this address, or SELKIE_NO_SLOT. */
+/* Queues a copy of `leave_update`, and replaces any queued update of the same address. `slot` is the slot of that
+ * address, or SELKIE_NO_SLOT. */
 void update_queue_put_leave_update(struct update_queue *queue, const struct selkie_member *leave_update, uint32_t slot,
                                    unsigned transmissions, size_t size);
 
-/* Fetches what update_queue_put reads for these slots (or SELKIE_NO_SLOT), at most MEMBERS_BATCH of them. */
+/* Prefetches what update_queue_put will read for up to MEMBERS_BATCH slots. A slot may be SELKIE_NO_SLOT. */
 void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count);
 
 /* Returns true if an update of the member in this slot is queued. */
@@ -57,10 +60,11 @@ bool update_queue_has(const struct update_queue *queue, uint32_t slot);
 /* Drops the update of the member in this slot, if there is one. */
 void update_queue_remove(struct update_queue *queue, uint32_t slot);
 
-/* Describes the leave update that an item stands for. Returns false if the item is the slot of a member. */
+/* If a backlog item is a leave update, describes it in *leave_update and returns true. Otherwise the item is a member's
+ * slot. */
 bool update_queue_leave_update(const struct update_queue *queue, uint32_t item, struct selkie_member *leave_update);
 
-/* Counts one transmission for each update that a fill took, and drops those that have none left. */
+/* Counts one transmission for each update that the fill took, and drops the updates that have none left (P13.3). */
 void update_queue_commit(struct update_queue *queue, struct backlog_fill *fill);
 
 #endif
