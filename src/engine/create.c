@@ -1,0 +1,230 @@
+/* Creates engines, with an allocator or in caller-provided memory, and computes their bounds on memory and timers. */
+#include "engine/create.h"
+
+#include "base/memory.h"
+#include "base/versioned.h"
+#include "engine/config.h"
+#include "engine/packet.h"
+#include "engine/suspicion.h"
+
+/* Each use of the seed gets its own derived key. */
+enum { PURPOSE_ADDRESSES = 1, PURPOSE_IDENTITIES, PURPOSE_CHOICES, PURPOSE_BROADCAST_KEYS, PURPOSE_SUSPECTS };
+
+static uint32_t or_unbounded(uint32_t bound) {
+    return bound == 0 ? UINT32_MAX : bound;
+}
+
+static uint32_t member_limit(const struct settings *settings) {
+    return settings->max_members == 0 ? MEMBERS_NO_LIMIT : settings->max_members;
+}
+
+static uint32_t suspicions_limit(const struct settings *settings) {
+    return suspicion_limit(settings->max_members, settings->max_suspicions);
+}
+
+uint32_t accusers_for(uint8_t required_confirmations) {
+    return required_confirmations == 0 ? 0 : required_confirmations + 1u;
+}
+
+static uint32_t accusers_per_suspicion(const struct settings *settings) {
+    return accusers_for(settings->config.suspicion_confirmations);
+}
+
+/* Returns the number of different sizes that an encoded member can have. */
+static uint32_t member_sizes(const struct settings *settings) {
+    return (uint32_t)settings->codec.member_max - settings->codec.member_min + 1;
+}
+
+/* The packet buffer is also used to measure encoded members, so it must hold the largest member. */
+static size_t packet_capacity(const struct settings *settings) {
+    size_t packet = settings->config.max_packet_size;
+    return packet > settings->codec.member_max ? packet : settings->codec.member_max;
+}
+
+static const struct selkie_broadcasts *broadcast_handler(const struct settings *settings) {
+    return settings->has_broadcasts ? &settings->broadcasts : NULL;
+}
+
+static void init_parts(selkie *engine, const struct settings *settings) {
+    struct hash_key addresses = hash_key_derive(settings->seed, PURPOSE_ADDRESSES);
+    struct hash_key choices = hash_key_derive(settings->seed, PURPOSE_CHOICES);
+    struct hash_key keys = hash_key_derive(settings->seed, PURPOSE_BROADCAST_KEYS);
+    struct hash_key suspects = hash_key_derive(settings->seed, PURPOSE_SUSPECTS);
+    engine->identity_key = hash_key_derive(settings->seed, PURPOSE_IDENTITIES);
+    random_init(&engine->random, &choices);
+    members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, &addresses,
+                 member_limit(settings));
+    update_queue_init(&engine->update_queue, &engine->type, &engine->allocator, &engine->random, member_limit(settings),
+                      member_sizes(settings));
+    broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, &engine->random, &keys,
+                    or_unbounded(settings->max_broadcasts), or_unbounded(settings->max_broadcast_bytes));
+    suspicion_table_init(&engine->suspicions, &engine->type, &engine->allocator, &suspects, suspicions_limit(settings),
+                         accusers_per_suspicion(settings));
+    adapt_init(&engine->adapt, &engine->config);
+    neighbour_reset(engine);
+    engine->members.refutable = engine->config.refutable_down && (engine->codec.can & SELKIE_CAN_SYNC) != 0;
+    repair_init(&engine->repair);
+}
+
+/* Returns true for the unmodified packed codec, which encodes a member exactly as the member table stores it. */
+static bool is_packed(const struct selkie_codec *codec) {
+    struct selkie_codec packed;
+    selkie_codec_packed(&packed, codec->identity_size);
+    return codec->encode_member == packed.encode_member && codec->can == packed.can;
+}
+
+static void copy_settings(selkie *engine, const struct settings *settings) {
+    engine->type = settings->type;
+    engine->runtime = settings->runtime;
+    engine->codec = settings->codec;
+    engine->has_packed_codec = is_packed(&engine->codec);
+    engine->config = settings->config;
+    engine->cluster = settings->cluster;
+    engine->bounded = settings->max_members != 0;
+    engine->data_space = settings->max_data_size;
+    identity_copy(&engine->type, &engine->identity, settings->identity);
+    if (engine->runtime.identity_size) {
+        *engine->runtime.identity_size = engine->type.size;
+    }
+}
+
+/* Allocates what every engine needs from the start. */
+static bool allocate_parts(selkie *engine, const struct settings *settings) {
+    engine->packet_capacity = packet_capacity(settings);
+    engine->packet = (unsigned char *)memory_allocate(&engine->allocator, engine->packet_capacity);
+    return engine->packet && probe_reserve(engine, settings->config.num_indirect_probes) && relays_reserve(engine) &&
+           repair_reserve(engine);
+}
+
+/* Allocates everything up to the limits, because an engine in caller-provided memory cannot allocate later (P25.6). */
+static bool allocate_to_limits(selkie *engine, const struct settings *settings) {
+    if (!join_reserve(engine) || !members_reserve(&engine->members, settings->max_members) ||
+        !update_queue_reserve_all(&engine->update_queue, settings->max_members)) {
+        return false;
+    }
+    if (settings->has_broadcasts && !broadcasts_reserve_all(&engine->broadcasts)) {
+        return false;
+    }
+    return suspicion_table_reserve(&engine->suspicions, suspicions_limit(settings)) &&
+           data_reserve(engine, settings->max_members);
+}
+
+void free_engine(selkie *engine) {
+    struct selkie_allocator allocator = engine->allocator;
+    members_free(&engine->members);
+    update_queue_free(&engine->update_queue);
+    broadcasts_free(&engine->broadcasts);
+    suspicion_table_free(&engine->suspicions);
+    probe_free(engine);
+    relays_free(engine);
+    repair_free(engine);
+    data_free(engine);
+    join_free(engine);
+    memory_free(&allocator, engine->packet, engine->packet_capacity);
+    memory_free(&allocator, engine, sizeof *engine);
+}
+
+int selkie_new_with(selkie **out, const struct selkie_allocator *allocator, const struct selkie_options *options) {
+    struct settings settings;
+    struct selkie_allocator copy;
+    if (!allocator || !versioned_take(&copy, sizeof copy, allocator, sizeof copy) || !copy.resize ||
+        settings_load(&settings, options)) {
+        return SELKIE_E_INVALID_CONFIG;
+    }
+    selkie *engine = (selkie *)memory_allocate(&copy, sizeof *engine);
+    if (!engine) {
+        return SELKIE_E_NO_MEMORY;
+    }
+    memset(engine, 0, sizeof *engine);
+    engine->allocator = copy;
+    copy_settings(engine, &settings);
+    init_parts(engine, &settings);
+    if (!allocate_parts(engine, &settings) || !suspicion_table_reserve(&engine->suspicions, 1)) {
+        free_engine(engine);
+        return SELKIE_E_NO_MEMORY;
+    }
+    packet_compute_limits(engine);
+    *out = engine;
+    return SELKIE_OK;
+}
+
+static bool settings_have_repair(const struct settings *settings) {
+    return settings->config.repair && (settings->codec.can & SELKIE_CAN_SYNC) != 0;
+}
+
+/* Returns the memory that selkie_new_in needs. The sum is 64 bits wide, because it may exceed SIZE_MAX on a small
+ * machine. */
+static uint64_t memory_needed(const struct settings *settings) {
+    uint64_t bytes = arena_bytes(sizeof(selkie)) + arena_bytes(packet_capacity(settings));
+    bytes += arena_bytes(probe_bytes(settings->config.num_indirect_probes));
+    bytes += arena_bytes(join_bytes(&settings->type));
+    bytes += members_bytes(&settings->type, settings->max_members);
+    bytes += update_queue_bytes(&settings->type, settings->max_members, member_sizes(settings));
+    bytes += broadcasts_bytes(broadcast_handler(settings), settings->max_broadcasts, settings->max_broadcast_bytes);
+    bytes += suspicion_table_bytes(&settings->type, suspicions_limit(settings), accusers_per_suspicion(settings));
+    if (settings->codec.can & SELKIE_CAN_NACK) {
+        bytes += arena_bytes(relays_bytes(&settings->type));
+    }
+    if (settings_have_repair(settings)) {
+        bytes += arena_bytes(repair_bytes());
+    }
+    if (settings_have_repair(settings) && settings->max_data_size > 0) {
+        bytes += data_bytes(settings->max_members, settings->max_data_size);
+    }
+    return bytes;
+}
+
+size_t selkie_memory_size(const struct selkie_options *options) {
+    struct settings settings;
+    if (settings_load(&settings, options) || !settings_bounded(&settings)) {
+        return 0;
+    }
+    uint64_t needed = memory_needed(&settings);
+    return needed <= SIZE_MAX ? (size_t)needed : 0;
+}
+
+int selkie_new_in(selkie **out, void *memory, size_t size, const struct selkie_options *options) {
+    struct settings settings;
+    if (settings_load(&settings, options) || !settings_bounded(&settings)) {
+        return SELKIE_E_INVALID_CONFIG;
+    }
+    if (!memory || (uintptr_t)memory % SELKIE_MEMORY_ALIGN != 0 || size < memory_needed(&settings)) {
+        return SELKIE_E_NO_MEMORY;
+    }
+    /* The engine struct comes first, and the rest of the memory becomes the arena from which its parts are
+     * allocated. */
+    selkie *engine = (selkie *)memory;
+    memset(engine, 0, sizeof *engine);
+    size_t engine_bytes = (size_t)arena_bytes(sizeof *engine);
+    engine->arena.next = (unsigned char *)memory + engine_bytes;
+    engine->arena.left = size - engine_bytes;
+    engine->allocator = arena_allocator(&engine->arena);
+    engine->fixed_memory = true;
+    copy_settings(engine, &settings);
+    init_parts(engine, &settings);
+    if (!allocate_parts(engine, &settings) || !allocate_to_limits(engine, &settings)) {
+        return SELKIE_E_NO_MEMORY;
+    }
+    packet_compute_limits(engine);
+    *out = engine;
+    return SELKIE_OK;
+}
+
+uint32_t selkie_timers_max(const struct selkie_options *options) {
+    struct settings settings;
+    if (settings_load(&settings, options) || settings.max_members == 0) {
+        return 0;
+    }
+    /* P19.7. Two SendIndirectProbe timers can be pending: that of the current probe, and a stale one from before the
+     * connection state changed. Each slot can have a RemoveDown, and the ChangeSuspectToDown of an untracked
+     * suspicion. */
+    enum { SEND_INDIRECT_PROBES = 2, TIMERS_PER_SLOT = 2 };
+    uint32_t nacks = settings.codec.can & SELKIE_CAN_NACK ? RELAYS_MAX : 0;
+    uint32_t timers_per_suspicion = settings.config.refutable_down ? 2 : 1; /* the grace period has its own timer */
+    /* Plus a RepairPart for each of the two scans. */
+    uint32_t repair = settings_have_repair(&settings) ? REPAIR_TIMERS + 2 : 0;
+    uint64_t maximum = REPEAT_KINDS * REPEATS_MAX + SEND_INDIRECT_PROBES + JOIN_TIMERS + nacks + repair +
+                       (uint64_t)timers_per_suspicion * suspicions_limit(&settings) +
+                       (uint64_t)TIMERS_PER_SLOT * settings.max_members;
+    return maximum < UINT32_MAX ? (uint32_t)maximum : UINT32_MAX;
+}
