@@ -5,6 +5,8 @@
 function(selkie_compiler result)
     separate_arguments(more NATIVE_COMMAND "${CMAKE_C_COMPILER_ARG1}") # CC="ccache gcc" has one
     separate_arguments(flags NATIVE_COMMAND "${CMAKE_C_FLAGS}")
+    get_directory_property(inherited COMPILE_OPTIONS) # firmware projects often choose the processor there
+    list(APPEND flags ${inherited})
     list(FILTER flags INCLUDE REGEX "^(-m|--target=|--sysroot=)")
     if(CMAKE_C_COMPILER_TARGET AND CMAKE_C_COMPILE_OPTIONS_TARGET)
         list(APPEND flags ${CMAKE_C_COMPILE_OPTIONS_TARGET}${CMAKE_C_COMPILER_TARGET})
@@ -84,12 +86,19 @@ function(selkie_layer layer)
     else()
         list(FILTER sources EXCLUDE REGEX "_windows\\.c$")
     endif()
+    if(selkie_bare_metal AND layer STREQUAL "parts") # the other parts need an operating system or a C library
+        list(FILTER sources INCLUDE REGEX "/schedule\\.c$")
+    endif()
     set(target selkie_${layer})
     add_library(${target} OBJECT ${sources})
     selkie_compile_options(${target})
-    set_target_properties(${target} PROPERTIES
-        C_VISIBILITY_PRESET hidden
-        POSITION_INDEPENDENT_CODE ON)
+    set_target_properties(${target} PROPERTIES C_VISIBILITY_PRESET hidden)
+    if(selkie_bare_metal)
+        target_compile_definitions(${target} PRIVATE SELKIE_FREESTANDING)
+        target_compile_options(${target} PRIVATE -ffreestanding)
+    else() # for shared libraries and plugins. Firmware has no loader that would fill in a global offset table
+        set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    endif()
     if(NOT selkie_top_level) # built when a library that needs it is built
         set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
     endif()

@@ -1,5 +1,5 @@
 # How layers become libraries. A library <name> is the targets <name> (static) and <name>_shared, also known as
-# selkie::<name> and selkie::<name>_shared; the file that both make is lib<name>.
+# selkie::<name> and selkie::<name>_shared; the file that both make is lib<name>. Bare metal has only the static one.
 
 # The static library holds one object, in which every name that is hidden has become local: what leaves it is what
 # leaves the shared library. A linker still drops the functions that nobody calls (--gc-sections), for each is a section
@@ -40,13 +40,8 @@ function(selkie_soversion result version)
     set(${result} ${soversion} PARENT_SCOPE)
 endfunction()
 
-# selkie_library(<name> LAYERS <layer>... [NEEDS <library>...] [LINK <library> [PUBLIC]])
-#   NEEDS: some of ours. LINK: one of selkie_find. PUBLIC: programs use that one themselves, so they link it too.
-function(selkie_library name)
-    cmake_parse_arguments(PARSE_ARGV 1 arg "PUBLIC" "LINK" "LAYERS;NEEDS")
-    list(TRANSFORM arg_LAYERS PREPEND selkie_ OUTPUT_VARIABLE layers)
-    list(TRANSFORM layers REPLACE "(.+)" "$<TARGET_OBJECTS:\\1>" OUTPUT_VARIABLE objects)
-    selkie_join(${name} "${layers}" "${objects}")
+# Makes the target <name>_shared. `needs`: the libraries of ours that it links.
+function(selkie_shared_library name objects needs)
     add_library(${name}_shared SHARED ${objects})
     selkie_soversion(soversion ${PROJECT_VERSION})
     set_target_properties(${name}_shared PROPERTIES
@@ -56,11 +51,28 @@ function(selkie_library name)
         target_link_options(${name}_shared PRIVATE -static-libgcc # one DLL less to ship
             LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)
     endif()
-    if(arg_NEEDS) # which a program may use only through this one, and then the loader looks for it from here
+    if(needs) # which a program may use only through this one, and then the loader looks for it from here
         set_target_properties(${name}_shared PROPERTIES INSTALL_RPATH "$<IF:$<PLATFORM_ID:Darwin>,@loader_path,$ORIGIN>")
     endif()
-    foreach(kind IN ITEMS "" _shared)
-        set(target ${name}${kind})
+    if(selkie_static_only)
+        set_target_properties(${name}_shared PROPERTIES EXCLUDE_FROM_ALL ON)
+    endif()
+endfunction()
+
+# selkie_library(<name> LAYERS <layer>... [NEEDS <library>...] [LINK <library> [PUBLIC]])
+#   NEEDS: some of ours. LINK: one of selkie_find. PUBLIC: programs use that one themselves, so they link it too.
+function(selkie_library name)
+    cmake_parse_arguments(PARSE_ARGV 1 arg "PUBLIC" "LINK" "LAYERS;NEEDS")
+    list(TRANSFORM arg_LAYERS PREPEND selkie_ OUTPUT_VARIABLE layers)
+    list(TRANSFORM layers REPLACE "(.+)" "$<TARGET_OBJECTS:\\1>" OUTPUT_VARIABLE objects)
+    selkie_join(${name} "${layers}" "${objects}")
+    set(targets ${name})
+    if(NOT selkie_bare_metal)
+        selkie_shared_library(${name} "${objects}" "${arg_NEEDS}")
+        list(APPEND targets ${name}_shared)
+    endif()
+    foreach(target IN LISTS targets)
+        string(REGEX MATCH "_shared$" kind ${target})
         add_library(selkie::${target} ALIAS ${target})
         set_target_properties(${target} PROPERTIES OUTPUT_NAME ${name} LINKER_LANGUAGE C)
         target_include_directories(${target} PUBLIC
