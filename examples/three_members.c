@@ -1,10 +1,10 @@
 /* Three engines in one process, with a simulated clock and network, and without malloc. They find each other. Then one
  * crashes, and another member starts at its address. */
-#if __has_include("selkie.h") /* the amalgamation */
-#include "selkie.h"
-#else
+#if __has_include("selkie/codec.h")
 #include "selkie/codec.h"
 #include "selkie/schedule.h"
+#else
+#include "selkie.h" /* the amalgamation */
 #endif
 #include <stdio.h>
 #include <string.h>

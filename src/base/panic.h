@@ -5,6 +5,9 @@
 
 #include "selkie/selkie.h"
 
+/* With a smaller int the code would still compile, but constants and shifts would overflow. */
+_Static_assert((unsigned)-1 >= UINT32_MAX, "selkie needs an int of at least 32 bits");
+
 #define SELKIE_ASSERT(what) ((what) ? (void)0 : selkie_panic("selkie: cannot happen: not (" #what ")"))
 
 #endif

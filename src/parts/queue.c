@@ -11,7 +11,9 @@
 #include "base/allocator.h"
 
 #define ALIGN 16u
+#if defined(__STDC_VERSION__) && __STDC_VERSION__ >= 201112L /* tcc has max_align_t only with -std=c11 */
 _Static_assert(_Alignof(max_align_t) <= ALIGN, "identities are aligned for any type");
+#endif
 
 struct record {
     size_t size; /* including everything that follows it */

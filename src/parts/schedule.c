@@ -119,7 +119,15 @@ void selkie_schedule_free(struct selkie_schedule *schedule) {
 
 /* Places are numbered from 1, level by level: those below place n are 2n and 2n + 1. */
 static uint32_t level_of(uint32_t place) {
+#if defined(__GNUC__)
     return 31u - (uint32_t)__builtin_clz(place);
+#else
+    uint32_t level = 0;
+    for (; place > 1; place /= 2) {
+        level++;
+    }
+    return level;
+#endif
 }
 
 static struct entry *at(const struct selkie_schedule *schedule, uint32_t level, uint32_t place) {
