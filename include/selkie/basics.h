@@ -96,7 +96,9 @@ enum selkie_error_class {
     SELKIE_CLASS_RESOURCE
 };
 
-/* Returns the text of an error: static, never NULL, for any number. */
+/* Returns the text of an error of the engine (enum selkie_error): static, never NULL, for any number. The errors of
+ * other libraries use the same numbers, and would get a wrong text, name and class here. Use selkie_node_strerror for
+ * the errors of nodes and threads, and uv_strerror for those of selkie/uv.h and selkie/file.h. */
 SELKIE_API const char *selkie_strerror(int error);
 
 /* Returns the name of an error ("NO_MEMORY"; "OK" for 0): static, never NULL. */
