@@ -1,0 +1,131 @@
+"""The first program of docs/engine.md runs when it is built as firmware with CMake, with Meson, and with tcc. Package
+managers get only static libraries if they ask for that."""
+
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import _consumer
+import _manual
+import _selkie
+
+EXAMPLE = _selkie.SOURCE / "examples/three_members.c"
+PRINTED = _manual.block("docs/engine.md", "alice: member-up").strip()
+
+# The board is QEMU's user mode, and tests/firmware stands in for the C library and the startup code.
+TOOLCHAIN = """
+set(CMAKE_SYSTEM_NAME Generic)
+set(CMAKE_C_COMPILER arm-none-eabi-gcc)
+set(CMAKE_C_FLAGS_INIT "-mcpu=cortex-m4 -mthumb")
+set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
+"""
+FIRMWARE = f"""
+cmake_minimum_required(VERSION 3.20)
+project(firmware C)
+include(FetchContent)
+add_executable(firmware {EXAMPLE} {_selkie.SOURCE}/tests/firmware/start.c)
+target_include_directories(firmware PRIVATE {_selkie.SOURCE}/tests/firmware/libc)
+target_compile_options(firmware PRIVATE -ffreestanding -Os)
+target_link_options(firmware PRIVATE -nostdlib -static LINKER:-e,_start,-Ttext=0x10000)
+{_manual.block("docs/engine.md", "FetchContent_Declare")}
+target_link_libraries(firmware PRIVATE gcc)
+"""
+MESON = f"""
+project('consumer', 'c')
+{_manual.block("docs/engine.md", "selkie = dependency")}
+assert(selkie.version() == '{_consumer.VERSION}')
+"""
+STATIC_CONSUMER = f"""
+cmake_minimum_required(VERSION 3.20)
+project(consumer C)
+find_package(selkie REQUIRED)
+add_executable(three_members {EXAMPLE})
+target_link_libraries(three_members PRIVATE selkie::selkie)
+"""
+
+
+class OtherBuilds(unittest.TestCase):
+    def setUp(self):
+        self.work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def need(self, *programs):
+        for program in programs:
+            if not shutil.which(program):
+                self.skipTest(f"there is no {program}")
+
+    def shell(self, commands, succeeds=True):
+        done = subprocess.run(["sh", "-ec", commands], cwd=self.work, capture_output=True, text=True)
+        self.assertEqual(done.returncode == 0, succeeds, f"{commands}\n{done.stdout}{done.stderr}")
+        return done.stdout.strip() if succeeds else " ".join(done.stderr.split())
+
+    def configure_firmware(self, options="", succeeds=True):
+        self.need("arm-none-eabi-gcc")
+        (self.work / "board.cmake").write_text(TOOLCHAIN)
+        (self.work / "CMakeLists.txt").write_text(FIRMWARE)
+        (self.work / "selkie").symlink_to(_selkie.SOURCE)
+        return self.shell(f"cmake -GNinja -B build -DCMAKE_TOOLCHAIN_FILE=board.cmake {options}", succeeds)
+
+    def public_names(self, path):
+        return set(self.shell(f"arm-none-eabi-nm -gj --defined-only {path}").split())
+
+    def test_firmware_gets_what_the_amalgamation_has(self):
+        self.need("qemu-arm")
+        self.configure_firmware("-DSELKIE_WERROR=ON")
+        self.shell("cmake --build build")
+        self.assertEqual(self.shell("qemu-arm build/firmware").partition("\nstack ")[0], PRINTED)
+
+        self.shell("selkie/scripts/amalgamate . && arm-none-eabi-gcc -ffreestanding -c selkie.c")
+        (library,) = (self.work / "build").rglob("*.a")
+        self.assertEqual(self.public_names(library), self.public_names("selkie.o"))
+        self.assertNotIn("-fPIC", self.shell("ninja -C build -t commands"))
+
+    def test_firmware_cannot_ask_for_a_node(self):
+        error = self.configure_firmware("-DSELKIE_BUILD_NODE=ON", succeeds=False)
+        self.assertIn("SELKIE_BUILD_NODE needs an operating system", error)
+
+    def test_meson_builds_a_subproject(self):
+        self.need("meson")
+        (self.work / "meson.build").write_text(MESON)
+        shutil.copy(EXAMPLE, self.work)
+        copy = self.work / "subprojects/selkie"
+        for directory in ("include", "scripts", "src"):
+            shutil.copytree(_selkie.SOURCE / directory, copy / directory)
+        for file in ("LICENSE", "meson.build"):
+            shutil.copy(_selkie.SOURCE / file, copy)
+        self.shell("meson setup --force-fallback-for=selkie build && ninja -C build")
+        self.assertEqual(self.shell("build/three_members"), PRINTED)
+
+        self.assertIn("no work to do", self.shell("ninja -C build -n"))
+        (copy / "src/base/memory.h").touch()
+        self.assertIn("amalgamation", self.shell("ninja -C build -n"))
+
+    def test_tcc_builds_the_amalgamation(self):
+        self.need("tcc")
+        self.shell(f"'{_selkie.SOURCE}/scripts/amalgamate' . && tcc -Wall -Werror -I. '{EXAMPLE}' selkie.c -o program")
+        self.assertEqual(self.shell("./program"), PRINTED)
+
+    def test_an_int_of_16_bits_is_refused(self):
+        self.need("clang")
+        self.shell(f"'{_selkie.SOURCE}/scripts/amalgamate' .")
+        error = self.shell("clang --target=msp430 -ffreestanding -fsyntax-only selkie.c", succeeds=False)
+        self.assertIn("selkie needs an int of at least 32 bits", error)
+
+    def test_shared_libraries_can_be_left_out(self):
+        parts = " ".join(f"-DSELKIE_BUILD_{part}=OFF" for part in ("TESTS", "COMMAND", "NODE", "EXAMPLES"))
+        options = f"-DCMAKE_BUILD_TYPE=None -DBUILD_SHARED_LIBS=OFF {parts}"
+        self.shell(f"cmake -GNinja -S '{_selkie.SOURCE}' -B static {options}")
+        self.shell("ninja -C static all product && cmake --install static --prefix prefix")
+        self.assertEqual(list(self.work.rglob("*.so*")), [])
+
+        (self.work / "CMakeLists.txt").write_text(STATIC_CONSUMER)
+        self.shell('cmake -GNinja -B build -DCMAKE_PREFIX_PATH="$PWD/prefix" && ninja -C build')
+        self.assertEqual(self.shell("build/three_members"), PRINTED)
+
+        self.shell("ninja -C static selkie_shared")
+        self.assertTrue((self.work / "static/src/libselkie.so").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
