@@ -1,5 +1,5 @@
-/* Writes and reads the fields of a record. This file knows what each kind of field consists of; format.h knows how a
- * format writes numbers. */
+/* Encodes and decodes the fields of a record. This file defines the encoding of each kind of field in terms of bytes
+ * and integers, and format.h defines the encoding of the integers. */
 #include "codec/fields.h"
 
 #include "base/memory.h"
@@ -8,55 +8,55 @@
 enum {
     IPV4_BYTES = 4,
     IPV6_BYTES = 16,
-    MAPPED_BYTES = IPV6_BYTES - IPV4_BYTES, /* the bytes before an IPv4 address in an IPv4-mapped IPv6 address */
+    MAPPED_PREFIX_BYTES = IPV6_BYTES - IPV4_BYTES, /* length of the prefix of an IPv4-mapped IPv6 address */
     PORT_BYTES = 2,
-    LENGTH_WIDTH = 8,
-    TAG_WIDTH = 4,
+    LENGTH_WIDTH = 8, /* serde writes the length of a string as a u64 */
+    TAG_WIDTH = 4,    /* and the tag of an enum as a u32 */
     TAG_V4 = 0,
     TAG_V6 = 1
 };
 
-/* A field consists of one of these parts, and some have a port after it. */
-enum field_part { PART_RAW, PART_NUMBER, PART_TEXT, PART_IP };
+/* A field is a value of one of these types. In a socket address, a port follows the value. */
+enum value_type { VALUE_RAW, VALUE_NUMBER, VALUE_TEXT, VALUE_IP };
 
-struct field_shape {
-    uint8_t part; /* enum field_part */
-    uint8_t size; /* bytes of the part in memory; 0: selkie_field.size says how many */
+struct field_layout {
+    uint8_t type; /* enum value_type */
+    uint8_t size; /* bytes of the value in memory; 0 if selkie_field.size gives the size */
     uint8_t port; /* bytes of the port: 0 or PORT_BYTES */
 };
 
 /* Indexed by enum selkie_field_kind. */
-static const struct field_shape field_shapes[] = {
-    {PART_RAW, 0, 0},                   /* END */
-    {PART_RAW, 1, 0},                   /* U8 */
-    {PART_NUMBER, 2, 0},                /* U16 */
-    {PART_NUMBER, 4, 0},                /* U32 */
-    {PART_NUMBER, 8, 0},                /* U64 */
-    {PART_RAW, 0, 0},                   /* BYTES */
-    {PART_TEXT, 0, 0},                  /* STRING */
-    {PART_RAW, IPV4_BYTES, 0},          /* IPV4 */
-    {PART_RAW, IPV6_BYTES, 0},          /* IPV6 */
-    {PART_IP, IPV6_BYTES, 0},           /* IP */
-    {PART_RAW, IPV4_BYTES, PORT_BYTES}, /* SOCKADDR_V4 */
-    {PART_RAW, IPV6_BYTES, PORT_BYTES}, /* SOCKADDR_V6 */
-    {PART_IP, IPV6_BYTES, PORT_BYTES},  /* SOCKADDR */
+static const struct field_layout field_layouts[] = {
+    {VALUE_RAW, 0, 0},                   /* END */
+    {VALUE_RAW, 1, 0},                   /* U8 */
+    {VALUE_NUMBER, 2, 0},                /* U16 */
+    {VALUE_NUMBER, 4, 0},                /* U32 */
+    {VALUE_NUMBER, 8, 0},                /* U64 */
+    {VALUE_RAW, 0, 0},                   /* BYTES */
+    {VALUE_TEXT, 0, 0},                  /* STRING */
+    {VALUE_RAW, IPV4_BYTES, 0},          /* IPV4 */
+    {VALUE_RAW, IPV6_BYTES, 0},          /* IPV6 */
+    {VALUE_IP, IPV6_BYTES, 0},           /* IP */
+    {VALUE_RAW, IPV4_BYTES, PORT_BYTES}, /* SOCKADDR_V4 */
+    {VALUE_RAW, IPV6_BYTES, PORT_BYTES}, /* SOCKADDR_V6 */
+    {VALUE_IP, IPV6_BYTES, PORT_BYTES},  /* SOCKADDR */
 };
 
-_Static_assert(sizeof field_shapes / sizeof *field_shapes == SELKIE_FIELD_SOCKADDR + 1, "a shape for each kind");
+_Static_assert(sizeof field_layouts / sizeof *field_layouts == SELKIE_FIELD_SOCKADDR + 1, "a layout for each kind");
 
-/* Returns how many bytes a field's part takes in memory. */
-static INLINE size_t part_size(const struct selkie_field *field) {
-    size_t size = field_shapes[field->kind].size;
+/* Returns the size of a field's value in memory, without the port. */
+static INLINE size_t field_value_size(const struct selkie_field *field) {
+    size_t size = field_layouts[field->kind].size;
     return size ? size : field->size;
 }
 
 static INLINE size_t field_size(const struct selkie_field *field) {
-    return part_size(field) + field_shapes[field->kind].port;
+    return field_value_size(field) + field_layouts[field->kind].port;
 }
 
-/* Returns true if the kind exists, and if `size` is set exactly for the kinds that need it. */
+/* Returns true if the kind exists, and `size` is set if and only if the kind has no fixed size (P29.8). */
 static bool field_is_valid(const struct selkie_field *field) {
-    return field->kind <= SELKIE_FIELD_SOCKADDR && (field_shapes[field->kind].size == 0) == (field->size != 0);
+    return field->kind <= SELKIE_FIELD_SOCKADDR && (field_layouts[field->kind].size == 0) == (field->size != 0);
 }
 
 size_t selkie_fields_size(const struct selkie_field *fields) {
@@ -70,7 +70,7 @@ size_t selkie_fields_size(const struct selkie_field *fields) {
     return size;
 }
 
-/* ---- Numbers: big-endian in memory ---- */
+/* ---- Integers, which are big-endian in a record ---- */
 
 static INLINE bool number_put(enum number_format format, struct selkie_writer *writer, const unsigned char *at,
                               size_t width) {
@@ -93,37 +93,40 @@ static INLINE bool number_get(enum number_format format, struct selkie_reader *r
     return true;
 }
 
-/* ---- Addresses of either family: a tag, and as many bytes as the family has ---- */
+/* ---- IP addresses: a tag for the family, then 4 or 16 bytes. In a record, IPv4 addresses are IPv4-mapped ---- */
 
-static const unsigned char mapped_prefix[MAPPED_BYTES] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+static const unsigned char mapped_prefix[MAPPED_PREFIX_BYTES] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
-static INLINE bool is_mapped(const unsigned char *ip) {
-    return memcmp(ip, mapped_prefix, MAPPED_BYTES) == 0;
+static INLINE bool is_ipv4_mapped(const unsigned char *ip) {
+    return memcmp(ip, mapped_prefix, MAPPED_PREFIX_BYTES) == 0;
 }
 
 static INLINE bool ip_put(enum number_format format, struct selkie_writer *writer, const unsigned char *ip) {
-    if (is_mapped(ip)) {
-        return format_put(format, writer, TAG_V4, TAG_WIDTH) && writer_put_bytes(writer, ip + MAPPED_BYTES, IPV4_BYTES);
+    if (is_ipv4_mapped(ip)) {
+        return format_put(format, writer, TAG_V4, TAG_WIDTH) &&
+               writer_put_bytes(writer, ip + MAPPED_PREFIX_BYTES, IPV4_BYTES);
     }
     return format_put(format, writer, TAG_V6, TAG_WIDTH) && writer_put_bytes(writer, ip, IPV6_BYTES);
 }
 
-/* Refuses IPv4-mapped IPv6 addresses. In Rust they differ from the IPv4 address, but here both have the same bytes. */
+/* P29.5: rejects an IPv4-mapped address with the IPv6 tag. Rust distinguishes it from the IPv4 address, but both would
+ * have the same bytes in a record. */
 static INLINE bool ip_get(enum number_format format, struct selkie_reader *reader, unsigned char *ip) {
     uint64_t tag = 0;
     if (!format_get(format, reader, &tag, TAG_WIDTH) || tag > TAG_V6) {
         return false;
     }
     if (tag == TAG_V6) {
-        return reader_get_bytes(reader, ip, IPV6_BYTES) && !is_mapped(ip);
+        return reader_get_bytes(reader, ip, IPV6_BYTES) && !is_ipv4_mapped(ip);
     }
-    memcpy(ip, mapped_prefix, MAPPED_BYTES);
-    return reader_get_bytes(reader, ip + MAPPED_BYTES, IPV4_BYTES);
+    memcpy(ip, mapped_prefix, MAPPED_PREFIX_BYTES);
+    return reader_get_bytes(reader, ip + MAPPED_PREFIX_BYTES, IPV4_BYTES);
 }
 
-/* ---- Text: UTF-8, and zeros up to the size of the field ---- */
+/* ---- Strings: a length, then UTF-8. In a record, zeros pad the string to the size of its field ---- */
 
-static bool is_text(const unsigned char *text, size_t left) {
+/* P29.6: returns true for valid UTF-8 without a zero byte, which could not be told from the padding. */
+static bool is_valid_text(const unsigned char *text, size_t left) {
     while (left > 0) {
         uint32_t character;
         size_t size = utf8_take(text, left, &character);
@@ -141,24 +144,29 @@ static INLINE bool text_put(enum number_format format, struct selkie_writer *wri
     while (size > 0 && text[size - 1] == 0) {
         size--;
     }
-    return is_text(text, size) && format_put(format, writer, size, LENGTH_WIDTH) &&
+    return is_valid_text(text, size) && format_put(format, writer, size, LENGTH_WIDTH) &&
            writer_put_bytes(writer, text, size);
 }
 
 static INLINE bool text_get(enum number_format format, struct selkie_reader *reader, unsigned char *text, size_t size) {
     uint64_t length = 0;
-    if (!format_get(format, reader, &length, LENGTH_WIDTH) || length > size ||
-        !reader_get_bytes(reader, text, (size_t)length)) {
+    if (!format_get(format, reader, &length, LENGTH_WIDTH)) {
+        return false;
+    }
+    if (length > size) { /* P29.6: truncating the string could make two identities equal */
+        return false;
+    }
+    if (!reader_get_bytes(reader, text, (size_t)length)) {
         return false;
     }
     memset(text + length, 0, size - (size_t)length);
-    return is_text(text, (size_t)length);
+    return is_valid_text(text, (size_t)length);
 }
 
 /* ---- Fields ----
  *
- * Both functions return how many bytes the field takes in memory, or 0 if it could not be written or read. The sizes
- * are constants here: with those of the table above a full packet takes 13 % more instructions. */
+ * field_put and field_get return the size of the field in memory, or 0 on failure. They spell out the sizes as
+ * constants, because looking them up in field_layouts costs 13 % more instructions for a full packet. */
 
 static INLINE size_t field_put(enum number_format format, struct selkie_writer *writer, unsigned kind, size_t size,
                                const unsigned char *at) {
@@ -182,17 +190,20 @@ static INLINE size_t field_put(enum number_format format, struct selkie_writer *
     case SELKIE_FIELD_IP:
         return ip_put(format, writer, at) ? IPV6_BYTES : 0;
     case SELKIE_FIELD_SOCKADDR_V4:
-        return writer_put_bytes(writer, at, IPV4_BYTES) && number_put(format, writer, at + IPV4_BYTES, PORT_BYTES)
-                   ? IPV4_BYTES + PORT_BYTES
-                   : 0;
+        if (!writer_put_bytes(writer, at, IPV4_BYTES)) {
+            return 0;
+        }
+        return number_put(format, writer, at + IPV4_BYTES, PORT_BYTES) ? IPV4_BYTES + PORT_BYTES : 0;
     case SELKIE_FIELD_SOCKADDR_V6:
-        return writer_put_bytes(writer, at, IPV6_BYTES) && number_put(format, writer, at + IPV6_BYTES, PORT_BYTES)
-                   ? IPV6_BYTES + PORT_BYTES
-                   : 0;
+        if (!writer_put_bytes(writer, at, IPV6_BYTES)) {
+            return 0;
+        }
+        return number_put(format, writer, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
     default: /* SOCKADDR */
-        return ip_put(format, writer, at) && number_put(format, writer, at + IPV6_BYTES, PORT_BYTES)
-                   ? IPV6_BYTES + PORT_BYTES
-                   : 0;
+        if (!ip_put(format, writer, at)) {
+            return 0;
+        }
+        return number_put(format, writer, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
     }
 }
 
@@ -218,31 +229,35 @@ static INLINE size_t field_get(enum number_format format, struct selkie_reader *
     case SELKIE_FIELD_IP:
         return ip_get(format, reader, at) ? IPV6_BYTES : 0;
     case SELKIE_FIELD_SOCKADDR_V4:
-        return reader_get_bytes(reader, at, IPV4_BYTES) && number_get(format, reader, at + IPV4_BYTES, PORT_BYTES)
-                   ? IPV4_BYTES + PORT_BYTES
-                   : 0;
+        if (!reader_get_bytes(reader, at, IPV4_BYTES)) {
+            return 0;
+        }
+        return number_get(format, reader, at + IPV4_BYTES, PORT_BYTES) ? IPV4_BYTES + PORT_BYTES : 0;
     case SELKIE_FIELD_SOCKADDR_V6:
-        return reader_get_bytes(reader, at, IPV6_BYTES) && number_get(format, reader, at + IPV6_BYTES, PORT_BYTES)
-                   ? IPV6_BYTES + PORT_BYTES
-                   : 0;
+        if (!reader_get_bytes(reader, at, IPV6_BYTES)) {
+            return 0;
+        }
+        return number_get(format, reader, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
     default: /* SOCKADDR */
-        return ip_get(format, reader, at) && number_get(format, reader, at + IPV6_BYTES, PORT_BYTES)
-                   ? IPV6_BYTES + PORT_BYTES
-                   : 0;
+        if (!ip_get(format, reader, at)) {
+            return 0;
+        }
+        return number_get(format, reader, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
     }
 }
 
 /* ---- Records ----
  *
- * These functions get the place of the first byte and the number of bytes up to the end. They return the place after
- * the record: NULL if there are too few bytes, and &invalid if a value is invalid. Unlike a writer or reader, places
- * stay in registers.
+ * record_put and record_get work on the buffer of `left` bytes at `next`. They return the position after the record,
+ * NULL if the buffer is too short, or &invalid_value if a field has an invalid value. They take a pointer and a size
+ * instead of a writer or reader, so that both stay in registers.
  *
- * Each function is compiled twice. The first copy only knows IPv4 addresses and numbers of two bytes, and calls nothing
- * for them. That saves a twelfth of the instructions of a full packet. It leaves the rest of the record to the second
- * copy, `others`, which knows all kinds of fields, and for which `others` is NULL. */
+ * Each function is compiled twice. The fast path handles only the fields of a typical identity, IPv4 addresses and u16,
+ * and calls no function for them. At the first field of any other kind, it hands the rest of the record to `slow_path`.
+ * The slow path is the same function with `slow_path` set to NULL, and handles all kinds. This saves a twelfth of the
+ * instructions for a full packet. */
 
-static const unsigned char invalid = 0;
+static const unsigned char invalid_value = 0; /* only its address is used */
 
 typedef unsigned char *record_putter(unsigned char *next, size_t left, const struct selkie_field *fields,
                                      const void *record);
@@ -250,22 +265,23 @@ typedef const unsigned char *record_getter(const unsigned char *next, size_t lef
                                            void *record);
 
 static INLINE unsigned char *record_put(enum number_format format, unsigned char *next, size_t left,
-                                        const struct selkie_field *fields, const void *record, record_putter *others) {
+                                        const struct selkie_field *fields, const void *record,
+                                        record_putter *slow_path) {
     const unsigned char *at = (const unsigned char *)record;
     struct selkie_writer writer = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t size;
-        if (!others) {
+        if (!slow_path) { /* this is the slow path */
             size = field_put(format, &writer, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
             size = field_put(format, &writer, SELKIE_FIELD_U16, 0, at);
         } else if (fields->kind == SELKIE_FIELD_IPV4) {
             size = field_put(format, &writer, SELKIE_FIELD_IPV4, 0, at);
         } else {
-            return others(writer.next, writer.left, fields, at);
+            return slow_path(writer.next, writer.left, fields, at);
         }
         if (size == 0) {
-            return writer.failed ? NULL : (unsigned char *)(uintptr_t)&invalid;
+            return writer.failed ? NULL : (unsigned char *)(uintptr_t)&invalid_value;
         }
         at += size;
     }
@@ -273,22 +289,23 @@ static INLINE unsigned char *record_put(enum number_format format, unsigned char
 }
 
 static INLINE const unsigned char *record_get(enum number_format format, const unsigned char *next, size_t left,
-                                              const struct selkie_field *fields, void *record, record_getter *others) {
+                                              const struct selkie_field *fields, void *record,
+                                              record_getter *slow_path) {
     unsigned char *at = (unsigned char *)record;
     struct selkie_reader reader = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t size;
-        if (!others) {
+        if (!slow_path) { /* this is the slow path */
             size = field_get(format, &reader, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
             size = field_get(format, &reader, SELKIE_FIELD_U16, 0, at);
         } else if (fields->kind == SELKIE_FIELD_IPV4) {
             size = field_get(format, &reader, SELKIE_FIELD_IPV4, 0, at);
         } else {
-            return others(reader.next, reader.left, fields, at);
+            return slow_path(reader.next, reader.left, fields, at);
         }
         if (size == 0) {
-            return reader.failed ? NULL : &invalid;
+            return reader.failed ? NULL : &invalid_value;
         }
         at += size;
     }
@@ -297,10 +314,11 @@ static INLINE const unsigned char *record_get(enum number_format format, const u
 
 /* ---- For each format ---- */
 
-/* Pass everything up to `next`, the result of record_put or record_get. After an invalid value the writer or reader
- * stays as it was, and can go on. */
-static INLINE bool writer_pass_to(struct selkie_writer *writer, unsigned char *next) {
-    if (!next || next == &invalid) {
+/* Advance the writer or reader to `next`, the result of record_put or record_get. If that result is an error, return
+ * false and keep the position. Only a short buffer marks the writer or reader as failed, which lets the caller tell it
+ * from an invalid value. */
+static INLINE bool writer_advance_to(struct selkie_writer *writer, unsigned char *next) {
+    if (!next || next == &invalid_value) {
         writer->failed = !next;
         return false;
     }
@@ -309,8 +327,8 @@ static INLINE bool writer_pass_to(struct selkie_writer *writer, unsigned char *n
     return true;
 }
 
-static INLINE bool reader_pass_to(struct selkie_reader *reader, const unsigned char *next) {
-    if (!next || next == &invalid) {
+static INLINE bool reader_advance_to(struct selkie_reader *reader, const unsigned char *next) {
+    if (!next || next == &invalid_value) {
         reader->failed = !next;
         return false;
     }
@@ -319,24 +337,25 @@ static INLINE bool reader_pass_to(struct selkie_reader *reader, const unsigned c
     return true;
 }
 
+/* Defines fields_put_NAME and fields_get_NAME of fields.h, and their slow paths. */
 #define FIELDS_OF(name, format)                                                                                        \
-    static OUTLINE unsigned char *others_put_##name(unsigned char *next, size_t left,                                  \
-                                                    const struct selkie_field *fields, const void *record) {           \
+    static OUTLINE unsigned char *slow_put_##name(unsigned char *next, size_t left, const struct selkie_field *fields, \
+                                                  const void *record) {                                                \
         return record_put(format, next, left, fields, record, NULL);                                                   \
     }                                                                                                                  \
-    static OUTLINE const unsigned char *others_get_##name(const unsigned char *next, size_t left,                      \
-                                                          const struct selkie_field *fields, void *record) {           \
+    static OUTLINE const unsigned char *slow_get_##name(const unsigned char *next, size_t left,                        \
+                                                        const struct selkie_field *fields, void *record) {             \
         return record_get(format, next, left, fields, record, NULL);                                                   \
     }                                                                                                                  \
     bool fields_put_##name(struct selkie_writer *writer, const struct selkie_field *fields, const void *record) {      \
         unsigned char *next =                                                                                          \
-            writer->failed ? NULL : record_put(format, writer->next, writer->left, fields, record, others_put_##name); \
-        return writer_pass_to(writer, next);                                                                           \
+            writer->failed ? NULL : record_put(format, writer->next, writer->left, fields, record, slow_put_##name);   \
+        return writer_advance_to(writer, next);                                                                        \
     }                                                                                                                  \
     bool fields_get_##name(struct selkie_reader *reader, const struct selkie_field *fields, void *record) {            \
         const unsigned char *next =                                                                                    \
-            reader->failed ? NULL : record_get(format, reader->next, reader->left, fields, record, others_get_##name); \
-        return reader_pass_to(reader, next);                                                                           \
+            reader->failed ? NULL : record_get(format, reader->next, reader->left, fields, record, slow_get_##name);   \
+        return reader_advance_to(reader, next);                                                                        \
     }
 
 FIELDS_OF(bincode1, NUMBERS_BINCODE1)
@@ -346,34 +365,34 @@ FIELDS_OF(postcard, NUMBERS_POSTCARD)
 
 /* ---- Sizes ---- */
 
-/* Returns the fewest or the most bytes that the part takes in a packet. */
-static size_t part_bytes(enum number_format format, const struct selkie_field *field, bool most) {
-    size_t size = part_size(field);
-    switch (field_shapes[field->kind].part) {
-    case PART_NUMBER:
-        return format_size(format, most ? format_largest((unsigned)size) : 0, (unsigned)size);
-    case PART_TEXT:
-        return most ? format_size(format, size, LENGTH_WIDTH) + size : format_size(format, 0, LENGTH_WIDTH);
-    case PART_IP:
-        return format_size(format, TAG_V6, TAG_WIDTH) + (most ? IPV6_BYTES : IPV4_BYTES);
+/* Returns the maximum or minimum encoded size of a field's value, without the port. */
+static size_t encoded_value_size(enum number_format format, const struct selkie_field *field, bool is_maximum) {
+    size_t size = field_value_size(field);
+    switch (field_layouts[field->kind].type) {
+    case VALUE_NUMBER:
+        return format_size(format, is_maximum ? format_max_value((unsigned)size) : 0, (unsigned)size);
+    case VALUE_TEXT:
+        return is_maximum ? format_size(format, size, LENGTH_WIDTH) + size : format_size(format, 0, LENGTH_WIDTH);
+    case VALUE_IP:
+        return format_size(format, TAG_V6, TAG_WIDTH) + (is_maximum ? IPV6_BYTES : IPV4_BYTES);
     default:
         return size;
     }
 }
 
-static size_t fields_bytes(enum number_format format, const struct selkie_field *fields, bool most) {
-    size_t port = format_size(format, most ? UINT16_MAX : 0, PORT_BYTES);
+static size_t encoded_record_size(enum number_format format, const struct selkie_field *fields, bool is_maximum) {
+    size_t port = format_size(format, is_maximum ? UINT16_MAX : 0, PORT_BYTES);
     size_t bytes = 0;
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
-        bytes += part_bytes(format, fields, most) + (field_shapes[fields->kind].port ? port : 0);
+        bytes += encoded_value_size(format, fields, is_maximum) + (field_layouts[fields->kind].port ? port : 0);
     }
     return bytes;
 }
 
-size_t fields_least(enum number_format format, const struct selkie_field *fields) {
-    return fields_bytes(format, fields, false);
+size_t fields_min_size(enum number_format format, const struct selkie_field *fields) {
+    return encoded_record_size(format, fields, false);
 }
 
-size_t fields_most(enum number_format format, const struct selkie_field *fields) {
-    return fields_bytes(format, fields, true);
+size_t fields_max_size(enum number_format format, const struct selkie_field *fields) {
+    return encoded_record_size(format, fields, true);
 }

@@ -1,11 +1,12 @@
-/* Records that are described by a table of fields, in any serde format. */
+/* Encodes and decodes records in the serde formats. A record is an identity or a value of the application. A table of
+ * struct selkie_field describes its layout. */
 #ifndef SELKIE_CODEC_FIELDS_H
 #define SELKIE_CODEC_FIELDS_H
 
 #include "codec/format.h"
 
-/* Write or read a record. Return false if it does not fit, is incomplete, or has a value that the format or the field
- * cannot hold. */
+/* Write or read a record. Return false if the buffer is too short, or if a value is invalid for its field. Only a short
+ * buffer marks the writer or reader as failed. */
 bool fields_put_bincode1(struct selkie_writer *writer, const struct selkie_field *fields, const void *record);
 bool fields_get_bincode1(struct selkie_reader *reader, const struct selkie_field *fields, void *record);
 bool fields_put_bincode1_fixed(struct selkie_writer *writer, const struct selkie_field *fields, const void *record);
@@ -43,8 +44,8 @@ static INLINE bool fields_get(enum number_format format, struct selkie_reader *r
     }
 }
 
-/* Return the fewest and the most bytes that a record takes in a packet. */
-size_t fields_least(enum number_format format, const struct selkie_field *fields);
-size_t fields_most(enum number_format format, const struct selkie_field *fields);
+/* Return the minimum and the maximum encoded size of a record in bytes (P29.7). */
+size_t fields_min_size(enum number_format format, const struct selkie_field *fields);
+size_t fields_max_size(enum number_format format, const struct selkie_field *fields);
 
 #endif

@@ -1,4 +1,4 @@
-/* Functions that are called once for a codec, not for each number. */
+/* The functions of format.h that run only when a codec is created, and so need not be inline. */
 #include "codec/format.h"
 
 const struct selkie_format *format_of(enum number_format numbers) {
@@ -8,8 +8,8 @@ const struct selkie_format *format_of(enum number_format numbers) {
 }
 
 size_t format_size(enum number_format format, uint64_t value, unsigned width) {
-    unsigned char room[10]; /* the longest number is a u64 of postcard */
-    struct selkie_writer writer = {room, sizeof room, false};
+    unsigned char scratch[10]; /* the longest encoding is that of a u64 in postcard */
+    struct selkie_writer writer = {scratch, sizeof scratch, false};
     (void)format_put(format, &writer, value, width);
-    return sizeof room - writer.left;
+    return sizeof scratch - writer.left;
 }

@@ -1,8 +1,8 @@
-/* The packed codec: identities unchanged, little-endian integers of fixed size. docs/protocol/engine.md draws it byte
- * by byte.
+/* The packed codec: identities are copied unchanged, and integers are little-endian with a fixed size. Section 27 of
+ * docs/protocol/engine.md shows the layout.
  *
- * Every header and member that it decodes, it encodes to the same bytes. It refuses to encode what it would not
- * decode. */
+ * Decoding and then encoding gives the same bytes (P27.1), and the encoder rejects whatever the decoder would reject
+ * (P27.6). */
 #include "selkie/codec.h"
 
 #include "base/cursor.h"
@@ -14,61 +14,70 @@
 
 enum {
     PACKED_VERSION = 1,
-    INCARNATION = 2, /* bytes */
+    INCARNATION_BYTES = 2,
 
-    /* The header's second byte. Message 15 and the other flags are reserved for later versions of the protocol. */
+    /* The bits of the header's second byte. Message 15 and the upper three bits are reserved for later versions. */
     PACKED_MESSAGE = 0x0f,
     PACKED_NACK_WANTED = 0x10,
     PACKED_HEADER_RESERVED = 0xe0,
 
-    /* A member is its identity and a struct record_tail, which has these additional bits. */
+    /* A member is encoded as its identity followed by a struct record_tail. In addition to enum record_bits, the last
+     * byte of the tail has these bits. */
     PACKED_ACCUSED = 0x08, /* an accuser's identity follows */
     PACKED_MEMBER_RESERVED = 0xf0
 };
 
-/* Only a PingReq can ask for a nack. */
-static bool packed_header_is_sane(uint8_t message, uint8_t flags) {
-    return message < SELKIE_MESSAGE_COUNT &&
-           (flags == 0 || (flags == SELKIE_NACK_WANTED && message == SELKIE_PING_REQ));
+/* P27.4: the message must be known, and only a PingReq can request a nack. */
+static bool packed_header_is_valid(uint8_t message, uint8_t flags) {
+    if (message >= SELKIE_MESSAGE_COUNT) {
+        return false;
+    }
+    if (flags == 0) {
+        return true;
+    }
+    return flags == SELKIE_NACK_WANTED && message == SELKIE_PING_REQ;
 }
 
-/* Returns the size of a header without its first two bytes. */
-static size_t packed_header_rest(const struct selkie_codec *codec, bool number, bool peer) {
-    size_t identities = peer ? 3 : 2;
-    return identities * codec->identity_size + INCARNATION + (number ? 1 : 0);
+/* Returns the size of a header after the version byte and the message byte. */
+static size_t packed_header_body_size(const struct selkie_codec *codec, bool has_number, bool has_peer) {
+    size_t identities = has_peer ? 3 : 2; /* source, destination, and the third party */
+    return identities * codec->identity_size + INCARNATION_BYTES + (has_number ? 1 : 0);
 }
 
 static bool packed_encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,
                                  const struct selkie_header *header) {
-    if (!packed_header_is_sane(header->message, header->flags)) {
+    if (!packed_header_is_valid(header->message, header->flags)) {
         return false;
     }
-    const struct selkie_header said =
-        *header; /* a copy, so that the compiler knows that the writes below do not change it */
+    /* The writes below could alias *header, so without a copy the compiler would reload it after each of them. */
+    const struct selkie_header copy = *header;
     size_t size = codec->identity_size;
-    bool number = message_has_number(said.message), peer = message_has_peer(said.message);
-    unsigned char *at = writer_take(writer, 2 + packed_header_rest(codec, number, peer));
+    bool has_number = message_has_number(copy.message);
+    bool has_peer = message_has_peer(copy.message);
+    unsigned char *at = writer_take(writer, 2 + packed_header_body_size(codec, has_number, has_peer));
     if (!at) {
         return false;
     }
     at[0] = PACKED_VERSION;
-    at[1] = (unsigned char)(said.message | (said.flags != 0 ? (unsigned)PACKED_NACK_WANTED : 0u));
-    small_copy(at + 2, said.source, size);
+    at[1] = (unsigned char)(copy.message | (copy.flags != 0 ? (unsigned)PACKED_NACK_WANTED : 0u));
+    small_copy(at + 2, copy.source, size);
     at += 2 + size;
-    at[0] = (unsigned char)said.source_incarnation;
-    at[1] = (unsigned char)(said.source_incarnation >> 8);
-    small_copy(at + INCARNATION, said.destination, size);
-    at += INCARNATION + size;
-    if (number) {
-        *at++ = said.probe_number;
+    at[0] = (unsigned char)copy.source_incarnation;
+    at[1] = (unsigned char)(copy.source_incarnation >> 8);
+    small_copy(at + INCARNATION_BYTES, copy.destination, size);
+    at += INCARNATION_BYTES + size;
+    if (has_number) {
+        *at++ = copy.probe_number;
     }
-    if (peer) {
-        small_copy(at, said.peer, size);
+    if (has_peer) {
+        small_copy(at, copy.peer, size);
     }
     return true;
 }
 
-static int packed_decode_start(struct selkie_reader *reader, struct selkie_header *header) {
+/* Decodes the version byte and the message byte. */
+static int packed_decode_prefix(struct selkie_reader *reader, struct selkie_header *header) {
+    /* P27.2: check the version before the length, because another version may have a shorter header. */
     if (reader->left > 0 && *reader->next != PACKED_VERSION) {
         return SELKIE_E_VERSION;
     }
@@ -78,31 +87,33 @@ static int packed_decode_start(struct selkie_reader *reader, struct selkie_heade
     }
     uint8_t message = at[1] & PACKED_MESSAGE;
     uint8_t flags = at[1] & PACKED_NACK_WANTED ? (uint8_t)SELKIE_NACK_WANTED : (uint8_t)0;
+    /* P27.3: a reserved bit or message means that the sender runs a later version, not that the packet is corrupt. */
     if ((at[1] & PACKED_HEADER_RESERVED) != 0 || message >= SELKIE_MESSAGE_COUNT) {
         return SELKIE_E_VERSION;
     }
     header->message = message;
     header->flags = flags;
-    return packed_header_is_sane(message, flags) ? 0 : SELKIE_E_DECODE;
+    return packed_header_is_valid(message, flags) ? 0 : SELKIE_E_DECODE;
 }
 
 static int packed_decode_header(const struct selkie_codec *codec, struct selkie_reader *reader,
                                 struct selkie_header *header, void *source, void *destination, void *peer) {
-    int error = packed_decode_start(reader, header);
+    int error = packed_decode_prefix(reader, header);
     if (error != 0) {
         return error;
     }
     size_t size = codec->identity_size;
-    bool has_number = message_has_number(header->message), has_peer = message_has_peer(header->message);
-    const unsigned char *at = reader_take(reader, packed_header_rest(codec, has_number, has_peer));
+    bool has_number = message_has_number(header->message);
+    bool has_peer = message_has_peer(header->message);
+    const unsigned char *at = reader_take(reader, packed_header_body_size(codec, has_number, has_peer));
     if (!at) {
         return SELKIE_E_DECODE;
     }
     small_copy(source, at, size);
     at += size;
     header->source_incarnation = (uint16_t)(at[0] | at[1] << 8);
-    small_copy(destination, at + INCARNATION, size);
-    at += INCARNATION + size;
+    small_copy(destination, at + INCARNATION_BYTES, size);
+    at += INCARNATION_BYTES + size;
     if (has_number) {
         header->probe_number = *at++;
     }
@@ -112,9 +123,9 @@ static int packed_decode_header(const struct selkie_codec *codec, struct selkie_
     return 0;
 }
 
-/* Returns true if a member's last byte can have these bits. Only a down member can have left, and only a suspect has an
- * accuser. */
-static bool packed_bits_are_sane(unsigned bits) {
+/* P27.4: returns true if the last byte of a member's tail is valid. It is a state alone, or Down with the flag for a
+ * member that left, or Suspect with the flag for an accuser. */
+static bool packed_bits_are_valid(unsigned bits) {
     return bits <= SELKIE_DOWN || bits == (SELKIE_DOWN | (unsigned)RECORD_LEFT) ||
            bits == (SELKIE_SUSPECT | (unsigned)PACKED_ACCUSED);
 }
@@ -123,7 +134,7 @@ static bool packed_encode_member(const struct selkie_codec *codec, struct selkie
                                  const struct selkie_member *member) {
     size_t size = codec->identity_size;
     unsigned bits = record_bits(member) | (member->accuser ? (unsigned)PACKED_ACCUSED : 0u);
-    if (member->state > SELKIE_DOWN || member->flags > SELKIE_LEFT || !packed_bits_are_sane(bits)) {
+    if (member->state > SELKIE_DOWN || member->flags > SELKIE_LEFT || !packed_bits_are_valid(bits)) {
         return false;
     }
     unsigned char *at = writer_take(writer, size + sizeof(struct record_tail));
@@ -132,7 +143,10 @@ static bool packed_encode_member(const struct selkie_codec *codec, struct selkie
     }
     record_write((struct record_tail *)(at + size), member->incarnation, bits);
     small_copy(at, member->identity, size);
-    return !member->accuser || writer_put_bytes(writer, member->accuser, size);
+    if (!member->accuser) {
+        return true;
+    }
+    return writer_put_bytes(writer, member->accuser, size);
 }
 
 static int packed_decode_member(const struct selkie_codec *codec, struct selkie_reader *reader,
@@ -143,7 +157,8 @@ static int packed_decode_member(const struct selkie_codec *codec, struct selkie_
         return SELKIE_E_DECODE;
     }
     const struct record_tail *tail = (const struct record_tail *)(at + size);
-    if (!packed_bits_are_sane(tail->bits)) {
+    if (!packed_bits_are_valid(tail->bits)) {
+        /* A reserved bit comes from a later version (P27.3). Any other invalid combination is corrupt (P27.4). */
         return tail->bits & PACKED_MEMBER_RESERVED ? SELKIE_E_VERSION : SELKIE_E_DECODE;
     }
     small_copy(identity, at, size);
@@ -164,10 +179,11 @@ void selkie_codec_packed_(struct selkie_codec *codec, size_t struct_size, size_t
     packed.encode_member = packed_encode_member;
     packed.decode_header = packed_decode_header;
     packed.decode_member = packed_decode_member;
-    if (identity_size >= 1 &&
-        identity_size <= SELKIE_IDENTITY_MAX) { /* otherwise the sizes stay 0, and selkie_new refuses the codec */
+    /* P27.7: this function cannot return an error. For an invalid identity size it leaves all sizes at 0, so that
+     * selkie_new rejects the codec. */
+    if (identity_size >= 1 && identity_size <= SELKIE_IDENTITY_MAX) {
         packed.identity_size = (uint16_t)identity_size;
-        packed.header_max = (uint16_t)(2 * identity_size + 5);
+        packed.header_max = (uint16_t)(2 * identity_size + 5); /* version, message, incarnation, probe number */
         packed.member_min = (uint16_t)(identity_size + sizeof(struct record_tail));
         packed.member_max = (uint16_t)(2 * identity_size + sizeof(struct record_tail));
     }

@@ -1,8 +1,11 @@
-/* The codecs that foca speaks: headers and members as the Rust structs that serde writes, in one of four formats.
+/* The codecs that are compatible with foca. They encode headers and members as serde encodes foca's Rust structs, in
+ * one of four formats (P29.1):
  *
  *     header  = source, incarnation u16, destination, message
- *     message = tag, then: nothing, or a probe number u8, or the third party and a probe number u8
- *     member  = identity, incarnation u16, state as a tag */
+ *     message = tag, then the third party if the message has one, then the probe number u8 if it has one
+ *     member  = identity, incarnation u16, state as a tag
+ *
+ * The codec's `ctx` points to the table of fields that describes an identity. */
 #include "selkie/codec.h"
 
 #include "base/memory.h"
@@ -14,11 +17,11 @@ enum {
     INCARNATION_WIDTH = 2,
     SERDE_TAG_WIDTH = 4,
     PROBE_NUMBER_BYTES = 1,
-    LAST_MESSAGE = SELKIE_TURN_UNDEAD, /* the last one that foca knows */
+    LAST_MESSAGE = SELKIE_TURN_UNDEAD, /* the last message that foca knows */
     LAST_STATE = SELKIE_DOWN
 };
 
-/* ---- For a constant format ---- */
+/* ---- Encoding and decoding, inlined once for each format ---- */
 
 static INLINE bool identity_put(enum number_format format, const struct selkie_codec *codec,
                                 struct selkie_writer *writer, const void *identity) {
@@ -30,7 +33,7 @@ static INLINE bool identity_get(enum number_format format, const struct selkie_c
     return fields_get(format, reader, (const struct selkie_field *)codec->ctx, identity);
 }
 
-/* Reads a tag of at most `last`. */
+/* Reads the tag of an enum. P29.4: fails if the tag is above `last`. */
 static INLINE bool tag_get(enum number_format format, struct selkie_reader *reader, uint8_t *tag, unsigned last) {
     uint64_t value = 0;
     if (!format_get(format, reader, &value, SERDE_TAG_WIDTH) || value > last) {
@@ -49,32 +52,61 @@ static INLINE bool incarnation_get(enum number_format format, struct selkie_read
     return true;
 }
 
+static INLINE bool header_fields_put(enum number_format format, const struct selkie_codec *codec,
+                                     struct selkie_writer *writer, const struct selkie_header *header) {
+    /* P29.4, P29.9: foca knows neither the messages that selkie added nor the request for a nack. */
+    if (header->message > LAST_MESSAGE || header->flags != 0) {
+        return false;
+    }
+    if (!identity_put(format, codec, writer, header->source) ||
+        !format_put(format, writer, header->source_incarnation, INCARNATION_WIDTH) ||
+        !identity_put(format, codec, writer, header->destination) ||
+        !format_put(format, writer, header->message, SERDE_TAG_WIDTH)) {
+        return false;
+    }
+    if (message_has_peer(header->message) && !identity_put(format, codec, writer, header->peer)) {
+        return false;
+    }
+    if (message_has_number(header->message)) {
+        return writer_put_bytes(writer, &header->probe_number, 1);
+    }
+    return true;
+}
+
+static INLINE bool header_fields_get(enum number_format format, const struct selkie_codec *codec,
+                                     struct selkie_reader *reader, struct selkie_header *header, void *source,
+                                     void *destination, void *peer) {
+    if (!identity_get(format, codec, reader, source) || !incarnation_get(format, reader, &header->source_incarnation) ||
+        !identity_get(format, codec, reader, destination) || !tag_get(format, reader, &header->message, LAST_MESSAGE)) {
+        return false;
+    }
+    if (message_has_peer(header->message) && !identity_get(format, codec, reader, peer)) {
+        return false;
+    }
+    if (message_has_number(header->message)) {
+        return reader_get_bytes(reader, &header->probe_number, 1);
+    }
+    return true;
+}
+
+/* header_put and header_get work on a local copy of the writer or reader, which the compiler can keep in registers. */
 static INLINE bool header_put(enum number_format format, const struct selkie_codec *codec, struct selkie_writer *writer,
                               const struct selkie_header *header) {
-    struct selkie_writer rest = *writer;
-    bool put = header->message <= LAST_MESSAGE && header->flags == 0 &&
-               identity_put(format, codec, &rest, header->source) &&
-               format_put(format, &rest, header->source_incarnation, INCARNATION_WIDTH) &&
-               identity_put(format, codec, &rest, header->destination) &&
-               format_put(format, &rest, header->message, SERDE_TAG_WIDTH) &&
-               (!message_has_peer(header->message) || identity_put(format, codec, &rest, header->peer)) &&
-               (!message_has_number(header->message) || writer_put_bytes(&rest, &header->probe_number, 1));
-    *writer = rest;
-    return put;
+    struct selkie_writer local = *writer;
+    bool succeeded = header_fields_put(format, codec, &local, header);
+    *writer = local;
+    return succeeded;
 }
 
 static INLINE bool header_get(enum number_format format, const struct selkie_codec *codec, struct selkie_reader *reader,
                               struct selkie_header *header, void *source, void *destination, void *peer) {
-    struct selkie_reader rest = *reader;
-    bool got =
-        identity_get(format, codec, &rest, source) && incarnation_get(format, &rest, &header->source_incarnation) &&
-        identity_get(format, codec, &rest, destination) && tag_get(format, &rest, &header->message, LAST_MESSAGE) &&
-        (!message_has_peer(header->message) || identity_get(format, codec, &rest, peer)) &&
-        (!message_has_number(header->message) || reader_get_bytes(&rest, &header->probe_number, 1));
-    *reader = rest;
-    return got;
+    struct selkie_reader local = *reader;
+    bool succeeded = header_fields_get(format, codec, &local, header, source, destination, peer);
+    *reader = local;
+    return succeeded;
 }
 
+/* P29.9: foca's members have neither the flag SELKIE_LEFT nor an accuser, so these are not encoded. */
 static INLINE bool member_put(enum number_format format, const struct selkie_codec *codec, struct selkie_writer *writer,
                               const void *identity, uint16_t incarnation, uint8_t state) {
     return state <= LAST_STATE && identity_put(format, codec, writer, identity) &&
@@ -88,37 +120,39 @@ static INLINE bool member_get(enum number_format format, const struct selkie_cod
            tag_get(format, reader, state, LAST_STATE);
 }
 
-/* ---- For all formats ---- */
+/* ---- Creating a codec ---- */
 
-static void serde_sizes(struct selkie_codec *codec, enum number_format format, const struct selkie_field *fields) {
-    size_t least = fields_least(format, fields);
-    size_t most = fields_most(format, fields);
-    size_t least_incarnation = format_size(format, 0, INCARNATION_WIDTH);
-    size_t most_incarnation = format_size(format, UINT16_MAX, INCARNATION_WIDTH);
+/* P29.7: sets the size bounds by which the engine decides what fits into a packet. */
+static void serde_set_sizes(struct selkie_codec *codec, enum number_format format, const struct selkie_field *fields) {
+    size_t min_identity = fields_min_size(format, fields);
+    size_t max_identity = fields_max_size(format, fields);
+    size_t min_incarnation = format_size(format, 0, INCARNATION_WIDTH);
+    size_t max_incarnation = format_size(format, UINT16_MAX, INCARNATION_WIDTH);
     size_t tag = format_size(format, LAST_MESSAGE, SERDE_TAG_WIDTH); /* the tag of a state has the same size */
-    codec->header_max = (uint16_t)(2 * most + most_incarnation + tag + PROBE_NUMBER_BYTES);
-    codec->member_min = (uint16_t)(least + least_incarnation + tag);
-    codec->member_max = (uint16_t)(most + most_incarnation + tag);
+    codec->header_max = (uint16_t)(2 * max_identity + max_incarnation + tag + PROBE_NUMBER_BYTES);
+    codec->member_min = (uint16_t)(min_identity + min_incarnation + tag);
+    codec->member_max = (uint16_t)(max_identity + max_incarnation + tag);
 }
 
-/* Fills *codec. `serde` has the functions of the codec already. */
-static int serde_codec(struct selkie_codec *codec, size_t struct_size, const struct selkie_field *fields,
-                       enum number_format format, struct selkie_codec *serde) {
+/* Completes `serde`, whose four functions the caller has set, and copies it to the application's *codec. */
+static int serde_codec_init(struct selkie_codec *codec, size_t struct_size, const struct selkie_field *fields,
+                            enum number_format format, struct selkie_codec *serde) {
     size_t identity_size = selkie_fields_size(fields);
-    if (identity_size == 0 || identity_size > SELKIE_IDENTITY_MAX) {
+    if (identity_size == 0 || identity_size > SELKIE_IDENTITY_MAX) { /* P29.8 */
         return SELKIE_E_INVALID_CONFIG;
     }
-    serde->ctx = (void *)fields; /* never written */
+    serde->ctx = (void *)fields; /* the codec only reads it */
     serde->format = format_of(format);
     serde->identity_size = (uint16_t)identity_size;
-    serde_sizes(serde, format, fields);
+    serde_set_sizes(serde, format, fields);
     versioned_give(codec, struct_size, serde, sizeof *serde);
     return SELKIE_OK;
 }
 
-/* ---- For each format ----
+/* ---- The four codecs ----
  *
- * FLATTEN, and local copies of the writer and reader of a header, save a twentieth of the time of a probe cycle. */
+ * SERDE_CODEC defines the four functions of a codec, and its public constructor. FLATTEN, together with the local
+ * copies in header_put and header_get, saves a twentieth of the time of a probe cycle. */
 
 #define SERDE_CODEC(name, format)                                                                                      \
     static FLATTEN bool name##_encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,           \
@@ -147,7 +181,7 @@ static int serde_codec(struct selkie_codec *codec, size_t struct_size, const str
         serde.encode_member = name##_encode_member;                                                                    \
         serde.decode_header = name##_decode_header;                                                                    \
         serde.decode_member = name##_decode_member;                                                                    \
-        return serde_codec(codec, struct_size, fields, format, &serde);                                                \
+        return serde_codec_init(codec, struct_size, fields, format, &serde);                                           \
     }
 
 SERDE_CODEC(bincode1, NUMBERS_BINCODE1)
@@ -155,7 +189,9 @@ SERDE_CODEC(bincode1_fixed, NUMBERS_BINCODE1_FIXED)
 SERDE_CODEC(bincode2, NUMBERS_BINCODE2)
 SERDE_CODEC(postcard, NUMBERS_POSTCARD)
 
-/* ---- Records of the program ---- */
+/* ---- Records of the application ----
+ *
+ * P29.10: only the serde codecs have a `format`. With any other codec, a record is copied unchanged. */
 
 bool selkie_put_fields(const struct selkie_codec *codec, struct selkie_writer *writer,
                        const struct selkie_field *fields, const void *record) {
@@ -163,8 +199,10 @@ bool selkie_put_fields(const struct selkie_codec *codec, struct selkie_writer *w
     if (size == 0) {
         return false;
     }
-    return codec->format ? fields_put(codec->format->numbers, writer, fields, record)
-                         : selkie_put(writer, record, size);
+    if (codec->format) {
+        return fields_put(codec->format->numbers, writer, fields, record);
+    }
+    return selkie_put(writer, record, size);
 }
 
 int selkie_get_fields(const struct selkie_codec *codec, struct selkie_reader *reader, const struct selkie_field *fields,
@@ -173,7 +211,11 @@ int selkie_get_fields(const struct selkie_codec *codec, struct selkie_reader *re
     if (size == 0) {
         return SELKIE_E_DECODE;
     }
-    bool good =
-        codec->format ? fields_get(codec->format->numbers, reader, fields, record) : selkie_get(reader, record, size);
-    return good ? SELKIE_OK : SELKIE_E_DECODE;
+    bool succeeded;
+    if (codec->format) {
+        succeeded = fields_get(codec->format->numbers, reader, fields, record);
+    } else {
+        succeeded = selkie_get(reader, record, size);
+    }
+    return succeeded ? SELKIE_OK : SELKIE_E_DECODE;
 }

@@ -259,8 +259,8 @@ static void the_least_and_the_most_bytes_of_a_record_are_exact(void **state) {
         for (int most = 0; most <= 1; most++) {
             fill(record, most);
             size_t size = put(which, everything, record, bytes);
-            size_t stated =
-                most ? fields_most(format_numbers(which), everything) : fields_least(format_numbers(which), everything);
+            size_t stated = most ? fields_max_size(format_numbers(which), everything)
+                                 : fields_min_size(format_numbers(which), everything);
             assert_int_equal(size, stated);
             assert_int_equal(get(which, everything, bytes, size, read, &left), 0);
             assert_memory_equal(read, record, sizeof record);
@@ -277,7 +277,7 @@ static void the_most_bytes_count_the_length_of_the_longest_text(void **state) {
             const struct selkie_field fields[] = {{SELKIE_FIELD_STRING, sizes[i]}, {SELKIE_FIELD_END, 0}};
             unsigned char record[ROOM], bytes[ROOM];
             memset(record, 'x', sizeof record);
-            assert_int_equal(put(which, fields, record, bytes), fields_most(format_numbers(which), fields));
+            assert_int_equal(put(which, fields, record, bytes), fields_max_size(format_numbers(which), fields));
         }
     }
 }

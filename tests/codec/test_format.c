@@ -119,7 +119,7 @@ static void every_number_near_a_border_is_read_back_and_has_the_stated_size(void
         for (unsigned width = 2; width <= 8; width *= 2) {
             for (unsigned bit = 0; bit < 8 * width; bit++) {
                 for (unsigned off = 0; off < 10; off++) {
-                    uint64_t value = ((UINT64_C(1) << bit) + off - 5) & format_largest(width);
+                    uint64_t value = ((UINT64_C(1) << bit) + off - 5) & format_max_value(width);
                     unsigned char bytes[ROOM];
                     struct selkie_reader reader = {bytes, put(which, value, width, bytes), false};
                     uint64_t read;
