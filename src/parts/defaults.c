@@ -1,4 +1,4 @@
-/* What the engine needs from the operating system and the C library: memory, random numbers and a clock. */
+/* The functions that need an operating system or a C library: the default allocator, random seeds, and clocks. */
 #define _GNU_SOURCE /* for the platform layer */
 
 #include <time.h>

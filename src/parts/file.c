@@ -1,4 +1,5 @@
-/* Replaces files by renaming a new one. Each step is synced before the next one begins. */
+/* Replaces a file atomically: writes a temporary file, syncs it, renames it over the target, and syncs the directory. A
+ * file that cannot be replaced by renaming is overwritten in place. All functions return 0 or a libuv error. */
 #define _GNU_SOURCE /* for the platform layer */
 
 #include "selkie/file.h"
@@ -14,22 +15,30 @@ enum { TEMPORARY_MAX = 8, BUSY_WAIT_MS = 5, BUSY_ATTEMPTS = 1000 };
 
 static int write_at(int file, size_t offset, const char *bytes, size_t size) {
     const int error = file_seek(file, offset);
-    return error != 0 ? error : file_write(file, bytes, size);
+    if (error != 0) {
+        return error;
+    }
+    return file_write(file, bytes, size);
 }
 
-/* What needs more space goes first. If there is none, the file stays as it was. */
+/* Writes the bytes beyond the old end of the file first. If the disk is full, that write fails before any of the old
+ * contents were overwritten, and truncating restores the file. */
 static int overwrite(int file, size_t old_size, const char *bytes, size_t size) {
-    size_t kept = old_size < size ? old_size : size;
-    int error = write_at(file, kept, bytes + kept, size - kept);
+    size_t overlap = old_size < size ? old_size : size;
+    int error = write_at(file, overlap, bytes + overlap, size - overlap);
     if (error != 0) {
         (void)file_truncate(file, old_size);
         return error;
     }
-    error = write_at(file, 0, bytes, kept);
-    if (error == 0) {
-        error = file_truncate(file, size);
+    error = write_at(file, 0, bytes, overlap);
+    if (error != 0) {
+        return error;
     }
-    return error != 0 ? error : file_sync(file);
+    error = file_truncate(file, size);
+    if (error != 0) {
+        return error;
+    }
+    return file_sync(file);
 }
 
 static int write_in_place(const char *path, const struct file_info *old, const void *bytes, size_t size) {
@@ -49,7 +58,9 @@ struct temporary {
     int file;
 };
 
-/* The names are fixed, so that a file that a killed process left is used again. EAGAIN: other writers use them all. */
+/* Opens and locks the first of TARGET.new, TARGET.new2, ... that no other writer has locked. The names are not random,
+ * so the file that a killed process left behind is reused instead of piling up. Returns EAGAIN if other writers hold
+ * the locks. */
 static int open_temporary(struct temporary *temporary, const char *target) {
     int error = platform_error(EACCES);
     for (unsigned number = 1; number <= TEMPORARY_MAX; number++) {
@@ -61,32 +72,41 @@ static int open_temporary(struct temporary *temporary, const char *target) {
             return platform_error(ENAMETOOLONG);
         }
         temporary->file = file_open(temporary->path, OPEN_WRITE | OPEN_CREATE | OPEN_NO_LINK);
-        if (temporary->file >= 0 && file_lock(temporary->file) && file_has_path(temporary->file, temporary->path)) {
-            return 0;
+        if (temporary->file == platform_error(EACCES)) {
+            continue; /* the file may belong to another user */
         }
-        if (temporary->file >= 0) {
-            (void)file_close(temporary->file);
-            error = platform_error(EAGAIN);
-        } else if (temporary->file != platform_error(EACCES)) {
+        if (temporary->file < 0) {
             return temporary->file;
         }
+        /* Another writer may have renamed the file between the open and the lock, so check its path again. */
+        if (file_lock(temporary->file) && file_has_path(temporary->file, temporary->path)) {
+            return 0;
+        }
+        (void)file_close(temporary->file);
+        error = platform_error(EAGAIN);
     }
     return error;
 }
 
-/* `old`: the file that it replaces, or NULL. */
-static int fill(int file, const char *target, const struct file_info *old, const void *bytes, size_t size) {
+/* Writes and syncs the temporary file. It gets the owner and permissions of `old`, the file that it will replace. If
+ * `old` is NULL, only its owner can access it. */
+static int write_temporary(int file, const char *target, const struct file_info *old, const void *bytes, size_t size) {
     int error = file_truncate(file, 0);
-    if (error == 0) {
-        error = old != NULL ? file_copy_access(file, target, old) : file_make_private(file);
+    if (error != 0) {
+        return error;
     }
-    if (error == 0) {
-        error = file_write(file, bytes, size);
+    error = old != NULL ? file_copy_access(file, target, old) : file_make_private(file);
+    if (error != 0) {
+        return error;
     }
-    return error != 0 ? error : file_sync(file);
+    error = file_write(file, bytes, size);
+    if (error != 0) {
+        return error;
+    }
+    return file_sync(file);
 }
 
-static int replace(const char *target, const struct file_info *old, const void *bytes, size_t size) {
+static int replace_by_rename(const char *target, const struct file_info *old, const void *bytes, size_t size) {
     struct temporary temporary;
     int error = open_temporary(&temporary, target);
     for (unsigned i = 0; error == platform_error(EAGAIN) && i < BUSY_ATTEMPTS; i++) {
@@ -96,19 +116,20 @@ static int replace(const char *target, const struct file_info *old, const void *
     if (error != 0) {
         return error;
     }
-    error = fill(temporary.file, target, old, bytes, size);
+    error = write_temporary(temporary.file, target, old, bytes, size);
     if (error == 0) {
         error = path_rename(temporary.path, target);
     }
     if (error != 0) {
         (void)path_remove(temporary.path);
     }
-    (void)file_close(temporary.file);
+    (void)file_close(temporary.file); /* releases the lock, so it must come after the rename */
     return error;
 }
 
-/* The file is mounted by itself, or only the file may be written and not its directory. */
-static bool needs_place(int error) {
+/* Returns true if this error of replace_by_rename means that only writing in place can work: the file is a mount point,
+ * or the file is writable but its directory is not. */
+static bool requires_write_in_place(int error) {
     return error == platform_error(EBUSY) || error == platform_error(EXDEV) || error == platform_error(EACCES) ||
            error == platform_error(EPERM) || error == platform_error(EROFS);
 }
@@ -123,12 +144,15 @@ static int replace_path(const char *path, const void *bytes, size_t size, enum h
         return error;
     }
     bool exists = path_describe(target, &old) == 0;
-    bool has_names = exists && old.link_count > 1 && links == UPDATE_HARD_LINKS;
     if (exists && old.kind != FILE_KIND_REGULAR) {
         return platform_error(old.kind == FILE_KIND_DIRECTORY ? EISDIR : EINVAL);
     }
-    error = has_names ? 0 : replace(target, exists ? &old : NULL, bytes, size);
-    bool in_place = has_names || (exists && needs_place(error));
+    /* After a rename, the file's other hard links would still have the old contents. */
+    bool in_place = exists && old.link_count > 1 && links == UPDATE_HARD_LINKS;
+    if (!in_place) {
+        error = replace_by_rename(target, exists ? &old : NULL, bytes, size);
+        in_place = exists && requires_write_in_place(error);
+    }
     if (in_place) {
         error = write_in_place(target, &old, bytes, size);
     } else if (error == 0) {

@@ -10,12 +10,13 @@
 
 #include "platform/sockets.h"
 
-enum { IP_TEXT_SIZE = 46 }; /* INET6_ADDRSTRLEN of POSIX. That of Windows includes a scope and a port */
+enum { IP_TEXT_SIZE = 46 }; /* POSIX's INET6_ADDRSTRLEN. On Windows that constant is larger */
 
 _Static_assert(sizeof(struct selkie_inet) == 26, "an identity has no padding");
 _Static_assert(offsetof(struct selkie_inet, generation) == SELKIE_INET_ADDR_SIZE, "the address comes first");
 _Static_assert(SELKIE_INET_TEXT_SIZE >= IP_TEXT_SIZE + sizeof "[]:65535" - 1, "the longest text fits");
 
+/* The first 12 bytes of an IPv4-mapped IPv6 address. The IPv4 address follows, from ip[12] on. */
 static const uint8_t v4_prefix[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
 /* ---- Fields ---- */
@@ -77,6 +78,7 @@ bool selkie_inet_is_placeholder(const struct selkie_inet *inet) {
     return memcmp(inet->ip, placeholder.ip, sizeof inet->ip) == 0;
 }
 
+/* 224.0.0.0/4 and ff00::/8. */
 static bool is_multicast(const struct selkie_inet *inet) {
     return selkie_inet_is_v4(inet) ? inet->ip[12] >> 4 == 0xe : inet->ip[0] == 0xff;
 }
@@ -103,9 +105,9 @@ bool selkie_inet_same_address(const struct selkie_inet *a, const struct selkie_i
     return memcmp(a, b, SELKIE_INET_ADDR_SIZE) == 0;
 }
 
-/* ---- Type ---- */
+/* ---- The identity type ---- */
 
-static bool renew(void *ctx, void *identity) {
+static bool increment_generation(void *ctx, void *identity) {
     (void)ctx;
     struct selkie_inet *inet = (struct selkie_inet *)identity;
     uint64_t generation = selkie_inet_generation(inet);
@@ -126,7 +128,7 @@ const struct selkie_identity_type *selkie_inet_type(void) {
         .struct_size = offsetof(struct selkie_identity_type, reserved_pointers),
         .size = sizeof(struct selkie_inet),
         .addr_size = SELKIE_INET_ADDR_SIZE,
-        .renew = renew,
+        .renew = increment_generation,
         .is_valid_address = is_valid_address,
     };
     return &type;
@@ -138,7 +140,7 @@ static struct selkie_inet from_v4(const struct in_addr *ip, uint16_t port) {
     struct selkie_inet inet = {0};
     memcpy(inet.ip, v4_prefix, sizeof v4_prefix);
     memcpy(inet.ip + sizeof v4_prefix, ip, sizeof *ip);
-    memcpy(inet.port, &port, sizeof port); /* both in network order */
+    memcpy(inet.port, &port, sizeof port); /* `port` is already in network byte order */
     return inet;
 }
 
@@ -150,6 +152,7 @@ static struct selkie_inet from_v6(const struct in6_addr *ip, uint16_t port) {
 }
 
 bool selkie_inet_from_sockaddr(struct selkie_inet *inet, const struct sockaddr *from, socklen_t size) {
+    /* Copy only the bytes up to the family, because `from` may be shorter than a struct sockaddr. */
     struct sockaddr head;
     const size_t head_size = offsetof(struct sockaddr, sa_family) + sizeof head.sa_family;
     if ((size_t)size < head_size) {
@@ -193,6 +196,7 @@ socklen_t selkie_inet_to_sockaddr(const struct selkie_inet *inet, int family, st
     if (v4 && (family == AF_INET || family == AF_UNSPEC)) {
         return to_v4(inet, to);
     }
+    /* An IPv6 socket reaches both families: it takes an IPv4 address in its IPv4-mapped form. */
     if (family == AF_INET6 || (family == AF_UNSPEC && !v4)) {
         return to_v6(inet, to);
     }
@@ -201,6 +205,7 @@ socklen_t selkie_inet_to_sockaddr(const struct selkie_inet *inet, int family, st
 
 /* ---- Text ---- */
 
+/* Writes the port in network byte order. Returns NULL on success, or an error message. */
 static const char *parse_port(const char *text, uint16_t *port) {
     unsigned value = 0;
     size_t digits = strspn(text, "0123456789");
@@ -217,8 +222,8 @@ static const char *parse_port(const char *text, uint16_t *port) {
     return NULL;
 }
 
-/* Copies the text between two positions. Returns false if it does not fit. */
-static bool cut(char host[IP_TEXT_SIZE], const char *begin, const char *end) {
+/* Copies the text from `begin` up to `end` into `host`, and terminates it. Returns false if it does not fit. */
+static bool copy_host(char host[IP_TEXT_SIZE], const char *begin, const char *end) {
     size_t size = (size_t)(end - begin);
     if (size >= IP_TEXT_SIZE) {
         return false;
@@ -228,6 +233,7 @@ static bool cut(char host[IP_TEXT_SIZE], const char *begin, const char *end) {
     return true;
 }
 
+/* Parses "[ADDRESS]:PORT". */
 static const char *parse_v6(struct selkie_inet *inet, const char *text) {
     char host[IP_TEXT_SIZE];
     struct in6_addr ip;
@@ -239,7 +245,7 @@ static const char *parse_v6(struct selkie_inet *inet, const char *text) {
     if (memchr(text, '%', (size_t)(end - text)) != NULL) {
         return "an IPv6 scope cannot be part of it";
     }
-    if (!cut(host, text + 1, end) || inet_pton(AF_INET6, host, &ip) != 1) {
+    if (!copy_host(host, text + 1, end) || inet_pton(AF_INET6, host, &ip) != 1) {
         return "no IPv6 address in the brackets";
     }
     if (end[1] != ':') {
@@ -252,6 +258,7 @@ static const char *parse_v6(struct selkie_inet *inet, const char *text) {
     return errmsg;
 }
 
+/* Parses "ADDRESS:PORT". */
 static const char *parse_v4(struct selkie_inet *inet, const char *text) {
     char host[IP_TEXT_SIZE];
     struct in_addr ip;
@@ -263,7 +270,7 @@ static const char *parse_v4(struct selkie_inet *inet, const char *text) {
     if (strchr(end + 1, ':') != NULL) {
         return "an IPv6 address has to stand in brackets, as in [::1]:7946";
     }
-    if (!cut(host, text, end) || inet_pton(AF_INET, host, &ip) != 1) {
+    if (!copy_host(host, text, end) || inet_pton(AF_INET, host, &ip) != 1) {
         return "no IPv4 address before the colon";
     }
     const char *errmsg = parse_port(end + 1, &port);
@@ -273,18 +280,18 @@ static const char *parse_v4(struct selkie_inet *inet, const char *text) {
     return errmsg;
 }
 
-/* Returns NULL, or what is wrong; *inet is then unchanged. */
-static const char *parse(struct selkie_inet *inet, const char *text) {
+/* Returns NULL on success. Otherwise returns an error message, and leaves *inet unchanged. */
+static const char *parse_inet(struct selkie_inet *inet, const char *text) {
     return text[0] == '[' ? parse_v6(inet, text) : parse_v4(inet, text);
 }
 
 bool selkie_inet_parse(struct selkie_inet *inet, const char *text) {
-    return parse(inet, text) == NULL;
+    return parse_inet(inet, text) == NULL;
 }
 
 const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text) {
     struct selkie_inet parsed;
-    const char *errmsg = parse(&parsed, text);
+    const char *errmsg = parse_inet(&parsed, text);
     if (errmsg == NULL) {
         errmsg = selkie_inet_member_validate(&parsed);
     }
@@ -296,10 +303,10 @@ const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text)
 
 const char *selkie_inet_validate(const char *text) {
     struct selkie_inet ignored;
-    return parse(&ignored, text);
+    return parse_inet(&ignored, text);
 }
 
-/* Returns the end of the digits. */
+/* Writes a number in decimal at `end`, without a terminating zero. Returns the position after its last digit. */
 static char *put_decimal(char *end, unsigned number) {
     unsigned unit = 1;
     while (number / unit >= 10) {
@@ -311,7 +318,8 @@ static char *put_decimal(char *end, unsigned number) {
     return end;
 }
 
-/* An agent formats an address for each event. With inet_ntop and snprintf, that takes ten times as long. */
+/* Formats the address by hand, because an agent formats one for each event, and inet_ntop with snprintf takes ten times
+ * as long. */
 static void format_v4(const struct selkie_inet *inet, char *end) {
     for (size_t i = sizeof v4_prefix; i < sizeof inet->ip; i++) {
         end = put_decimal(end, inet->ip[i]);

@@ -1,4 +1,4 @@
-/* Functions under their former names. */
+/* Deprecated names of the functions in selkie/inet.h. */
 #include "selkie/deprecated.h"
 #include "selkie/inet.h"
 

@@ -1,4 +1,4 @@
-/* Opens a UDP socket for members with the identity selkie_inet, sends and receives. */
+/* UDP sockets for members whose identity is a struct selkie_inet. */
 #define _GNU_SOURCE /* for the platform layer */
 
 #include "selkie/inet.h"
@@ -6,16 +6,16 @@
 #include "platform/sockets.h"
 #include "platform/tuning.h"
 
-/* Binds the socket. If the system chose the port, it is written to *at. */
-static bool bind_to(int fd, struct selkie_inet *at) {
+/* Binds the socket, and writes the bound port to *at, because the system chooses it if it was 0. */
+static bool bind_and_get_port(int fd, struct selkie_inet *at) {
     struct sockaddr_storage address;
-    struct selkie_inet chosen;
+    struct selkie_inet bound;
     socklen_t size = selkie_inet_to_sockaddr(at, AF_UNSPEC, &address);
     if (!socket_bind(fd, &address, size) || !socket_get_address(fd, &address, &size) ||
-        !selkie_inet_from_sockaddr(&chosen, (struct sockaddr *)&address, size)) {
+        !selkie_inet_from_sockaddr(&bound, (struct sockaddr *)&address, size)) {
         return false;
     }
-    selkie_inet_set_port(at, selkie_inet_port(&chosen));
+    selkie_inet_set_port(at, selkie_inet_port(&bound));
     return true;
 }
 
@@ -25,23 +25,27 @@ int selkie_inet_open(struct selkie_inet *at) {
     if (fd < 0) {
         return -1;
     }
-    if ((family == AF_INET6 && !socket_set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) || !bind_to(fd, at)) {
+    /* Make an IPv6 socket dual-stack, because the default differs between systems. */
+    const bool is_configured = family != AF_INET6 || socket_set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+    if (!is_configured || !bind_and_get_port(fd, at)) {
         socket_close(fd);
         return -1;
     }
     return fd;
 }
 
-/* With selkie_inet_enable_icmp_errors a call can fail because an earlier packet was refused. That clears the error, so the
- * call is worth another try. */
-static bool may_be_about_another_packet(unsigned tries) {
-    enum { TRIES = 3 }; /* while they are made, more packets can be refused */
-    return tries < TRIES && errno != EAGAIN && errno != EWOULDBLOCK;
+/* Returns true if a send or receive that has just failed should be retried. After selkie_inet_enable_icmp_errors, a
+ * call can fail with the ICMP error of an earlier packet. That failure clears the error, so the next call usually
+ * succeeds. */
+static bool should_retry_socket_call(unsigned attempts) {
+    enum { ATTEMPTS_MAX = 3 }; /* more than two, because another ICMP error can arrive between two attempts */
+    return attempts < ATTEMPTS_MAX && errno != EAGAIN && errno != EWOULDBLOCK;
 }
 
 bool selkie_inet_send(int socket, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct sockaddr_storage address;
     socklen_t address_size;
+    /* The form of the destination depends on the socket's family, so look that up first. */
     if (!socket_get_address(socket, &address, &address_size)) {
         return false;
     }
@@ -50,9 +54,9 @@ bool selkie_inet_send(int socket, const struct selkie_inet *to, const void *byte
         errno = EAFNOSUPPORT;
         return false;
     }
-    for (unsigned tries = 1;; tries++) {
+    for (unsigned attempts = 1;; attempts++) {
         bool sent = socket_send(socket, bytes, size, &address, address_size);
-        if (sent || !may_be_about_another_packet(tries)) {
+        if (sent || !should_retry_socket_call(attempts)) {
             return sent;
         }
     }
@@ -63,10 +67,10 @@ size_t selkie_inet_receive(int socket, void *bytes, size_t size, struct selkie_i
     socklen_t address_size;
     struct selkie_inet source;
     ptrdiff_t received;
-    unsigned tries = 0;
+    unsigned attempts = 0;
     do {
         received = socket_receive(socket, bytes, size, &address, &address_size);
-    } while (received < 0 && may_be_about_another_packet(++tries));
+    } while (received < 0 && should_retry_socket_call(++attempts));
     if (received < 0) {
         return 0;
     }

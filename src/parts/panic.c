@@ -1,5 +1,6 @@
-/* The default of selkie_panic. A program can define its own: the symbol is weak, or on Windows, where weak definitions
- * do not work, this file is a separate member of the static library. */
+/* The default selkie_panic. It is a weak symbol, so that a program can define its own. Weak definitions do not work on
+ * Windows, so there this file is a separate object in the static library, which the linker uses only if the program has
+ * no definition. */
 #define _GNU_SOURCE /* for the platform layer */
 
 #include <stdio.h>

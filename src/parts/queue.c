@@ -1,9 +1,9 @@
-/* The runtime without callbacks. It has two buffers. The engine writes to the end of one while the program reads the
- * other, so items that the program holds do not move when a buffer grows.
+/* A runtime that queues the engine's output for the application. It is double-buffered: the engine appends to `filling`
+ * while the application reads from `draining`. So an item that the application holds stays in place even if the
+ * application calls the engine and `filling` has to grow.
  *
- * Each item is a struct record, followed by its identities and bytes, each rounded up to ALIGN. While a record is
- * stored, its pointers only say whether there is something (&mark) or not (NULL). They are set when the program gets
- * it. */
+ * Each item is a struct record followed by a payload of identities and bytes, each padded to ALIGN. A buffer moves when
+ * it grows, so a stored record has no pointers into it. They are set when the record is returned to the application. */
 #include "selkie/queue.h"
 
 #include <string.h>
@@ -16,10 +16,13 @@ _Static_assert(_Alignof(max_align_t) <= ALIGN, "identities are aligned for any t
 #endif
 
 struct record {
-    size_t size; /* including everything that follows it */
+    size_t size; /* of the record and its payload */
     struct selkie_queue_item item;
 };
 
+enum { NOTIFICATION_IDENTITIES_MAX = 6 };
+
+/* The payload of a notification begins with this struct, and its identities follow. */
 struct stored_notification {
     struct selkie_notification notification;
     struct selkie_header header;
@@ -29,29 +32,30 @@ struct buffer {
     unsigned char *bytes;
     size_t size;
     size_t used;
-    size_t limited; /* the part of `used` that counts for the limit: notifications and sends */
+    size_t limited; /* the bytes of unread notifications and packets, which count towards the limit */
 };
 
 struct selkie_queue {
     struct selkie_allocator allocator;
     struct selkie_runtime runtime;
     struct selkie_schedule *timers;
-    uint32_t timers_waiting; /* timers in the buffers that are not in `timers` yet; there is room for them */
+    uint32_t buffered_timers; /* timers that are still in the buffers; `timers` has capacity reserved for them */
     size_t identity_size;
     size_t limit; /* SIZE_MAX: no limit */
     struct buffer filling;
     struct buffer draining;
-    size_t drained;                     /* the part of draining.used that the program has read */
+    size_t drained;                     /* the bytes of `draining` that the application has read */
     struct selkie_queue_item due;       /* the timer that selkie_queue_next_due returned */
     uint64_t lost[SELKIE_QUEUED_COUNT]; /* since the last selkie_queue_lost */
 };
 
-static size_t aligned(size_t size) {
+static size_t round_to_alignment(size_t size) {
     return (size + ALIGN - 1) / ALIGN * ALIGN;
 }
 
 /* ---- Writing ---- */
 
+/* Makes sure that `size` more bytes fit into `filling`. The buffer at least doubles when it grows. */
 static bool reserve_bytes(struct selkie_queue *queue, size_t size) {
     struct buffer *filling = &queue->filling;
     if (size <= filling->size - filling->used) {
@@ -73,9 +77,9 @@ static bool reserve_bytes(struct selkie_queue *queue, size_t size) {
     return true;
 }
 
-/* Returns a new record with `extra` bytes (aligned) after it, or NULL if there is no memory. */
-static struct record *append(struct selkie_queue *queue, enum selkie_queued kind, size_t extra) {
-    size_t size = aligned(sizeof(struct record)) + extra;
+/* Appends a record with a payload of `payload_size` bytes, a multiple of ALIGN. Returns NULL if out of memory. */
+static struct record *append_record(struct selkie_queue *queue, enum selkie_queued kind, size_t payload_size) {
+    size_t size = round_to_alignment(sizeof(struct record)) + payload_size;
     if (!reserve_bytes(queue, size)) {
         return NULL;
     }
@@ -85,34 +89,38 @@ static struct record *append(struct selkie_queue *queue, enum selkie_queued kind
     return record;
 }
 
-/* The same for items that count for the limit. Returns NULL if there is no room or no memory. */
-static struct record *append_limited(struct selkie_queue *queue, enum selkie_queued kind, size_t extra) {
-    size_t size = aligned(sizeof(struct record)) + extra;
+/* Like append_record, but for notifications and packets. Also returns NULL if the record would exceed the limit. */
+static struct record *append_record_within_limit(struct selkie_queue *queue, enum selkie_queued kind,
+                                                 size_t payload_size) {
+    size_t size = round_to_alignment(sizeof(struct record)) + payload_size;
     size_t waiting = queue->filling.limited + queue->draining.limited;
     if (size > queue->limit || waiting > queue->limit - size) {
         return NULL;
     }
-    struct record *record = append(queue, kind, extra);
+    struct record *record = append_record(queue, kind, payload_size);
     if (record != NULL) {
         queue->filling.limited += size;
     }
     return record;
 }
 
-static unsigned char *after_record(struct record *record) {
-    return (unsigned char *)record + aligned(sizeof *record);
+static unsigned char *record_payload(struct record *record) {
+    return (unsigned char *)record + round_to_alignment(sizeof *record);
 }
 
-static const char mark = 0; /* see above: stands for something that follows the record */
+/* In a stored notification, a pointer to this placeholder means that the payload has the identity. */
+static const char identity_placeholder = 0;
 
-/* Collects all pointers to identities in a notification that are not NULL, in a fixed order. Returns their number. */
-static size_t identities_of(struct stored_notification *stored, const void **fields[6]) {
+/* Finds the identity pointers of a notification that are not NULL, and writes their addresses to `fields`. Returns how
+ * many there are. The order is fixed, and is that of the identities in the payload. */
+static size_t find_identity_fields(struct stored_notification *stored,
+                                   const void **fields[NOTIFICATION_IDENTITIES_MAX]) {
     struct selkie_notification *notification = &stored->notification;
-    const void **candidates[6] = {&notification->member.identity, &notification->member.accuser,
-                                  &notification->old_identity,    &stored->header.source,
-                                  &stored->header.destination,    &stored->header.peer};
+    const void **candidates[NOTIFICATION_IDENTITIES_MAX] = {
+        &notification->member.identity, &notification->member.accuser, &notification->old_identity,
+        &stored->header.source,         &stored->header.destination,   &stored->header.peer};
     size_t count = 0;
-    for (size_t i = 0; i < 6; i++) {
+    for (size_t i = 0; i < NOTIFICATION_IDENTITIES_MAX; i++) {
         if (*candidates[i] != NULL) {
             fields[count++] = candidates[i];
         }
@@ -126,50 +134,53 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     if (notification->header != NULL) {
         stored.header = *notification->header;
     }
-    const void **fields[6];
-    size_t count = identities_of(&stored, fields);
-    size_t stride = aligned(queue->identity_size);
-    struct record *record = append_limited(queue, SELKIE_QUEUED_NOTIFICATION, aligned(sizeof stored) + count * stride);
+    const void **fields[NOTIFICATION_IDENTITIES_MAX];
+    size_t count = find_identity_fields(&stored, fields);
+    size_t stride = round_to_alignment(queue->identity_size);
+    struct record *record = append_record_within_limit(queue, SELKIE_QUEUED_NOTIFICATION,
+                                                       round_to_alignment(sizeof stored) + count * stride);
     if (record == NULL) {
         queue->lost[SELKIE_QUEUED_NOTIFICATION]++;
         return;
     }
-    unsigned char *at = after_record(record) + aligned(sizeof stored);
+    unsigned char *at = record_payload(record) + round_to_alignment(sizeof stored);
     for (size_t i = 0; i < count; i++, at += stride) {
         memcpy(at, *fields[i], queue->identity_size);
-        *fields[i] = &mark;
+        *fields[i] = &identity_placeholder;
     }
-    memcpy(after_record(record), &stored, sizeof stored);
+    memcpy(record_payload(record), &stored, sizeof stored);
 }
 
-static void on_send(void *ctx, const void *identity, const void *bytes, size_t size) {
+/* The payload of a packet is the identity of its destination, followed by its bytes. */
+static void on_send_to(void *ctx, const void *identity, const void *bytes, size_t size) {
     struct selkie_queue *queue = (struct selkie_queue *)ctx;
-    size_t stride = aligned(queue->identity_size);
+    size_t stride = round_to_alignment(queue->identity_size);
     struct record *record = NULL;
     if (size <= SIZE_MAX / 4) { /* so that no sum of sizes overflows */
-        record = append_limited(queue, SELKIE_QUEUED_SEND, stride + aligned(size));
+        record = append_record_within_limit(queue, SELKIE_QUEUED_SEND, stride + round_to_alignment(size));
     }
     if (record == NULL) {
         queue->lost[SELKIE_QUEUED_SEND]++;
         return;
     }
     record->item.size = size;
-    memcpy(after_record(record), identity, queue->identity_size);
-    memcpy(after_record(record) + stride, bytes, size);
+    memcpy(record_payload(record), identity, queue->identity_size);
+    memcpy(record_payload(record) + stride, bytes, size);
 }
 
-/* Keeps a timer only if the schedule has room for it, because selkie_queue_next_due must be able to move it there. */
-static bool on_submit(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
+/* Reserves capacity in the schedule before it accepts a timer. selkie_queue_next_due later moves the timer there, and
+ * could no longer report a failure to the engine. */
+static bool on_submit_after(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
     struct selkie_queue *queue = (struct selkie_queue *)ctx;
     struct record *record = NULL;
-    if (selkie_schedule_reserve(queue->timers, queue->timers_waiting + 1)) {
-        record = append(queue, SELKIE_QUEUED_TIMER, 0);
+    if (selkie_schedule_reserve(queue->timers, queue->buffered_timers + 1)) {
+        record = append_record(queue, SELKIE_QUEUED_TIMER, 0);
     }
     if (record == NULL) {
         queue->lost[SELKIE_QUEUED_TIMER]++;
         return false;
     }
-    queue->timers_waiting++;
+    queue->buffered_timers++;
     record->item.timer = *timer;
     record->item.delay_us = delay_us;
     return true;
@@ -177,12 +188,13 @@ static bool on_submit(void *ctx, const struct selkie_timer *timer, uint64_t dela
 
 /* ---- Reading ---- */
 
-static void hand_out_notification(struct selkie_queue *queue, struct record *record) {
-    struct stored_notification *stored = (struct stored_notification *)(void *)after_record(record);
-    const void **fields[6];
-    size_t count = identities_of(stored, fields);
-    unsigned char *at = after_record(record) + aligned(sizeof *stored);
-    for (size_t i = 0; i < count; i++, at += aligned(queue->identity_size)) {
+/* Points the stored notification to the identities and the header in its payload. */
+static void set_notification_pointers(struct selkie_queue *queue, struct record *record) {
+    struct stored_notification *stored = (struct stored_notification *)(void *)record_payload(record);
+    const void **fields[NOTIFICATION_IDENTITIES_MAX];
+    size_t count = find_identity_fields(stored, fields);
+    unsigned char *at = record_payload(record) + round_to_alignment(sizeof *stored);
+    for (size_t i = 0; i < count; i++, at += round_to_alignment(queue->identity_size)) {
         *fields[i] = at;
     }
     if (stored->notification.header != NULL) {
@@ -191,9 +203,9 @@ static void hand_out_notification(struct selkie_queue *queue, struct record *rec
     record->item.notification = &stored->notification;
 }
 
-static void hand_out_send(struct selkie_queue *queue, struct record *record) {
-    record->item.identity = after_record(record);
-    record->item.bytes = after_record(record) + aligned(queue->identity_size);
+static void set_packet_pointers(struct selkie_queue *queue, struct record *record) {
+    record->item.identity = record_payload(record);
+    record->item.bytes = record_payload(record) + round_to_alignment(queue->identity_size);
 }
 
 static void swap_buffers(struct selkie_queue *queue) {
@@ -214,14 +226,14 @@ const struct selkie_queue_item *selkie_queue_next(struct selkie_queue *queue) {
     struct record *record = (struct record *)(void *)(queue->draining.bytes + queue->drained);
     queue->drained += record->size;
     if (record->item.kind == SELKIE_QUEUED_TIMER) {
-        queue->timers_waiting--;
+        queue->buffered_timers--;
         return &record->item;
     }
     queue->draining.limited -= record->size;
     if (record->item.kind == SELKIE_QUEUED_SEND) {
-        hand_out_send(queue, record);
+        set_packet_pointers(queue, record);
     } else {
-        hand_out_notification(queue, record);
+        set_notification_pointers(queue, record);
     }
     return &record->item;
 }
@@ -229,6 +241,7 @@ const struct selkie_queue_item *selkie_queue_next(struct selkie_queue *queue) {
 const struct selkie_queue_item *selkie_queue_next_due(struct selkie_queue *queue, uint64_t now_us) {
     const struct selkie_queue_item *item;
     while ((item = selkie_queue_next(queue)) != NULL && item->kind == SELKIE_QUEUED_TIMER) {
+        /* Saturate, so that a huge delay does not wrap around into the past. */
         uint64_t due_us = item->delay_us < UINT64_MAX - now_us ? now_us + item->delay_us : UINT64_MAX;
         if (!selkie_schedule_push(queue->timers, &item->timer, due_us)) {
             selkie_panic("queue: the room for a timer that was reserved is gone");
@@ -237,6 +250,7 @@ const struct selkie_queue_item *selkie_queue_next_due(struct selkie_queue *queue
     if (item != NULL) {
         return item;
     }
+    /* The buffers are empty now, so return a timer if one is due. */
     queue->due = (struct selkie_queue_item){.struct_size = sizeof queue->due, .kind = SELKIE_QUEUED_TIMER};
     return selkie_schedule_pop(queue->timers, now_us, &queue->due.timer) ? &queue->due : NULL;
 }
@@ -257,7 +271,7 @@ uint64_t selkie_queue_lost(struct selkie_queue *queue, int kind) {
     return lost;
 }
 
-/* ---- Life ---- */
+/* ---- Creating and freeing ---- */
 
 const struct selkie_runtime *selkie_queue_runtime(struct selkie_queue *queue) {
     return &queue->runtime;
@@ -268,24 +282,24 @@ int selkie_queue_new(struct selkie_queue **queue, const struct selkie_allocator 
     if (identity_size == 0 || identity_size > SELKIE_IDENTITY_MAX) {
         return SELKIE_E_INVALID_CONFIG;
     }
-    struct selkie_allocator own = allocator_or_default(allocator);
-    struct selkie_queue *made = (struct selkie_queue *)own.resize(own.ctx, NULL, 0, sizeof *made);
-    if (made == NULL) {
+    struct selkie_allocator resolved = allocator_or_default(allocator);
+    struct selkie_queue *created = (struct selkie_queue *)resolved.resize(resolved.ctx, NULL, 0, sizeof *created);
+    if (created == NULL) {
         return SELKIE_E_NO_MEMORY;
     }
-    *made = (struct selkie_queue){
-        .allocator = own, .identity_size = identity_size, .limit = limit_bytes == 0 ? SIZE_MAX : limit_bytes};
-    made->runtime = (struct selkie_runtime){.struct_size = offsetof(struct selkie_runtime, reserved_pointers),
-                                            .ctx = made,
-                                            .notify = on_notify,
-                                            .send_to = on_send,
-                                            .submit_after = on_submit,
-                                            .identity_size = &made->identity_size};
-    if (selkie_schedule_new(&made->timers, &own, 0) != SELKIE_OK) {
-        selkie_queue_free(made);
+    *created = (struct selkie_queue){
+        .allocator = resolved, .identity_size = identity_size, .limit = limit_bytes == 0 ? SIZE_MAX : limit_bytes};
+    created->runtime = (struct selkie_runtime){.struct_size = offsetof(struct selkie_runtime, reserved_pointers),
+                                               .ctx = created,
+                                               .notify = on_notify,
+                                               .send_to = on_send_to,
+                                               .submit_after = on_submit_after,
+                                               .identity_size = &created->identity_size};
+    if (selkie_schedule_new(&created->timers, &resolved, 0) != SELKIE_OK) {
+        selkie_queue_free(created);
         return SELKIE_E_NO_MEMORY;
     }
-    *queue = made;
+    *queue = created;
     return SELKIE_OK;
 }
 

@@ -1,7 +1,9 @@
-/* The schedule: a binary heap of timers.
+/* The schedule: a binary min-heap of timers, ordered by when they are due.
  *
- * Each level of the heap is a separate block of memory, twice as large as the one above. So a growing heap does not
- * move its timers, and no call takes long. */
+ * Each level of the heap is a separate allocation, twice as large as the level above it. Growing the heap therefore
+ * copies no timers, and no call takes long.
+ *
+ * Entries have indexes from 1, level by level. The children of index n are 2n and 2n + 1. */
 #include "selkie/schedule.h"
 
 #include <limits.h>
@@ -12,20 +14,21 @@
 
 struct entry {
     uint64_t due_us;
-    uint64_t number; /* the number of timers pushed before it, which decides if all else is equal */
+    uint64_t sequence; /* counts up with each push; breaks ties in the order of pushing */
     struct selkie_timer timer;
 };
 
 struct selkie_schedule {
-    struct selkie_allocator allocator; /* `resize` is NULL if the memory is the caller's */
-    struct entry *levels[LEVELS];      /* levels[k][i] goes before levels[k + 1][2i] and levels[k + 1][2i + 1] */
+    struct selkie_allocator allocator; /* `resize` is NULL in caller-provided memory */
+    struct entry *levels[LEVELS];      /* levels[k][i] is the parent of levels[k + 1][2i] and levels[k + 1][2i + 1] */
     uint32_t levels_count;
-    uint32_t count;    /* the number of timers; all levels but the last are full */
-    uint32_t capacity; /* the number of timers that the levels have room for */
+    uint32_t count;    /* the number of timers, which have the indexes 1 to count */
+    uint32_t capacity; /* the number of timers that fit into the levels */
     uint64_t pushed;   /* the number of timers ever pushed */
 };
 
-#define ENTRIES_AT                                                                                                     \
+/* Where the entries begin in caller-provided memory: after the struct, aligned. */
+#define ENTRIES_OFFSET                                                                                                 \
     ((sizeof(struct selkie_schedule) + SELKIE_MEMORY_ALIGN - 1) / SELKIE_MEMORY_ALIGN * SELKIE_MEMORY_ALIGN)
 
 /* ---- Levels ---- */
@@ -36,7 +39,10 @@ static size_t level_size(uint32_t level) {
 
 static bool add_level(struct selkie_schedule *schedule) {
     uint32_t level = schedule->levels_count;
-    if (schedule->allocator.resize == NULL || level == LEVELS || SIZE_MAX / sizeof(struct entry) >> level == 0) {
+    if (schedule->allocator.resize == NULL) { /* caller-provided memory cannot grow */
+        return false;
+    }
+    if (level == LEVELS || SIZE_MAX / sizeof(struct entry) >> level == 0) { /* an index or level_size would overflow */
         return false;
     }
     struct entry *entries =
@@ -49,7 +55,8 @@ static bool add_level(struct selkie_schedule *schedule) {
     return true;
 }
 
-static void drop_levels(struct selkie_schedule *schedule, uint32_t from) {
+/* Frees the level `from` and all levels below it. */
+static void free_levels(struct selkie_schedule *schedule, uint32_t from) {
     while (schedule->levels_count > from) {
         uint32_t level = --schedule->levels_count;
         schedule->allocator.resize(schedule->allocator.ctx, schedule->levels[level], level_size(level), 0);
@@ -61,48 +68,49 @@ bool selkie_schedule_reserve(struct selkie_schedule *schedule, uint32_t more) {
     uint32_t levels_count = schedule->levels_count;
     while (more > schedule->capacity - schedule->count) {
         if (!add_level(schedule)) {
-            drop_levels(schedule, levels_count);
+            free_levels(schedule, levels_count); /* a failed call changes nothing */
             return false;
         }
     }
     return true;
 }
 
-/* ---- Life ---- */
+/* ---- Creating and freeing ---- */
 
 int selkie_schedule_new(struct selkie_schedule **schedule, const struct selkie_allocator *allocator, uint32_t reserve) {
-    struct selkie_allocator own = allocator_or_default(allocator);
-    struct selkie_schedule *made = (struct selkie_schedule *)own.resize(own.ctx, NULL, 0, sizeof *made);
-    if (made == NULL) {
+    struct selkie_allocator resolved = allocator_or_default(allocator);
+    struct selkie_schedule *created = (struct selkie_schedule *)resolved.resize(resolved.ctx, NULL, 0, sizeof *created);
+    if (created == NULL) {
         return SELKIE_E_NO_MEMORY;
     }
-    *made = (struct selkie_schedule){.allocator = own};
-    if (!selkie_schedule_reserve(made, reserve)) {
-        selkie_schedule_free(made);
+    *created = (struct selkie_schedule){.allocator = resolved};
+    if (!selkie_schedule_reserve(created, reserve)) {
+        selkie_schedule_free(created);
         return SELKIE_E_NO_MEMORY;
     }
-    *schedule = made;
+    *schedule = created;
     return SELKIE_OK;
 }
 
 size_t selkie_schedule_memory_size(uint32_t timers) {
-    uint64_t size = ENTRIES_AT + (uint64_t)timers * sizeof(struct entry); /* below 2^38 */
+    uint64_t size = ENTRIES_OFFSET + (uint64_t)timers * sizeof(struct entry); /* below 2^38 */
     return size <= SIZE_MAX ? (size_t)size : SIZE_MAX;
 }
 
-/* The levels are one after the other. The last one may be cut off. */
+/* The memory holds the struct, and then the levels in order. The last level may be incomplete. */
 int selkie_schedule_new_in(struct selkie_schedule **schedule, void *memory, size_t size, uint32_t timers) {
     size_t needed = selkie_schedule_memory_size(timers);
     if (needed == SIZE_MAX || size < needed || (uintptr_t)memory % SELKIE_MEMORY_ALIGN != 0) {
         return SELKIE_E_NO_MEMORY;
     }
-    struct selkie_schedule *made = (struct selkie_schedule *)memory;
-    struct entry *entries = (struct entry *)(void *)((unsigned char *)memory + ENTRIES_AT);
-    *made = (struct selkie_schedule){.capacity = timers};
-    for (size_t above = 0; above < timers && made->levels_count < LEVELS; above = 2 * above + 1) {
-        made->levels[made->levels_count++] = entries + above;
+    struct selkie_schedule *created = (struct selkie_schedule *)memory;
+    struct entry *entries = (struct entry *)(void *)((unsigned char *)memory + ENTRIES_OFFSET);
+    *created = (struct selkie_schedule){.capacity = timers};
+    for (size_t level_start = 0; level_start < timers && created->levels_count < LEVELS;
+         level_start = 2 * level_start + 1) {
+        created->levels[created->levels_count++] = entries + level_start;
     }
-    *schedule = made;
+    *schedule = created;
     return SELKIE_OK;
 }
 
@@ -111,94 +119,99 @@ void selkie_schedule_free(struct selkie_schedule *schedule) {
         return;
     }
     struct selkie_allocator allocator = schedule->allocator;
-    drop_levels(schedule, 0);
+    free_levels(schedule, 0);
     allocator.resize(allocator.ctx, schedule, sizeof *schedule, 0);
 }
 
 /* ---- The heap ---- */
 
-/* Places are numbered from 1, level by level: those below place n are 2n and 2n + 1. */
-static uint32_t level_of(uint32_t place) {
+/* Returns the level of an index, which is floor(log2(index)). */
+static uint32_t level_of(uint32_t index) {
 #if defined(__GNUC__)
-    return 31u - (uint32_t)__builtin_clz(place);
+    return 31u - (uint32_t)__builtin_clz(index);
 #else
     uint32_t level = 0;
-    for (; place > 1; place /= 2) {
+    for (; index > 1; index /= 2) {
         level++;
     }
     return level;
 #endif
 }
 
-static struct entry *at(const struct selkie_schedule *schedule, uint32_t level, uint32_t place) {
-    return &schedule->levels[level][place - ((uint32_t)1 << level)];
+static struct entry *entry_at(const struct selkie_schedule *schedule, uint32_t level, uint32_t index) {
+    return &schedule->levels[level][index - ((uint32_t)1 << level)];
 }
 
-static const struct entry *top(const struct selkie_schedule *schedule) {
+static const struct entry *earliest_entry(const struct selkie_schedule *schedule) {
     return schedule->levels[0];
 }
 
-static bool goes_before(const struct entry *a, const struct entry *b) {
+static bool is_due_before(const struct entry *a, const struct entry *b) {
     if (a->due_us != b->due_us) {
         return a->due_us < b->due_us;
     }
     int order = selkie_timer_compare(&a->timer, &b->timer);
-    return order != 0 ? order < 0 : a->number < b->number;
+    return order != 0 ? order < 0 : a->sequence < b->sequence;
 }
 
-/* Puts `entry` in its place, starting at the free place at the end and moving up. */
-static void rise(struct selkie_schedule *schedule, struct entry entry) {
-    uint32_t place = schedule->count, level = level_of(place);
-    struct entry *free_place = at(schedule, level, place);
+/* Inserts `entry`, starting with a hole at the last index. Parents that are due later move down into the hole. */
+static void sift_entry_up(struct selkie_schedule *schedule, struct entry entry) {
+    uint32_t index = schedule->count;
+    uint32_t level = level_of(index);
+    struct entry *hole = entry_at(schedule, level, index);
     while (level > 0) {
-        struct entry *above = at(schedule, --level, place /= 2);
-        if (!goes_before(&entry, above)) {
+        level--;
+        index /= 2;
+        struct entry *parent = entry_at(schedule, level, index);
+        if (!is_due_before(&entry, parent)) {
             break;
         }
-        *free_place = *above;
-        free_place = above;
+        *hole = *parent;
+        hole = parent;
     }
-    *free_place = entry;
+    *hole = entry;
 }
 
-/* Puts `entry` in its place, starting at the free place at the top and moving down. */
-static void sink(struct selkie_schedule *schedule, struct entry entry) {
-    struct entry *free_place = schedule->levels[0];
-    uint64_t place = 2;
-    for (uint32_t level = 1; place <= schedule->count; level++, place *= 2) {
-        struct entry *below = at(schedule, level, (uint32_t)place);
-        if (place < schedule->count && goes_before(below + 1, below)) {
-            below++;
-            place++;
+/* Inserts `entry`, starting with a hole at the root. The earlier child moves up into the hole, as long as that child is
+ * due before `entry`. */
+static void sift_entry_down(struct selkie_schedule *schedule, struct entry entry) {
+    struct entry *hole = schedule->levels[0];
+    uint64_t index = 2; /* of the left child; 64 bits, so that doubling it cannot overflow */
+    for (uint32_t level = 1; index <= schedule->count; level++, index *= 2) {
+        struct entry *child = entry_at(schedule, level, (uint32_t)index);
+        if (index < schedule->count && is_due_before(child + 1, child)) {
+            child++;
+            index++;
         }
-        if (!goes_before(below, &entry)) {
+        if (!is_due_before(child, &entry)) {
             break;
         }
-        *free_place = *below;
-        free_place = below;
+        *hole = *child;
+        hole = child;
     }
-    *free_place = entry;
+    *hole = entry;
 }
 
 bool selkie_schedule_push(struct selkie_schedule *schedule, const struct selkie_timer *timer, uint64_t due_us) {
     if (schedule->count == schedule->capacity && !selkie_schedule_reserve(schedule, 1)) {
         return false;
     }
-    struct entry entry = {.due_us = due_us, .number = schedule->pushed++, .timer = *timer};
+    struct entry entry = {.due_us = due_us, .sequence = schedule->pushed++, .timer = *timer};
     schedule->count++;
-    rise(schedule, entry);
+    sift_entry_up(schedule, entry);
     return true;
 }
 
 bool selkie_schedule_pop(struct selkie_schedule *schedule, uint64_t now_us, struct selkie_timer *timer) {
-    if (schedule->count == 0 || top(schedule)->due_us > now_us) {
+    if (schedule->count == 0 || earliest_entry(schedule)->due_us > now_us) {
         return false;
     }
-    *timer = top(schedule)->timer;
-    struct entry last = *at(schedule, level_of(schedule->count), schedule->count);
+    *timer = earliest_entry(schedule)->timer;
+    /* Fill the hole at the root by inserting the last entry again. */
+    struct entry last = *entry_at(schedule, level_of(schedule->count), schedule->count);
     schedule->count--;
     if (schedule->count > 0) {
-        sink(schedule, last);
+        sift_entry_down(schedule, last);
     }
     return true;
 }
@@ -206,18 +219,18 @@ bool selkie_schedule_pop(struct selkie_schedule *schedule, uint64_t now_us, stru
 /* ---- Inspection ---- */
 
 uint64_t selkie_schedule_next_due(const struct selkie_schedule *schedule) {
-    return schedule->count == 0 ? UINT64_MAX : top(schedule)->due_us;
+    return schedule->count == 0 ? UINT64_MAX : earliest_entry(schedule)->due_us;
 }
 
 int selkie_schedule_wait_ms(const struct selkie_schedule *schedule, uint64_t now_us) {
     if (schedule->count == 0) {
         return -1;
     }
-    uint64_t due_us = top(schedule)->due_us;
+    uint64_t due_us = earliest_entry(schedule)->due_us;
     if (due_us <= now_us) {
         return 0;
     }
-    uint64_t wait_ms = (due_us - now_us - 1) / 1000 + 1;
+    uint64_t wait_ms = (due_us - now_us - 1) / 1000 + 1; /* round up, so that the loop does not wake too early */
     return wait_ms > INT_MAX ? INT_MAX : (int)wait_ms;
 }
 
