@@ -32,6 +32,7 @@ CONCEPTS = {
     "Simulation": {"sim_node": "Simulated nodes", "sim": "The simulator"},
     "The protocol engine": {
         "selkie": "The engine",
+        "config": "Configuration of an engine",
         "data_hooks": "Signed member data",
         "queue": "Output queue",
         "schedule": "Timers and clocks",

@@ -68,7 +68,7 @@ class Help(unittest.TestCase):
             self.assertRegex(err, "needs a value" if takes else "this flag takes no value")
 
     def test_each_field_of_the_configuration_is_a_setting(self):
-        struct = re.search(r"struct selkie_config \{(.*?)\n\};", read("include/selkie/selkie.h"), re.S).group(1)
+        struct = re.search(r"struct selkie_config \{(.*?)\n\};", read("include/selkie/config.h"), re.S).group(1)
         struct = re.sub(r"/\*.*?\*/", "", struct, flags=re.S)
         fields = []
         for kind, name in re.findall(r"^\s*((?:struct )?\w+) (\w+);", struct, re.M):

@@ -11,7 +11,7 @@ import re
 
 import _tree
 
-NOT_THE_NODE = "basics bytes codec inet schedule selkie stats".split()  # the engine and utilities
+NOT_THE_NODE = "basics bytes codec config inet schedule selkie stats".split()  # the engine and utilities
 
 
 def read_headers(header, is_wanted):
