@@ -27,7 +27,8 @@ extern "C" {
 #define SELKIE_CHECK
 #endif
 
-/* Names that earlier versions had keep working (selkie/deprecated.h). Define SELKIE_NO_DEPRECATED to hide them. */
+/* Declares a field that was renamed. Its deprecated name keeps working (selkie/deprecated.h), unless you define
+ * SELKIE_NO_DEPRECATED. */
 #ifdef SELKIE_NO_DEPRECATED
 #define SELKIE_RENAMED_(field, former_field) field
 #else
@@ -38,7 +39,8 @@ extern "C" {
     }
 #endif
 
-/* A field that has taken the place of a reserved one, which is larger on some machines. */
+/* Declares a field that replaces a reserved field. The union keeps the layout of the struct on machines where the
+ * reserved field is larger. */
 #define SELKIE_IN_RESERVED_(field, reserved_field)                                                                     \
     union {                                                                                                            \
         field;                                                                                                         \
@@ -54,11 +56,11 @@ typedef struct selkie selkie; /* an engine */
 /* The size of a buffer for an error message, with its terminating zero. */
 #define SELKIE_ERRMSG_SIZE 512u
 
-/* All errors: name, value, class, text. The class tells what to do:
+/* All errors: name, value, class, text. The class says how to react:
  *   PEER      another member, or a program outside the cluster, sent something wrong: count it and continue
- *   RUNTIME   a timer was lost or came twice: the engine recovers, but check how you keep timers
+ *   RUNTIME   a timer was lost or fired twice: the engine recovers, but check how your program stores timers
  *   CALLER    the call was wrong and had no effect (ENCODE: only that packet is missing)
- *   RESOURCE  something ran out: free some and retry (TIMER_LOST: call selkie_restart_timers) */
+ *   RESOURCE  memory or another capacity ran out: free some and retry (TIMER_LOST: call selkie_restart_timers) */
 #define SELKIE_ERRORS(X)                                                                                               \
     X(DATA_TOO_BIG, -1, PEER, "packet or broadcast over its size limit")                                               \
     X(DECODE, -2, PEER, "packet does not decode")                                                                      \
@@ -87,7 +89,7 @@ enum selkie_error {
 #undef SELKIE_X
 };
 
-/* The classes of SELKIE_ERRORS, which tell what to do about an error. */
+/* The classes of SELKIE_ERRORS, which say how to react to an error. */
 enum selkie_error_class {
     SELKIE_CLASS_NONE, /* SELKIE_OK, and numbers that are not in enum selkie_error */
     SELKIE_CLASS_PEER,
@@ -114,9 +116,9 @@ SELKIE_API const char *selkie_version(void);
 #define SELKIE_INIT(object) selkie_init_((object), sizeof *(object))
 SELKIE_API void selkie_init_(void *object, size_t struct_size);
 
-/* Called when an assertion inside the library fails, which no input and no wrong call can cause. The default prints
- * `what` and aborts. Define a function with this name to replace it; freestanding programs have to. It must not
- * return. A DLL keeps the default. */
+/* Called when an assertion inside the library fails. Only a bug in selkie can cause that, and no input or wrong call.
+ * The default prints `what` and aborts. To replace the default, define a function with this name, which must not
+ * return. Freestanding programs have to define it. A Windows DLL always uses the default. */
 SELKIE_API void selkie_panic(const char *what);
 
 #ifdef __cplusplus

@@ -29,58 +29,62 @@ enum selkie_observe {
 
 #define SELKIE_CONFIRMATIONS_MAX 15u /* the limit of suspicion_confirmations */
 
-/* Start from a preset and change what you need: fields have no defaults, and selkie_new refuses a zero where a number
- * is needed. docs/engine.md names those that are worth changing. */
+/* Start from a preset, and change what you need. The fields have no defaults: selkie_new rejects a zero where a number
+ * is needed. docs/engine.md lists the fields that are worth changing. */
 struct selkie_config {
     size_t struct_size;
-    uint64_t probe_period_us;          /* how often this member probes another one */
-    uint64_t probe_rtt_us;             /* how long to wait for an Ack before helpers probe, too; less than the period */
-    uint64_t suspect_to_down_after_us; /* how long a suspect has to refute, at least */
-    uint64_t remove_down_after_us;     /* how long down members are remembered, so that partitions can heal */
-    uint32_t max_packet_size;          /* largest packet that is sent, in bytes. Up to 1,400 are accepted in any case */
-    uint8_t num_indirect_probes;       /* helpers of a probe; also how many members selkie_gossip reaches */
-    uint8_t max_transmissions;         /* how often each update is sent */
-    bool notify_down_members;          /* tell members that they are considered down, so that they can rejoin at once */
-    struct selkie_periodic periodic_announce;                 /* look for what gossip missed */
+    uint64_t probe_period_us;                 /* interval between two probes by this member */
+    uint64_t probe_rtt_us;                    /* timeout of the Ack, after which helpers probe; less than the period */
+    uint64_t suspect_to_down_after_us;        /* minimum timeout of a suspicion (but see confirmed_down_after_us) */
+    uint64_t remove_down_after_us;            /* how long down members stay in the table, so that partitions can heal */
+    uint32_t max_packet_size;                 /* largest packet to send, in bytes. Up to 1,400 are always accepted */
+    uint8_t num_indirect_probes;              /* helpers per probe; also the fan-out of selkie_gossip */
+    uint8_t max_transmissions;                /* how many times each update is sent */
+    bool notify_down_members;                 /* notify members that we consider down, so that they can rejoin */
+    struct selkie_periodic periodic_announce; /* request members that gossip missed */
     struct selkie_periodic periodic_announce_to_down_members; /* check whether down members are back */
     struct selkie_periodic periodic_gossip;                   /* send updates between probes, if any are queued */
-    uint32_t observe;                                         /* of enum selkie_observe: further notifications */
+    uint32_t observe;                                         /* of enum selkie_observe: optional notifications */
 
-    /* Lifeguard (Dadgar, Phillips, Currey 2017): a slow member accuses others later, and several have to confirm a
-     * suspicion. 0 turns each part off.
-     *   awareness_max            the maximum of selkie_awareness. Probes then take up to awareness_max + 1
-     *                            times as long. The paper uses 8
-     *   suspicion_max_factor     a suspicion that only one member has lasts this many times as long as
+    /* Lifeguard (Dadgar, Phillips, Currey 2017) avoids false failures: a member that is slow itself waits longer before
+     * it accuses others, and a suspicion lasts longer unless others confirm it. 0 turns each part off.
+     *   awareness_max            the maximum of selkie_awareness. Probe periods and timeouts grow to at most
+     *                            awareness_max + 1 times their configured length. The paper uses 8
+     *   suspicion_max_factor     a suspicion with a single accuser lasts this many times as long as
      *                            suspect_to_down_after_us. The paper uses 6
-     *   suspicion_confirmations  this many further accusers shorten it to suspect_to_down_after_us, at most
-     *                            SELKIE_CONFIRMATIONS_MAX. The paper uses 3. With fewer than
+     *   suspicion_confirmations  the number of further accusers that shorten a suspicion to suspect_to_down_after_us;
+     *                            at most SELKIE_CONFIRMATIONS_MAX. The paper uses 3. With fewer than
      *                            suspicion_confirmations + 2 other active members, every suspicion lasts for
      *                            suspect_to_down_after_us
-     *   suspects_hear_first      a Ping to a suspect tells it of the suspicion */
+     *   suspects_hear_first      a Ping to a suspect carries the suspicion, so that the suspect can refute it */
     uint8_t awareness_max;
     uint8_t suspicion_max_factor;
     uint8_t suspicion_confirmations;
     bool suspects_hear_first;
 
-    uint8_t broadcast_share_percent; /* part of each packet that broadcasts get, if there are any; 0 to 100 */
-    bool announce_while_idle;        /* look for down members also while no active one is known */
-    bool reconnect_at_once;          /* ACTIVE follows REJOIN at once, if active members are known */
+    uint8_t broadcast_share_percent; /* space reserved in each packet for queued broadcasts; 0 to 100 */
+    bool announce_while_idle;        /* keep announcing to down members while no active member is known */
+    bool reconnect_at_once;          /* ACTIVE follows REJOIN immediately if active members are known */
 
-    /* Adapt max_transmissions and suspect_to_down_after_us to the number of active members, with the formulas of the
-     * presets. This number takes the place of the 4 or 6 in suspect_to_down_after. Ends when selkie_set_config changes
-     * one of the two. 0: off */
+    /* Unless this is 0, the engine adapts max_transmissions and suspect_to_down_after_us to the number of active
+     * members, with the formulas of the presets below. The value replaces the factor 4 or 6 in the formula of
+     * suspect_to_down_after. Adaptation stops when selkie_set_config changes either of the two fields. */
     uint8_t adapt_multiplier;
 
     /* Both need a codec with SELKIE_CAN_SYNC and do nothing without it. They cannot change while the engine runs. */
     bool refutable_down; /* a live member that was declared down can refute it: partitions heal by themselves */
     bool repair;         /* members compare digests, and exchange what gossip missed */
 
-    /* Members that crashed are down within seconds. Needs refutable_down, confirmations, and SELKIE_CAN_ACCUSER.
-     *   confirmed_down_after_us  a suspicion with all confirmations ends after this time, unless the suspect shows a
-     *                            sign of life: members may be silent that long, whatever the values of others. 0: off
-     *   confirmed_most_percent   but not while more members than this are suspect or fail; 0 to 100
-     *   neighbour_probes         this many probes in a row go to a fixed neighbour, then one to another member. 0: off
-     *   refusal_checks           this many members check a new suspect at once: see selkie_unreachable. 0: off */
+    /* Faster detection of crashes, within seconds. It needs refutable_down, suspicion_confirmations, and a codec with
+     * SELKIE_CAN_ACCUSER.
+     *   confirmed_down_after_us  a suspicion with all its confirmations expires early, after this time, unless the
+     *                            suspect shows a sign of life. So it is also how long a member may be silent, whatever
+     *                            the other timeouts are. 0: off
+     *   confirmed_most_percent   no suspicion expires early while more than this percentage of the members are suspect
+     *                            or have just failed, because the network may be at fault; 0 to 100
+     *   neighbour_probes         this many probes in a row go to a fixed neighbour, and then one to another member.
+     *                            0: off
+     *   refusal_checks           this many members check a new suspect immediately: see selkie_unreachable. 0: off */
     uint64_t confirmed_down_after_us;
     uint8_t confirmed_most_percent;
     uint8_t neighbour_probes;
@@ -93,13 +97,13 @@ struct selkie_config {
 };
 
 /* Fill *config with a preset: `lan` for a local network, `wan` for slower ones, `simple` for clusters with foca.
- * `expected_members` is the number of members that you expect. With adapt_multiplier it matters only at the start.
+ * `expected_members` is n in the table. With adapt_multiplier, it sets only the initial values.
  *
  *   field                              simple  lan(n)                         wan(n)
  *   probe_period                       1.5 s   1 s                            2 s
  *   probe_rtt                          500 ms  500 ms                         1 s
  *   num_indirect_probes                3       5                              5
- *   max_transmissions                  10      floor(4 log10(n+1)), from 6    the same
+ *   max_transmissions                  10      floor(4 log10(n+1)), min. 6    the same
  *   suspect_to_down_after              3 s     4 max(1, log10 n) periods      6 max(1, log10 n) periods
  *   remove_down_after                  24 h    24 h                           24 h
  *   max_packet_size                    1400    1400                           1232
