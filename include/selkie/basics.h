@@ -66,11 +66,11 @@ typedef struct selkie selkie; /* an engine */
     X(DECODE, -2, PEER, "packet does not decode")                                                                      \
     X(MALFORMED_PACKET, -3, PEER, "packet has stray or missing bytes")                                                 \
     X(DATA_FROM_OURSELVES, -4, PEER, "packet claims our own address as its source")                                    \
-    X(INDIRECT_FOR_OURSELVES, -5, PEER, "indirect probe that names us as its own far end")                             \
+    X(INDIRECT_FOR_OURSELVES, -5, PEER, "indirect probe that names us as its third party")                             \
     X(CUSTOM_BROADCAST, -6, PEER, "the broadcast handler refused a broadcast")                                         \
-    X(VERSION, -7, PEER, "packet of a format version that we do not speak")                                            \
+    X(VERSION, -7, PEER, "packet of an unsupported format version")                                                    \
     X(NOT_CONNECTED, -8, RUNTIME, "probe timer while not connected")                                                   \
-    X(INCOMPLETE_PROBE_CYCLE, -9, RUNTIME, "a timer of the last probe cycle never came")                               \
+    X(INCOMPLETE_PROBE_CYCLE, -9, RUNTIME, "a timer of the last probe cycle never fired")                              \
     X(REENTRANT, -10, CALLER, "called from inside one of the engine's own callbacks")                                  \
     X(NOT_UNDEAD, -11, CALLER, "our identity is not down")                                                             \
     X(SAME_IDENTITY, -12, CALLER, "that is our identity already")                                                      \
@@ -79,7 +79,7 @@ typedef struct selkie selkie; /* an engine */
     X(NO_MEMORY, -15, RESOURCE, "out of memory")                                                                       \
     X(FULL, -16, RESOURCE, "the broadcast backlog is full")                                                            \
     X(TIMER_LOST, -17, RESOURCE, "the runtime could not keep a timer")                                                 \
-    X(UNKNOWN_MEMBER, -18, CALLER, "no active member has that very identity")                                          \
+    X(UNKNOWN_MEMBER, -18, CALLER, "no active member has this exact identity")                                         \
     X(UNSUPPORTED, -19, CALLER, "the configuration or the codec has that turned off")
 
 enum selkie_error {

@@ -19,7 +19,7 @@ LINES = [
     r"rejoined, at once: probes again after 0 us",
     r"20 pauses, not told of: others accused [1-9]\d* times",
     r"20 pauses, told of: others accused 0 times",
-    r"evicted: success; all know after \d{1,5} ms, and again: no active member has that very identity",
+    r"evicted: success; all know after \d{1,5} ms, and again: no active member has this exact identity",
     r"9 active: an update goes out 6 times, a suspect has 5000 ms",
     r"99 active: an update goes out 8 times, a suspect has 8415 ms",
     r"999 active: an update goes out 12 times, a suspect has 12039 ms",
