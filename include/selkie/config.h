@@ -56,7 +56,8 @@ struct selkie_config {
      *                            at most SELKIE_CONFIRMATIONS_MAX. The paper uses 3. With fewer than
      *                            suspicion_confirmations + 2 other active members, every suspicion lasts for
      *                            suspect_to_down_after_us
-     *   suspects_hear_first      a Ping to a suspect carries the suspicion, so that the suspect can refute it */
+     *   suspects_hear_first      a Ping to a suspect carries the suspicion, so that the suspect can refute it
+     * Confirmations need packets that are large enough for an accuser: see "Small links" in docs/engine.md. */
     uint8_t awareness_max;
     uint8_t suspicion_max_factor;
     uint8_t suspicion_confirmations;
