@@ -1,6 +1,5 @@
-/* Holds docs/protocol/engine.md and the packed codec together: reads the test vectors out of the page and demands that
- * the codec writes and reads exactly those bytes. Run from the root of the source tree, or with SELKIE_SOURCE_DIR
- * pointing there. */
+/* Reads the test vectors of docs/protocol/engine.md, and checks that the codecs and the engine write and read exactly
+ * those bytes. Run from the root of the source tree, or with SELKIE_SOURCE_DIR pointing there. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -329,6 +328,104 @@ static void feed_packet(const struct vector *vector) {
     assert_int_equal(selkie_free(engine), 0);
 }
 
+/* ---- Hashes and repair ---- */
+
+enum { PACKETS = 4 };
+
+/* The packets that an engine sent in reply to one packet. */
+struct replies {
+    unsigned char bytes[PACKETS][ROOM];
+    size_t sizes[PACKETS];
+    size_t count;
+    size_t checked; /* how many of them were compared with a vector */
+};
+
+static void record_reply(void *ctx, const void *identity, const void *bytes, size_t size) {
+    struct replies *replies = (struct replies *)ctx;
+    (void)identity;
+    assert_true(replies->count < PACKETS && size <= ROOM);
+    memcpy(replies->bytes[replies->count], bytes, size);
+    replies->sizes[replies->count++] = size;
+}
+
+static selkie *new_lan_engine(const char *identity, struct replies *replies) {
+    unsigned char us[IDENTITY];
+    assert_int_equal(from_hex(identity, us, IDENTITY), IDENTITY);
+    struct selkie_codec codec = packed();
+    struct selkie_config config;
+    selkie_config_lan(&config, 4);
+    struct selkie_identity_type type = {.struct_size = sizeof type, .size = IDENTITY, .addr_size = IDENTITY - 2};
+    struct selkie_runtime runtime = {
+        .struct_size = sizeof runtime, .ctx = replies, .send_to = record_reply, .submit_after = submit_nothing};
+    struct selkie_options options = {.struct_size = sizeof options, .identity = us, .type = &type, .runtime = &runtime};
+    options.codec = &codec;
+    options.config = &config;
+    options.seed[0] = 1;
+    selkie *engine;
+    assert_int_equal(selkie_new(&engine, &options), 0);
+    return engine;
+}
+
+/* The digest of an engine that knows nobody is the hash of its identity. Setting data adds the item hash to it. */
+static void check_hash(const struct vector *vector) {
+    struct replies replies = {.count = 0};
+    selkie *engine = new_lan_engine(value_of(vector, "of"), &replies);
+    uint64_t hash = selkie_view_digest(engine);
+    const char *data = value_of(vector, "data");
+    if (data) {
+        assert_int_equal(selkie_set_data(engine, data, strlen(data)), 0);
+        hash = selkie_view_digest(engine) - hash;
+    }
+    unsigned char bytes[sizeof hash];
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        bytes[i] = (unsigned char)(hash >> 8 * i);
+    }
+    demand_bytes(vector, bytes, sizeof bytes);
+    assert_int_equal(selkie_free(engine), 0);
+}
+
+static void check_prefix(const struct vector *vector) {
+    unsigned char prefix[SELKIE_CLUSTER_PREFIX];
+    size_t size = selkie_cluster_prefix(value_of(vector, "of"), prefix);
+    demand_bytes(vector, prefix, size);
+}
+
+static void add_alive_member(selkie *engine, const char *identity) {
+    unsigned char bytes[IDENTITY];
+    assert_int_equal(from_hex(identity, bytes, IDENTITY), IDENTITY);
+    struct selkie_member member = {.struct_size = sizeof member, .identity = bytes, .state = SELKIE_ALIVE};
+    assert_int_equal(selkie_apply_many(engine, &member, 1, false), 0);
+}
+
+static selkie *responder; /* of one test run */
+static struct replies responses;
+
+/* Passes a received packet to the responder, or compares a sent packet with its next reply. */
+static void check_exchange(const struct vector *vector) {
+    if (has_word(vector, "received")) {
+        assert_int_equal(responses.checked, responses.count);
+        responses.checked = responses.count = 0;
+        demand(vector, selkie_handle_data(responder, vector->bytes, vector->size) == 0, "the engine's verdict");
+        return;
+    }
+    demand(vector, responses.checked < responses.count, "the number of replies");
+    demand_bytes(vector, responses.bytes[responses.checked], responses.sizes[responses.checked]);
+    responses.checked++;
+}
+
+/* ---- The foca codecs ---- */
+
+static struct selkie_codec foca_codec; /* of one test run */
+
+static void check_foca_header(const struct vector *vector) {
+    struct stated_header stated;
+    state_header(vector, &stated);
+    unsigned char bytes[ROOM];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    demand(vector, foca_codec.encode_header(&foca_codec, &writer, &stated.header), "the codec's willingness");
+    demand_bytes(vector, bytes, sizeof bytes - writer.left);
+}
+
 /* ---- The tests ---- */
 
 /* Rules: P4.1, P27.1 */
@@ -360,12 +457,50 @@ static void an_engine_understands_the_packet_that_the_page_shows(void **state) {
     assert_int_equal(for_each_vector("packet", false, feed_packet), 1);
 }
 
+/* Rules: P17.1, P18.1, P26.2 */
+static void hashes_have_the_values_that_the_page_shows(void **state) {
+    (void)state;
+    assert_int_equal(for_each_vector("hash", false, check_hash), 2);
+    assert_int_equal(for_each_vector("prefix", false, check_prefix), 1);
+}
+
+/* Rules: P17.2, P17.11, P18.4, P18.5, P18.17, P18.23 */
+static void an_engine_responds_to_requests_as_the_page_shows(void **state) {
+    (void)state;
+    responder = new_lan_engine("7f0000011f0b0001", &responses);
+    assert_int_equal(selkie_set_data(responder, "hi", 2), 0);
+    add_alive_member(responder, "7f0000011f0a0001");
+    add_alive_member(responder, "7f0000011f0c0001");
+    add_alive_member(responder, "7f0000011f0d0001");
+    assert_int_equal(for_each_vector("exchange", false, check_exchange), 5);
+    assert_int_equal(responses.checked, responses.count);
+    assert_int_equal(selkie_free(responder), 0);
+}
+
+/* Rules: P29.1 */
+static void the_foca_codecs_write_the_headers_that_the_page_shows(void **state) {
+    (void)state;
+    static const struct selkie_field fields[] = {
+        {SELKIE_FIELD_SOCKADDR_V4, 0}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_END, 0}};
+    assert_int_equal(selkie_codec_bincode1(&foca_codec, fields), 0);
+    assert_int_equal(for_each_vector("bincode1", false, check_foca_header), 1);
+    assert_int_equal(selkie_codec_bincode1_fixed(&foca_codec, fields), 0);
+    assert_int_equal(for_each_vector("bincode1_fixed", false, check_foca_header), 1);
+    assert_int_equal(selkie_codec_bincode2(&foca_codec, fields), 0);
+    assert_int_equal(for_each_vector("bincode2", false, check_foca_header), 1);
+    assert_int_equal(selkie_codec_postcard(&foca_codec, fields), 0);
+    assert_int_equal(for_each_vector("postcard", false, check_foca_header), 1);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(headers_are_written_and_read_as_the_page_shows),
         cmocka_unit_test(members_are_written_and_read_as_the_page_shows),
         cmocka_unit_test(packets_that_the_page_calls_refused_are_refused),
         cmocka_unit_test(an_engine_understands_the_packet_that_the_page_shows),
+        cmocka_unit_test(hashes_have_the_values_that_the_page_shows),
+        cmocka_unit_test(an_engine_responds_to_requests_as_the_page_shows),
+        cmocka_unit_test(the_foca_codecs_write_the_headers_that_the_page_shows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
