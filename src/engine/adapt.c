@@ -33,30 +33,35 @@ static void add_transmissions_to_queues(selkie *engine, unsigned by) {
     (void)backlog_add_transmissions(&engine->broadcasts.backlog, by);
 }
 
-/* P22.7: the values stay in force until the number of members has doubled. They are therefore computed for the largest
- * size before that point, so that they are never below those of the presets. */
+/* Computes both settings for a cluster with this many active members. They stay in force until that number has doubled
+ * or halved. So they are computed for the largest size before it doubles, and are never too low in between (P22.7). */
 static void recompute(selkie *engine, uint32_t members) {
     struct selkie_config *config = &engine->config;
-    uint8_t before = config->max_transmissions;
-    uint32_t maximum = 2 * members - 1;
+    uint8_t previous_transmissions = config->max_transmissions;
+    uint32_t largest_size = 2 * members - 1;
     engine->adapt.members = members;
-    config->max_transmissions = config_transmissions_for(maximum);
+    config->max_transmissions = config_transmissions_for(largest_size);
     config->suspect_to_down_after_us =
-        longer_of(config_suspicion_for(maximum, config->adapt_multiplier, config->probe_period_us),
+        longer_of(config_suspicion_for(largest_size, config->adapt_multiplier, config->probe_period_us),
                   config->confirmed_down_after_us);
-    if (config->max_transmissions > before) {
-        add_transmissions_to_queues(engine, (unsigned)(config->max_transmissions - before));
+    if (config->max_transmissions > previous_transmissions) {
+        add_transmissions_to_queues(engine, (unsigned)(config->max_transmissions - previous_transmissions));
     }
 }
 
+/* Recomputes both settings if adaptation is on, and the number of active members has doubled or halved since the last
+ * computation (P22.6). */
 void adapt_to_size(selkie *engine) {
     if (engine->config.adapt_multiplier == 0) {
         return;
     }
     uint32_t active = engine->members.active;
-    uint32_t members = active == 0 ? 1 : active, last = engine->adapt.members;
-    /* P22.6: recompute on request (last == 0), or when the cluster has doubled or halved. */
-    if (last == 0 || members / 2 >= last || members <= last / 2) {
+    uint32_t members = active == 0 ? 1 : active;
+    uint32_t previous = engine->adapt.members;
+    bool is_forced = previous == 0; /* adapt_configure sets 0 to force a new computation */
+    bool has_doubled = members / 2 >= previous;
+    bool has_halved = members <= previous / 2;
+    if (is_forced || has_doubled || has_halved) {
         recompute(engine, members);
     }
 }
@@ -67,24 +72,29 @@ static bool is_unchanged(uint64_t value, uint64_t in_force, uint64_t given_last)
     return value == in_force || value == given_last;
 }
 
+/* Decides whether adaptation goes on under *config, a new configuration from the application. If so, the two adapted
+ * settings in *config are overwritten with the values in force. If not, *config gets an adapt_multiplier of 0, which
+ * turns adaptation off. */
 void adapt_configure(selkie *engine, struct selkie_config *config) {
     const struct selkie_config *current = &engine->config;
     struct adapt *adapt = &engine->adapt;
-    bool restarts = !is_unchanged(config->adapt_multiplier, current->adapt_multiplier, adapt->multiplier);
-    bool continues = current->adapt_multiplier != 0 &&
-                     is_unchanged(config->max_transmissions, current->max_transmissions, adapt->max_transmissions) &&
-                     is_unchanged(config->suspect_to_down_after_us, current->suspect_to_down_after_us,
-                                  adapt->suspect_to_down_after_us);
+    bool has_new_multiplier = !is_unchanged(config->adapt_multiplier, current->adapt_multiplier, adapt->multiplier);
+    bool keeps_adapted_values =
+        current->adapt_multiplier != 0 &&
+        is_unchanged(config->max_transmissions, current->max_transmissions, adapt->max_transmissions) &&
+        is_unchanged(config->suspect_to_down_after_us, current->suspect_to_down_after_us,
+                     adapt->suspect_to_down_after_us);
     store_configured(adapt, config);
-    /* P22.10: adaptation ends if the application turned it off, or set one of the two values itself. A new multiplier
-     * overrides the latter, and restarts adaptation (P22.11). */
-    if (config->adapt_multiplier == 0 || (!restarts && !continues)) {
+    /* Adaptation ends if the application turned it off, or set one of the two values itself (P22.10). But a new nonzero
+     * multiplier always restarts it (P22.11). */
+    if (config->adapt_multiplier == 0 || (!has_new_multiplier && !keeps_adapted_values)) {
         config->adapt_multiplier = 0;
         return;
     }
     config->max_transmissions = current->max_transmissions;
     config->suspect_to_down_after_us = current->suspect_to_down_after_us;
-    if (restarts || config->confirmed_down_after_us != current->confirmed_down_after_us) {
+    /* The adapted timeout depends on both of these settings. */
+    if (has_new_multiplier || config->confirmed_down_after_us != current->confirmed_down_after_us) {
         adapt->members = 0; /* makes the next adapt_to_size recompute the values */
     }
 }

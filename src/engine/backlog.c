@@ -1,6 +1,18 @@
-/* The transmit queue. The rank of an entry combines its priority, transmissions left and size, and entries of equal
- * rank share a bucket. The buckets form a treap (Seidel, Aragon 1996) that is ordered by rank. Each node also stores
- * the smallest size in its subtree, so a search for the first entry that fits skips whole subtrees. */
+/* The backlog is a transmit queue. Each entry stands for an *item*, the owner's number for an update or broadcast, and
+ * is sent a given number of times.
+ *
+ * The *rank* of an entry combines its priority, transmissions left and size, and lower ranks are sent first. A *level*
+ * is one pair of priority and transmissions left. Entries of equal rank share a *bucket*, with which they form a
+ * circular doubly linked list. A *link* in that list is the number of an entry, or that of the bucket with the bit
+ * BACKLOG_BUCKET.
+ *
+ * The buckets form a treap (Seidel, Aragon 1996): a search tree by rank, which stays balanced because it is also a heap
+ * by random weight. Each node also stores the smallest size in its subtree, so a search for the first entry that fits
+ * skips whole subtrees.
+ *
+ * A *fill* is an iterator that chooses the entries for one packet. An entry that is written to the packet is *taken*,
+ * and waits in a separate list of its bucket. Consecutive taken entries, a *run*, move there together. At the end, the
+ * fill *commits*: each taken entry loses one transmission. */
 #include "engine/backlog.h"
 
 #include "base/inline.h"
@@ -19,7 +31,7 @@ struct bucket {
 
 enum { TRANSMISSIONS_MAX = 255, PRIORITY_MAX = 3, SIZE_MAX_16 = 65535, ENTRIES_MAX = INT32_MAX };
 
-#define RANK_LEVEL ((uint32_t)1 << 16) /* one transmission fewer raises the rank by this much */
+#define RANK_PER_TRANSMISSION ((uint32_t)1 << 16) /* one transmission fewer raises the rank by this much */
 
 /* Packs the sort key into one number: priority in bits 24 and up, transmissions in bits 16 to 23, size in bits 0 to 15.
  * Each field is inverted, so that a larger value gives a lower rank and is sent earlier. */
@@ -32,8 +44,12 @@ static uint32_t rank_size(uint32_t rank) {
     return SIZE_MAX_16 - (rank & 0xffff);
 }
 
+static unsigned rank_transmissions(uint32_t rank) {
+    return TRANSMISSIONS_MAX - (rank >> 16 & 0xff);
+}
+
 static bool rank_is_last_transmission(uint32_t rank) {
-    return (rank >> 16 & 0xff) == TRANSMISSIONS_MAX - 1;
+    return rank_transmissions(rank) == 1;
 }
 
 static struct bucket *bucket_at(const struct backlog *backlog, uint32_t number) {
@@ -50,12 +66,14 @@ static uint32_t buckets_needed(uint32_t entries, uint32_t sizes, uint32_t levels
     return ranks < entries ? (uint32_t)ranks : entries;
 }
 
+/* Initialises an empty backlog for at most `limit` entries, which can have `size_count` different sizes. This only sets
+ * the limits of the two arrays, and allocates nothing. */
 void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
-                  uint32_t limit, uint32_t sizes) {
+                  uint32_t limit, uint32_t size_count) {
     uint32_t levels_max = TRANSMISSIONS_MAX * (PRIORITY_MAX + 1);
     limit = smaller(limit, ENTRIES_MAX);
     pages_init_raw(&backlog->entries, allocator, sizeof(struct backlog_entry), limit);
-    pages_init_raw(&backlog->buckets, allocator, sizeof(struct bucket), buckets_needed(limit, sizes, levels_max));
+    pages_init_raw(&backlog->buckets, allocator, sizeof(struct bucket), buckets_needed(limit, size_count, levels_max));
     backlog->random = random;
     backlog->count = 0;
     backlog->free_entry = BACKLOG_NONE;
@@ -63,7 +81,7 @@ void backlog_init(struct backlog *backlog, const struct selkie_allocator *alloca
     backlog->free_bucket = BACKLOG_NONE;
     backlog->used_buckets = 0;
     backlog->root = BACKLOG_NONE;
-    backlog->sizes = sizes;
+    backlog->sizes = size_count;
     backlog->levels = 1;
 }
 
@@ -79,15 +97,17 @@ uint64_t backlog_bytes(uint32_t limit, uint32_t sizes) {
            pages_bytes(sizeof(struct bucket), buckets_needed(limit, sizes, levels_max));
 }
 
-/* The buckets grow first. If a later allocation fails, there are still enough buckets for all entries and levels. */
+/* Reserves memory for `more` additional entries, and for the buckets that all entries can need on this many levels.
+ * Returns false if there is no memory, or if the limit would be exceeded. The buckets grow first, so that a failure
+ * halfway never leaves more entries than the buckets can serve. */
 bool backlog_grow(struct backlog *backlog, uint32_t more, uint32_t levels) {
     if (more > backlog->entries.limit - backlog->count) {
         return false;
     }
     levels = levels > backlog->levels ? levels : backlog->levels;
-    uint32_t entries = pages_rounded(&backlog->entries, backlog->count + more);
-    if (!pages_reserve(&backlog->buckets, buckets_needed(entries, backlog->sizes, levels)) ||
-        !pages_reserve(&backlog->entries, entries)) {
+    uint32_t entry_capacity = pages_rounded(&backlog->entries, backlog->count + more);
+    if (!pages_reserve(&backlog->buckets, buckets_needed(entry_capacity, backlog->sizes, levels)) ||
+        !pages_reserve(&backlog->entries, entry_capacity)) {
         return false;
     }
     backlog->levels = levels;
@@ -110,7 +130,8 @@ static void update_smallest(struct backlog *backlog, struct bucket *bucket) {
     bucket->smallest = (uint16_t)smaller(rank_size(bucket->rank), below);
 }
 
-/* Splits the treap `node` into the buckets before `rank` and the rest. */
+/* Splits the treap with the root `node` into two, and stores their roots: *before has the ranks below `rank`, and
+ * *after has the rest. */
 static void treap_split(struct backlog *backlog, uint32_t node, uint32_t rank, uint32_t *before, uint32_t *after) {
     if (node == BACKLOG_NONE) {
         *before = *after = BACKLOG_NONE;
@@ -127,7 +148,8 @@ static void treap_split(struct backlog *backlog, uint32_t node, uint32_t rank, u
     update_smallest(backlog, bucket);
 }
 
-/* Joins two treaps, and returns the new root. Every rank in `before` must be lower than every rank in `after`. */
+/* Joins two treaps, and returns the new root: of the two roots, the one with the larger weight. Every rank in `before`
+ * must be lower than every rank in `after`. */
 static uint32_t treap_join(struct backlog *backlog, uint32_t before, uint32_t after) {
     if (before == BACKLOG_NONE || after == BACKLOG_NONE) {
         return before == BACKLOG_NONE ? after : before;
@@ -159,21 +181,21 @@ static void treap_remove(struct backlog *backlog, uint32_t rank) {
     backlog->root = treap_join(backlog, before, after);
 }
 
-/* Returns the lowest-ranked bucket in the subtree `node` whose rank is at least `rank` and whose entries fit into
- * `left` bytes, or BACKLOG_NONE. */
-static uint32_t treap_first_fitting(const struct backlog *backlog, uint32_t node, uint32_t rank, size_t left) {
-    if (node == BACKLOG_NONE || bucket_at(backlog, node)->smallest > left) {
+/* Returns the lowest-ranked bucket in the subtree `node` whose rank is at least `min_rank` and whose entries fit into
+ * `space` bytes, or BACKLOG_NONE. */
+static uint32_t treap_first_fitting(const struct backlog *backlog, uint32_t node, uint32_t min_rank, size_t space) {
+    if (node == BACKLOG_NONE || bucket_at(backlog, node)->smallest > space) {
         return BACKLOG_NONE;
     }
     const struct bucket *bucket = bucket_at(backlog, node);
-    if (bucket->rank < rank) {
-        return treap_first_fitting(backlog, bucket->right, rank, left);
+    if (bucket->rank < min_rank) {
+        return treap_first_fitting(backlog, bucket->right, min_rank, space);
     }
-    uint32_t found = treap_first_fitting(backlog, bucket->left, rank, left);
+    uint32_t found = treap_first_fitting(backlog, bucket->left, min_rank, space);
     if (found != BACKLOG_NONE) {
         return found;
     }
-    return rank_size(bucket->rank) <= left ? node : treap_first_fitting(backlog, bucket->right, rank, left);
+    return rank_size(bucket->rank) <= space ? node : treap_first_fitting(backlog, bucket->right, min_rank, space);
 }
 
 /* ---- buckets ---- */
@@ -197,10 +219,12 @@ static bool bucket_has_entries(const struct bucket *bucket) {
     return is_entry(bucket->first);
 }
 
+/* Returns an empty bucket of this rank, which is not yet in the treap. Reuses a free bucket if there is one. Memory
+ * must have been reserved. */
 static uint32_t bucket_new(struct backlog *backlog, uint32_t rank) {
     uint32_t number = backlog->free_bucket;
     if (number != BACKLOG_NONE) {
-        backlog->free_bucket = bucket_at(backlog, number)->left;
+        backlog->free_bucket = bucket_at(backlog, number)->left; /* `left` links the free buckets */
     } else {
         SELKIE_ASSERT(backlog->used_buckets < backlog->buckets.capacity);
         number = backlog->used_buckets++;
@@ -208,9 +232,9 @@ static uint32_t bucket_new(struct backlog *backlog, uint32_t rank) {
     struct bucket *bucket = bucket_at(backlog, number);
     bucket->rank = rank;
     bucket->left = bucket->right = BACKLOG_NONE;
-    bucket->weight = (uint16_t)(random_next(backlog->random) >> 16);
+    bucket->weight = (uint16_t)(random_next(backlog->random) >> 16); /* the upper 16 of 32 random bits */
     bucket->smallest = (uint16_t)rank_size(rank);
-    bucket->first = bucket->last = number | BACKLOG_BUCKET;
+    bucket->first = bucket->last = number | BACKLOG_BUCKET; /* an empty circular list links to itself */
     bucket->taken_first = bucket->taken_last = bucket->taken_next = BACKLOG_NONE;
     return number;
 }
@@ -235,7 +259,7 @@ static void bucket_release_if_empty(struct backlog *backlog, uint32_t number) {
         return;
     }
     treap_remove(backlog, bucket->rank);
-    bucket->left = backlog->free_bucket;
+    bucket->left = backlog->free_bucket; /* `left` links the free buckets */
     backlog->free_bucket = number;
 }
 
@@ -264,6 +288,8 @@ static void entry_release(struct backlog *backlog, uint32_t number) {
     backlog->count--;
 }
 
+/* Adds an entry for `item` at the end of the bucket of its rank, and returns the entry's number. Reuses a free entry if
+ * there is one. Memory must have been reserved. */
 uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority, unsigned transmissions, size_t size) {
     uint32_t number = backlog->free_entry;
     if (number != BACKLOG_NONE) {
@@ -273,7 +299,8 @@ uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority,
         number = backlog->used_entries++;
     }
     backlog_entry_at(backlog, number)->item = item;
-    bucket_append(backlog, bucket_for(backlog, rank_of(priority, transmissions, size)), number, number);
+    uint32_t bucket = bucket_for(backlog, rank_of(priority, transmissions, size));
+    bucket_append(backlog, bucket, number, number); /* the new entry is both the first and the last to append */
     backlog->count++;
     return number;
 }
@@ -314,19 +341,21 @@ static unsigned highest_transmissions(const struct backlog *backlog) {
     unsigned maximum = 0;
     for (uint32_t number = 0; number < backlog->used_buckets; number++) {
         const struct bucket *bucket = bucket_at(backlog, number);
-        unsigned left = TRANSMISSIONS_MAX - (bucket->rank >> 16 & 0xff);
-        if (bucket_has_entries(bucket) && left > maximum) {
-            maximum = left;
+        unsigned transmissions = rank_transmissions(bucket->rank);
+        if (bucket_has_entries(bucket) && transmissions > maximum) {
+            maximum = transmissions;
         }
     }
     return maximum;
 }
 
-/* All ranks change by the same amount, so the treap stays ordered and need not be rebuilt. */
+/* Gives every entry `by` more transmissions, or fewer if an entry would exceed TRANSMISSIONS_MAX. Returns false, and
+ * changes nothing, if there is no memory. All ranks change by the same amount, so the treap stays ordered. */
 bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
-    unsigned maximum = highest_transmissions(backlog);
-    by = by < TRANSMISSIONS_MAX - maximum ? by : TRANSMISSIONS_MAX - maximum;
-    uint32_t levels = (maximum + by) * (PRIORITY_MAX + 1);
+    unsigned highest = highest_transmissions(backlog);
+    by = by < TRANSMISSIONS_MAX - highest ? by : TRANSMISSIONS_MAX - highest;
+    /* As they are sent, the entries will spread over more levels, and so need more buckets. */
+    uint32_t levels = (highest + by) * (PRIORITY_MAX + 1);
     levels = levels > backlog->levels ? levels : backlog->levels;
     uint32_t buckets = buckets_needed(backlog->entries.capacity, backlog->sizes, levels);
     buckets = buckets < backlog->buckets.limit ? buckets : backlog->buckets.limit;
@@ -337,7 +366,7 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
     for (uint32_t number = 0; number < backlog->used_buckets; number++) {
         struct bucket *bucket = bucket_at(backlog, number);
         if (bucket_has_entries(bucket)) {
-            bucket->rank -= by * RANK_LEVEL;
+            bucket->rank -= by * RANK_PER_TRANSMISSION;
         }
     }
     return true;
@@ -352,6 +381,7 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
  * The two OUTLINE functions run only once for many entries. Keeping them out of the loop over the entries saves a
  * quarter of the time that a full packet takes. */
 
+/* Returns a fill that stands before the first bucket, and has taken nothing. */
 struct backlog_fill backlog_fill_begin(struct backlog *backlog) {
     struct backlog_fill fill;
     fill.backlog = backlog;
@@ -373,7 +403,8 @@ static void add_to_commit_list(struct backlog_fill *fill, uint32_t number) {
     fill->commit_last = number;
 }
 
-/* Ends the current run, and moves its entries to the bucket's list of taken entries. */
+/* Ends the current run: moves its entries from the bucket's circular list to the end of its list of taken entries. The
+ * first run of a bucket also puts the bucket on the fill's list of buckets to commit. */
 static OUTLINE void end_run(struct backlog_fill *fill) {
     struct backlog *backlog = fill->backlog;
     struct bucket *bucket = bucket_at(backlog, fill->bucket);
@@ -401,27 +432,27 @@ void backlog_fill_rewind(struct backlog_fill *fill) {
     fill->entry = BACKLOG_NONE;
 }
 
-/* Advances to the next bucket whose entries fit into `left` bytes. Returns false if there is none. A bucket whose
+/* Advances to the next bucket whose entries fit into `space` bytes. Returns false if there is none. A bucket whose
  * entries were all taken is still in the treap, and is skipped. */
-static OUTLINE bool fill_next_bucket(struct backlog_fill *fill, size_t left) {
+static OUTLINE bool fill_next_bucket(struct backlog_fill *fill, size_t space) {
     struct backlog *backlog = fill->backlog;
     end_run_if_any(fill);
     do {
-        uint32_t rank = fill->bucket == BACKLOG_NONE ? 0 : bucket_at(backlog, fill->bucket)->rank + 1;
-        uint32_t number = treap_first_fitting(backlog, backlog->root, rank, left);
+        uint32_t min_rank = fill->bucket == BACKLOG_NONE ? 0 : bucket_at(backlog, fill->bucket)->rank + 1;
+        uint32_t number = treap_first_fitting(backlog, backlog->root, min_rank, space);
         if (number == BACKLOG_NONE) {
             return false;
         }
         fill->bucket = number;
         fill->size = rank_size(bucket_at(backlog, number)->rank);
         fill->entry = bucket_at(backlog, number)->first;
-    } while (!is_entry(fill->entry));
+    } while (!is_entry(fill->entry)); /* `first` of an empty bucket links to the bucket itself */
     return true;
 }
 
-uint32_t backlog_fill_next(struct backlog_fill *fill, size_t left) {
-    bool current_fits = is_entry(fill->entry) && fill->size <= left;
-    if (!current_fits && !fill_next_bucket(fill, left)) {
+uint32_t backlog_fill_next(struct backlog_fill *fill, size_t space) {
+    bool current_fits = is_entry(fill->entry) && fill->size <= space;
+    if (!current_fits && !fill_next_bucket(fill, space)) {
         return BACKLOG_NONE;
     }
     return backlog_entry_at(fill->backlog, fill->entry)->item;
@@ -456,10 +487,11 @@ static void commit_bucket(struct backlog_fill *fill) {
     const struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
     uint32_t first = bucket->taken_first, last = bucket->taken_last, rank = bucket->rank;
     pop_commit_list(fill);
-    bucket_append(fill->backlog, bucket_for(fill->backlog, rank + RANK_LEVEL), first, last);
+    bucket_append(fill->backlog, bucket_for(fill->backlog, rank + RANK_PER_TRANSMISSION), first, last);
 }
 
-/* Drops one taken entry that has just had its last transmission, and returns its item. */
+/* Drops the first taken entry of the first bucket to commit, because that was its last transmission. Returns its item,
+ * which the owner has to free. */
 static uint32_t commit_last_transmission(struct backlog_fill *fill) {
     struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
     uint32_t number = bucket->taken_first;
@@ -470,9 +502,11 @@ static uint32_t commit_last_transmission(struct backlog_fill *fill) {
         bucket->taken_first = entry->next;
     }
     entry_release(fill->backlog, number);
-    return entry->item;
+    return entry->item; /* releasing an entry overwrites only its `next` */
 }
 
+/* Counts one transmission for the taken entries, bucket by bucket. Stops at an entry that has none left, drops it, and
+ * returns its item for the owner to free. The owner calls this until it returns BACKLOG_NONE. */
 uint32_t backlog_fill_commit(struct backlog_fill *fill) {
     end_run_if_any(fill);
     while (fill->commit_first != BACKLOG_NONE) {

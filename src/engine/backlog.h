@@ -82,8 +82,9 @@ size_t backlog_first_size(const struct backlog *backlog);
  * nothing, if there is no memory. */
 bool backlog_add_transmissions(struct backlog *backlog, unsigned by);
 
-/* An iterator that fills one packet. Get each candidate with backlog_fill_next, and either take it or skip it. Then
- * call backlog_fill_commit to count the transmissions. The backlog must not be changed in any other way meanwhile. */
+/* An iterator that chooses the entries for one packet. A candidate is an entry that it offers. Get each candidate with
+ * backlog_fill_next, and either take it or skip it. Then call backlog_fill_commit to count the transmissions. The
+ * backlog must not be changed in any other way meanwhile. */
 struct backlog_fill {
     struct backlog *backlog;
     uint32_t bucket;              /* the bucket of the next candidate */
@@ -95,10 +96,10 @@ struct backlog_fill {
 
 struct backlog_fill backlog_fill_begin(struct backlog *backlog);
 
-/* Returns the item of the next candidate that fits into `left` bytes, or BACKLOG_NONE. Then call backlog_fill_take if
+/* Returns the item of the next candidate that fits into `space` bytes, or BACKLOG_NONE. Then call backlog_fill_take if
  * the item was written to the packet, and backlog_fill_skip if not. A skipped entry is offered again only after
  * backlog_fill_rewind. */
-uint32_t backlog_fill_next(struct backlog_fill *fill, size_t left);
+uint32_t backlog_fill_next(struct backlog_fill *fill, size_t space);
 void backlog_fill_take(struct backlog_fill *fill);
 void backlog_fill_skip(struct backlog_fill *fill);
 

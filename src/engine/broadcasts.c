@@ -1,12 +1,20 @@
-/* The queue of broadcasts. Payloads are stored in chunks, and keys in a separate array. The backlog decides which
- * broadcast is sent next. */
+/* The queue of broadcasts. Each queued broadcast has a number, its *item*, which indexes the arrays `items` and `keys`.
+ * Its payload is stored in a linked list of *chunks* of equal size. Its *entry* in the backlog, the transmit queue,
+ * decides when it is sent. Links to chunks and entries are stored as the number plus 1, so that 0 means none.
+ *
+ * A new broadcast *invalidates*, and so removes, older ones. The handler's callback `invalidates` decides which.
+ * Without that callback, it is the one with an equal key, which a hash index finds. */
 #include "engine/broadcasts.h"
 
 #include "base/cursor.h"
 #include "base/memory.h"
 #include "base/panic.h"
 
-enum { CHUNK_BYTES = 28, PRIORITIES = 4, SIZES = 65536 };
+enum {
+    CHUNK_BYTES = 28, /* with its link, a chunk takes 32 bytes */
+    PRIORITIES = 4,
+    BROADCAST_SIZE_COUNT = 65536 /* the number of different sizes that the 16-bit length field allows */
+};
 
 /* In a chunk that is in use, `next` is the number of the next chunk plus 1, or 0 at the end of the payload. In a free
  * chunk, it is the number of the next free chunk. */
@@ -53,6 +61,8 @@ static struct chunk *chunk_at(const struct broadcasts *broadcasts, uint32_t numb
     return (struct chunk *)pages_at(&broadcasts->chunks, number);
 }
 
+/* Initialises an empty queue without allocating. `handler` is NULL if the application uses no broadcasts. UINT32_MAX as
+ * `max_count` or `max_bytes` means no limit. */
 void broadcasts_init(struct broadcasts *broadcasts, const struct selkie_broadcasts *handler,
                      const struct selkie_allocator *allocator, struct random *random, const struct hash_key *hash_key,
                      uint32_t max_count, uint32_t max_bytes) {
@@ -60,16 +70,17 @@ void broadcasts_init(struct broadcasts *broadcasts, const struct selkie_broadcas
     if (handler) {
         broadcasts->handler = *handler;
     }
-    backlog_init(&broadcasts->backlog, allocator, random, max_count, SIZES);
+    backlog_init(&broadcasts->backlog, allocator, random, max_count, BROADCAST_SIZE_COUNT);
     pages_init(&broadcasts->items, allocator, sizeof(struct broadcast), max_count);
     pages_init(&broadcasts->keys, allocator, key_bytes(&broadcasts->handler), max_count);
     pages_init(&broadcasts->chunks, allocator, sizeof(struct chunk), chunk_limit(max_count, max_bytes));
-    index_init(&broadcasts->index, &broadcasts->keys, broadcasts->handler.key_size, broadcasts->handler.key_size,
-               hash_key);
+    uint32_t link_offset = broadcasts->handler.key_size; /* the index stores its link behind each key */
+    index_init(&broadcasts->index, &broadcasts->keys, broadcasts->handler.key_size, link_offset, hash_key);
     broadcasts->free_item = BACKLOG_NONE;
     broadcasts->free_chunk = BACKLOG_NONE;
     broadcasts->max_bytes = max_bytes;
-    broadcasts->largest = SIZES - 1;
+    broadcasts->largest =
+        BROADCAST_SIZE_COUNT - 1; /* until broadcasts_set_size_limit lowers it to what fits a packet */
 }
 
 void broadcasts_free(struct broadcasts *broadcasts) {
@@ -80,11 +91,12 @@ void broadcasts_free(struct broadcasts *broadcasts) {
     backlog_free(&broadcasts->backlog);
 }
 
+/* Returns the memory that a queue with these limits needs when it is full. */
 uint64_t broadcasts_bytes(const struct selkie_broadcasts *handler, uint32_t max_count, uint32_t max_bytes) {
     if (!handler) {
         return 0;
     }
-    return backlog_bytes(max_count, SIZES) + pages_bytes(sizeof(struct broadcast), max_count) +
+    return backlog_bytes(max_count, BROADCAST_SIZE_COUNT) + pages_bytes(sizeof(struct broadcast), max_count) +
            pages_bytes(key_bytes(handler), max_count) +
            pages_bytes(sizeof(struct chunk), chunk_limit(max_count, max_bytes)) +
            (replaces_equal_keys(handler) ? index_bytes(max_count) : 0);
@@ -99,8 +111,11 @@ static bool reserve_index(struct broadcasts *broadcasts) {
     return !replaces_equal_keys(&broadcasts->handler) || index_reserve(&broadcasts->index, broadcasts->items.capacity);
 }
 
+/* Reserves memory for one more broadcast of `size` bytes, as far as the limits allow. Returns false only if memory runs
+ * out: the caller checks the limits with broadcasts_full. */
 bool broadcasts_reserve(struct broadcasts *broadcasts, size_t size, unsigned transmissions) {
     uint32_t items = broadcasts->backlog.count + 1;
+    /* An upper bound: each queued broadcast may have one chunk that is only partly used. */
     uint32_t chunks = chunks_for(broadcasts->bytes) + broadcasts->backlog.count + chunks_for((uint32_t)size);
     if (broadcasts->backlog.count == broadcasts->items.limit) {
         return true; /* the queue is at its limit, so more memory would not help */
@@ -108,9 +123,10 @@ bool broadcasts_reserve(struct broadcasts *broadcasts, size_t size, unsigned tra
     if (chunks > broadcasts->chunks.limit) {
         chunks = broadcasts->chunks.limit;
     }
-    return backlog_reserve(&broadcasts->backlog, 1, transmissions * PRIORITIES) &&
-           pages_reserve(&broadcasts->items, items) && pages_reserve(&broadcasts->keys, items) &&
-           pages_reserve(&broadcasts->chunks, chunks) && reserve_index(broadcasts);
+    uint32_t levels = transmissions * PRIORITIES; /* the pairs of priority and transmissions left that can occur */
+    return backlog_reserve(&broadcasts->backlog, 1, levels) && pages_reserve(&broadcasts->items, items) &&
+           pages_reserve(&broadcasts->keys, items) && pages_reserve(&broadcasts->chunks, chunks) &&
+           reserve_index(broadcasts);
 }
 
 bool broadcasts_reserve_all(struct broadcasts *broadcasts) {
@@ -140,71 +156,73 @@ static uint32_t chunk_allocate(struct broadcasts *broadcasts) {
 /* Copies a payload into chunks, and returns the number of the first chunk. The chunks are filled from last to first, so
  * that each can link to its successor. */
 static uint32_t chunks_store(struct broadcasts *broadcasts, const unsigned char *bytes, uint32_t size) {
-    uint32_t next = 0;
+    uint32_t next_link = 0; /* the last chunk has no successor */
     for (uint32_t i = chunks_for(size); i-- > 0;) {
         uint32_t start = i * CHUNK_BYTES;
-        uint32_t part = size - start < CHUNK_BYTES ? size - start : (uint32_t)CHUNK_BYTES;
+        uint32_t length = size - start < CHUNK_BYTES ? size - start : (uint32_t)CHUNK_BYTES;
         uint32_t number = chunk_allocate(broadcasts);
-        memcpy(chunk_at(broadcasts, number)->bytes, bytes + start, part);
-        chunk_at(broadcasts, number)->next = next;
-        next = number + 1;
+        memcpy(chunk_at(broadcasts, number)->bytes, bytes + start, length);
+        chunk_at(broadcasts, number)->next = next_link;
+        next_link = number + 1;
     }
-    return next - 1;
+    return next_link - 1;
 }
 
-/* Writes the payload of `size` bytes that starts in the chunk `number`. */
+/* Writes a payload of `size` bytes to the packet, by following the links from its first chunk, `number`. */
 static void chunks_write(const struct broadcasts *broadcasts, uint32_t number, uint32_t size,
                          struct selkie_writer *writer) {
     while (size > 0) {
         const struct chunk *chunk = chunk_at(broadcasts, number);
-        uint32_t part = size < CHUNK_BYTES ? size : (uint32_t)CHUNK_BYTES;
-        selkie_put(writer, chunk->bytes, part);
+        uint32_t length = size < CHUNK_BYTES ? size : (uint32_t)CHUNK_BYTES;
+        selkie_put(writer, chunk->bytes, length);
         number = chunk->next - 1;
-        size -= part;
+        size -= length;
     }
 }
 
 static uint32_t allocate_item(struct broadcasts *broadcasts) {
     uint32_t item = broadcasts->free_item;
     if (item != BACKLOG_NONE) {
-        broadcasts->free_item = broadcast_at(broadcasts, item)->chunk;
+        broadcasts->free_item = broadcast_at(broadcasts, item)->chunk; /* `chunk` links the free items */
         return item;
     }
     SELKIE_ASSERT(broadcasts->used_items < broadcasts->items.capacity);
     return broadcasts->used_items++;
 }
 
-/* Frees an item and its chunks. Its entry must already have been removed from the backlog. */
+/* Puts an item and its chunks on their free lists, and removes its key from the index. Its entry must already have been
+ * removed from the backlog. */
 static void release_item(struct broadcasts *broadcasts, uint32_t item) {
     struct broadcast *broadcast = broadcast_at(broadcasts, item);
     uint32_t number = broadcast->chunk;
-    for (uint32_t left = chunks_for(broadcast->size); left > 0; left--) {
-        uint32_t next = chunk_at(broadcasts, number)->next;
+    for (uint32_t chunks_left = chunks_for(broadcast->size); chunks_left > 0; chunks_left--) {
+        uint32_t next_link = chunk_at(broadcasts, number)->next;
         chunk_release(broadcasts, number);
-        number = next - 1;
+        number = next_link - 1;
     }
     if (replaces_equal_keys(&broadcasts->handler)) {
         index_remove(&broadcasts->index, item);
     }
     broadcasts->bytes -= broadcast->size;
-    broadcast->entry = 0;
-    broadcast->chunk = broadcasts->free_item;
+    broadcast->entry = 0;                     /* marks the item as free */
+    broadcast->chunk = broadcasts->free_item; /* `chunk` links the free items */
     broadcasts->free_item = item;
 }
 
 /* ---- removing and adding broadcasts ---- */
 
-/* Frees an item whose entry has left the backlog, and calls the handler's `done` with an aligned copy of its key
- * (P14.12). */
-static void finish_item(struct broadcasts *broadcasts, uint32_t item, enum selkie_broadcast_end end) {
+/* Frees an item whose entry has left the backlog, and tells the handler's `done` why it left (P14.12). The callback
+ * gets an aligned copy of the key. */
+static void finish_item(struct broadcasts *broadcasts, uint32_t item, enum selkie_broadcast_end reason) {
     uint64_t key[SELKIE_BROADCAST_KEY_MAX / sizeof(uint64_t)];
     memcpy(key, pages_at(&broadcasts->keys, item), broadcasts->handler.key_size);
     release_item(broadcasts, item);
     if (broadcasts->backlog.count == 0) {
-        broadcasts->carried_over = 0; /* P14.15: no broadcast is waiting for space */
+        /* Packets save up space for a large broadcast, but none is waiting any more (P14.15). */
+        broadcasts->carried_over = 0;
     }
     if (broadcasts->handler.done) {
-        broadcasts->handler.done(broadcasts->handler.ctx, key, end);
+        broadcasts->handler.done(broadcasts->handler.ctx, key, reason);
     }
 }
 
@@ -214,12 +232,15 @@ static void replace_item(struct broadcasts *broadcasts, uint32_t item) {
     finish_item(broadcasts, item, SELKIE_BROADCAST_REPLACED);
 }
 
+/* Sets the largest size that fits into a packet. If that is lower than before, drops the queued broadcasts that are
+ * larger, because they could never be sent (P14.19). */
 void broadcasts_set_size_limit(struct broadcasts *broadcasts, size_t largest) {
     bool shrinks = largest < broadcasts->largest;
     broadcasts->largest = largest;
     for (uint32_t item = 0; shrinks && broadcasts->backlog.count > 0 && item < broadcasts->used_items; item++) {
         const struct broadcast *broadcast = broadcast_at(broadcasts, item);
-        if (broadcast->entry != 0 && broadcast->size > largest) {
+        bool is_queued = broadcast->entry != 0;
+        if (is_queued && broadcast->size > largest) {
             backlog_remove(&broadcasts->backlog, broadcast->entry - 1);
             broadcasts->dropped++;
             finish_item(broadcasts, item, SELKIE_BROADCAST_DROPPED);
@@ -234,6 +255,7 @@ static bool is_invalidated(const struct broadcasts *broadcasts, const void *newe
     return broadcasts->handler.invalidates(broadcasts->handler.ctx, newer, queued);
 }
 
+/* Removes the queued broadcasts that `key` invalidates, and reports them to the handler as replaced. */
 static void remove_invalidated(struct broadcasts *broadcasts, const void *key) {
     if (replaces_equal_keys(&broadcasts->handler)) {
         uint32_t item = index_find(&broadcasts->index, key);
@@ -243,12 +265,14 @@ static void remove_invalidated(struct broadcasts *broadcasts, const void *key) {
         return;
     }
     for (uint32_t item = 0; item < broadcasts->used_items; item++) {
-        if (broadcast_at(broadcasts, item)->entry != 0 && is_invalidated(broadcasts, key, item)) {
+        bool is_queued = broadcast_at(broadcasts, item)->entry != 0;
+        if (is_queued && is_invalidated(broadcasts, key, item)) {
             replace_item(broadcasts, item);
         }
     }
 }
 
+/* Stores a copy of a broadcast and its key, and adds it to the backlog. Memory must have been reserved. */
 static void enqueue_broadcast(struct broadcasts *broadcasts, const void *key, const void *bytes, uint32_t size,
                               unsigned priority, unsigned transmissions) {
     uint32_t item = allocate_item(broadcasts);
@@ -263,16 +287,19 @@ static void enqueue_broadcast(struct broadcasts *broadcasts, const void *key, co
     }
 }
 
+/* Passes a broadcast to the handler, and returns its verdict. If the broadcast is new, the handler also writes its key.
+ * We then remove the broadcasts that it invalidates, and queue it for gossip if we can. *queued reports whether we
+ * did. */
 enum selkie_verdict broadcasts_offer(struct broadcasts *broadcasts, const void *bytes, size_t size, const void *sender,
                                      unsigned priority, unsigned transmissions, bool *queued) {
     uint64_t key[SELKIE_BROADCAST_KEY_MAX / sizeof(uint64_t)] = {0};
     *queued = false;
     if (broadcasts->handler.struct_size == 0) {
-        return SELKIE_REFUSED;
+        return SELKIE_REFUSED; /* the application has no handler */
     }
     enum selkie_verdict verdict = broadcasts->handler.receive(broadcasts->handler.ctx, bytes, size, sender, key);
     if (verdict != SELKIE_NEW) {
-        return verdict == SELKIE_KNOWN ? SELKIE_KNOWN : SELKIE_REFUSED;
+        return verdict == SELKIE_KNOWN ? SELKIE_KNOWN : SELKIE_REFUSED; /* an invalid verdict counts as refused */
     }
     remove_invalidated(broadcasts, key);
     /* P14.19, P25.4: a broadcast that is too large, or finds the queue full, is still new to the handler, but is not
@@ -297,6 +324,8 @@ bool broadcasts_wanted(const struct broadcasts *broadcasts, const void *identity
     return !broadcasts->handler.wants || broadcasts->handler.wants(broadcasts->handler.ctx, identity);
 }
 
+/* Writes as many queued broadcasts as fit, each preceded by its length. `fill` is an iterator over the backlog. It
+ * remembers which broadcasts were written, so that broadcasts_commit can count their transmissions. */
 void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *fill, struct selkie_writer *writer) {
     uint32_t item;
     while (broadcasts->backlog.count > 0 && writer->left > LENGTH_BYTES &&
@@ -316,18 +345,22 @@ void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill)
     }
 }
 
-size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t packet, size_t space, unsigned percent) {
-    uint64_t reserved = broadcasts->carried_over + (uint64_t)packet * percent / 100;
-    size_t first = backlog_first_size(&broadcasts->backlog) + LENGTH_BYTES;
+/* Returns how many bytes of this packet to reserve for broadcasts, so that updates cannot starve them (P14.13). That is
+ * `percent` of the maximum packet size, plus what earlier packets saved up (`carried_over`), but at most the `space`
+ * that is free in this packet. */
+size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t max_packet_size, size_t space,
+                                 unsigned percent) {
+    uint64_t reserved = broadcasts->carried_over + (uint64_t)max_packet_size * percent / 100;
+    size_t first_size = backlog_first_size(&broadcasts->backlog) + LENGTH_BYTES;
     /* P14.15: the first broadcast is too large for the reserved space, but would fit into this packet. The space is
      * carried over to the next packet, and so grows until the broadcast fits. */
-    if (first > reserved && first <= space) {
+    if (first_size > reserved && first_size <= space) {
         broadcasts->carried_over = (size_t)reserved;
         return 0;
     }
     /* The first broadcast is sent now, which uses up the carried-over space. If it cannot fit into this packet at all,
      * the carried-over space is kept for a later packet (P14.16). */
-    if (first <= space) {
+    if (first_size <= space) {
         broadcasts->carried_over = 0;
     }
     return reserved < space ? (size_t)reserved : space;

@@ -65,9 +65,9 @@ void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *
 /* Counts one transmission for each broadcast that the fill took, and drops the broadcasts that have none left. */
 void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill);
 
-/* Returns how many bytes of a packet to reserve for broadcasts, so that updates cannot starve them (P14.13). `packet`
- * is the maximum packet size, and `space` is what this packet has left. The reservation is `percent` of `packet`, plus
- * the space that earlier packets carried over. It is 0 if the space is carried over once more. */
-size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t packet, size_t space, unsigned percent);
+/* Returns how many bytes of a packet to reserve for broadcasts, so that updates cannot starve them (P14.13). `space` is
+ * what this packet has left. The reservation is `percent` of `max_packet_size`, plus the space that earlier packets
+ * carried over. It is 0 if the space is carried over once more. */
+size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t max_packet_size, size_t space, unsigned percent);
 
 #endif

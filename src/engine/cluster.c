@@ -6,16 +6,19 @@
 #include "base/hash.h"
 #include "base/memory.h"
 
+/* Writes the prefix with which each packet of this cluster starts: a fixed mark, and the low four bytes of the name's
+ * hash, least significant first. Returns its size, or 0 if the name is NULL or empty, which means no prefix. */
 size_t selkie_cluster_prefix(const char *name, unsigned char prefix[SELKIE_CLUSTER_PREFIX]) {
+    /* All members must compute the same hash, so the key is fixed: "selkie cluster 1" in ASCII. */
     static const struct hash_key key = {{UINT64_C(0x632065696b6c6573), UINT64_C(0x312072657473756c), 0, 0}};
-    size_t size = 0;
-    while (name && name[size] != 0) {
-        size++;
+    size_t name_length = 0;
+    while (name && name[name_length] != 0) {
+        name_length++;
     }
-    if (size == 0) {
+    if (name_length == 0) {
         return 0;
     }
-    uint64_t hash = hash_bytes(&key, name, size);
+    uint64_t hash = hash_bytes(&key, name, name_length);
     prefix[0] = SELKIE_CLUSTER_MARK;
     for (unsigned i = 1; i < SELKIE_CLUSTER_PREFIX; i++, hash >>= 8) {
         prefix[i] = (unsigned char)(hash & 0xff);

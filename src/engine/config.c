@@ -1,4 +1,9 @@
-/* The presets, and the validation of options and configurations (P22). */
+/* The presets, and the validation of options and configurations (P22).
+ *
+ * A validating function returns an error message, or NULL if all is valid. To *load* a struct of the application is to
+ * copy and validate it. The application may have been compiled with another version of that struct, so each struct
+ * states its size. versioned_take copies one in, sets missing fields to zero, and fails if the struct is smaller than
+ * in its first release (the constants *_OLDEST) or sets unknown fields. versioned_give copies one out. */
 #include "engine/config.h"
 
 #include "base/fixed.h"
@@ -35,7 +40,8 @@ uint64_t config_suspicion_for(uint32_t members, uint8_t multiplier, uint64_t per
     return fixed_scale(min_us, log < FIXED_ONE ? FIXED_ONE : log);
 }
 
-/* Turns on the extensions of SWIM that the presets lan and wan share. */
+/* Turns on the extensions of SWIM that the presets lan and wan share. selkie_config in selkie.h explains each setting.
+ * `multiplier` is the minimum timeout of a suspicion in a small cluster, in probe periods. */
 static void preset_extensions(struct selkie_config *config, uint8_t multiplier, uint64_t confirmed_down_after_us) {
     config->num_indirect_probes = 5;
     config->awareness_max = 8;
@@ -54,6 +60,7 @@ static void preset_extensions(struct selkie_config *config, uint8_t multiplier, 
     config->refusal_checks = 12;
 }
 
+/* Fills *config with the preset `simple`: plain SWIM with fixed timeouts. All extensions stay 0, which is off. */
 void selkie_config_simple_(struct selkie_config *config, size_t struct_size) {
     struct selkie_config simple;
     preset_common(&simple);
@@ -65,34 +72,44 @@ void selkie_config_simple_(struct selkie_config *config, size_t struct_size) {
     versioned_give(config, struct_size, &simple, sizeof simple);
 }
 
+/* Fills *config with the preset for local networks. `expected_members` gives the initial number of transmissions and
+ * suspicion timeout, which both grow with the logarithm of the cluster size. */
 void selkie_config_lan_(struct selkie_config *config, size_t struct_size, uint32_t expected_members) {
+    enum { SUSPICION_MULTIPLIER = 4 }; /* a suspicion's minimum timeout in a small cluster, in probe periods */
     struct selkie_config lan;
     preset_common(&lan);
     lan.probe_period_us = SELKIE_S(1);
     lan.probe_rtt_us = SELKIE_MS(500);
     lan.max_transmissions = config_transmissions_for(expected_members);
-    lan.suspect_to_down_after_us = config_suspicion_for(expected_members, 4, lan.probe_period_us);
+    lan.suspect_to_down_after_us = config_suspicion_for(expected_members, SUSPICION_MULTIPLIER, lan.probe_period_us);
     lan.notify_down_members = true;
+    /* Each periodic task gets its period, and the number of members that it sends to. */
     set_periodic(&lan.periodic_announce, SELKIE_S(30), 1);
     set_periodic(&lan.periodic_announce_to_down_members, SELKIE_S(65), 2);
     set_periodic(&lan.periodic_gossip, SELKIE_MS(200), 3);
-    preset_extensions(&lan, 4, SELKIE_S(5));
+    uint64_t early_expiry_us = SELKIE_S(5);
+    preset_extensions(&lan, SUSPICION_MULTIPLIER, early_expiry_us);
     versioned_give(config, struct_size, &lan, sizeof lan);
 }
 
+/* Fills *config with the preset for wide-area networks, which has smaller packets and longer times than `lan`.
+ * `expected_members` gives the initial number of transmissions and suspicion timeout. */
 void selkie_config_wan_(struct selkie_config *config, size_t struct_size, uint32_t expected_members) {
+    enum { SUSPICION_MULTIPLIER = 6 }; /* a suspicion's minimum timeout in a small cluster, in probe periods */
     struct selkie_config wan;
     preset_common(&wan);
     wan.max_packet_size = 1232; /* the minimum MTU of IPv6, 1280, less 48 bytes of IP and UDP headers */
     wan.probe_period_us = SELKIE_S(2);
     wan.probe_rtt_us = SELKIE_S(1);
     wan.max_transmissions = config_transmissions_for(expected_members);
-    wan.suspect_to_down_after_us = config_suspicion_for(expected_members, 6, wan.probe_period_us);
+    wan.suspect_to_down_after_us = config_suspicion_for(expected_members, SUSPICION_MULTIPLIER, wan.probe_period_us);
     wan.notify_down_members = true;
+    /* Each periodic task gets its period, and the number of members that it sends to. */
     set_periodic(&wan.periodic_announce, SELKIE_S(60), 2);
     set_periodic(&wan.periodic_announce_to_down_members, SELKIE_S(125), 3);
     set_periodic(&wan.periodic_gossip, SELKIE_MS(500), 4);
-    preset_extensions(&wan, 6, SELKIE_S(10)); /* wide-area links can be interrupted for several seconds */
+    uint64_t early_expiry_us = SELKIE_S(10); /* wide-area links can be interrupted for several seconds */
+    preset_extensions(&wan, SUSPICION_MULTIPLIER, early_expiry_us);
     versioned_give(config, struct_size, &wan, sizeof wan);
 }
 
@@ -111,6 +128,7 @@ static bool is_invalid_periodic(const struct selkie_periodic *periodic) {
     return periodic->every_us != 0 && periodic->members == 0;
 }
 
+/* Returns a message about the first setting with which the engine could not work, or NULL if there is none. */
 static const char *config_validate(const struct selkie_config *config) {
     if (config->probe_period_us == 0) {
         return "probe_period_us is 0";
@@ -173,6 +191,9 @@ static bool turned_on(const struct selkie_periodic *from, const struct selkie_pe
     return from->every_us == 0 && to->every_us != 0;
 }
 
+/* Returns an error message if a running engine cannot change its configuration from `from` to `to` (P22.3). Pending
+ * timers and the member table depend on the first four settings. A periodic task cannot be turned on, because it has no
+ * pending timer that would start it. */
 const char *config_validate_change(const struct selkie_config *from, const struct selkie_config *to) {
     if (to->probe_period_us != from->probe_period_us) {
         return "probe_period_us cannot change while running";
@@ -211,6 +232,7 @@ size_t config_update_limit(const struct selkie_config *config, size_t header_max
 
 /* ---- options ---- */
 
+/* Loads the description of the application's identities. The address is the first `addr_size` bytes of an identity. */
 static const char *load_type(struct settings *settings, const struct selkie_identity_type *type) {
     if (!type || !versioned_take(&settings->type, sizeof settings->type, type, TYPE_OLDEST)) {
         return "type is missing, or its struct_size is wrong";
@@ -224,6 +246,7 @@ static const char *load_type(struct settings *settings, const struct selkie_iden
     return NULL;
 }
 
+/* Loads the runtime, which must at least be able to send packets and to schedule timers. */
 static const char *load_runtime(struct settings *settings, const struct selkie_runtime *runtime) {
     if (!runtime || !versioned_take(&settings->runtime, sizeof settings->runtime, runtime, RUNTIME_OLDEST)) {
         return "runtime is missing, or its struct_size is wrong";
@@ -234,9 +257,11 @@ static const char *load_runtime(struct settings *settings, const struct selkie_r
     return NULL;
 }
 
-static const char *load_codec(struct settings *settings, const struct selkie_codec *user) {
+/* Loads the codec. It needs all four functions, and the encoded sizes that it declares must be plausible, because
+ * buffers and packets are laid out from them. The identity type must already be loaded. */
+static const char *load_codec(struct settings *settings, const struct selkie_codec *given) {
     struct selkie_codec *codec = &settings->codec;
-    if (!user || !versioned_take(codec, sizeof *codec, user, CODEC_OLDEST)) {
+    if (!given || !versioned_take(codec, sizeof *codec, given, CODEC_OLDEST)) {
         return "codec is missing, or its struct_size is wrong";
     }
     if (!codec->encode_header || !codec->encode_member || !codec->decode_header || !codec->decode_member) {
@@ -251,13 +276,14 @@ static const char *load_codec(struct settings *settings, const struct selkie_cod
     return NULL;
 }
 
-static const char *load_broadcasts(struct settings *settings, const struct selkie_broadcasts *user) {
+/* Loads the handler for broadcasts. It is optional, so `given` may be NULL. */
+static const char *load_broadcasts(struct settings *settings, const struct selkie_broadcasts *given) {
     struct selkie_broadcasts *broadcasts = &settings->broadcasts;
-    settings->has_broadcasts = user != NULL;
-    if (!user) {
+    settings->has_broadcasts = given != NULL;
+    if (!given) {
         return NULL;
     }
-    if (!versioned_take(broadcasts, sizeof *broadcasts, user, BROADCASTS_OLDEST)) {
+    if (!versioned_take(broadcasts, sizeof *broadcasts, given, BROADCASTS_OLDEST)) {
         return "broadcasts.struct_size is wrong";
     }
     if (!broadcasts->receive) {
@@ -277,16 +303,18 @@ static const char *load_config(struct settings *settings, const struct selkie_co
     return config_load(&settings->config, config);
 }
 
-enum { MAX_MEMBERS_MAX = 1 << 30 }; /* so that no count of slots or entries overflows */
+enum { LARGEST_LIMIT = 1 << 30 }; /* so that no count of slots or entries overflows */
 
-static const char *load_limits(struct settings *settings, const struct selkie_options *options) {
+/* Copies and validates the limits, and the seed of the engine's random numbers and hash keys. A seed of all zeros is
+ * rejected, because the application has then probably forgotten to set it. */
+static const char *load_seed_and_limits(struct settings *settings, const struct selkie_options *options) {
     static const uint8_t zero[16] = {0};
     memcpy(settings->seed, options->seed, sizeof settings->seed);
     if (memcmp(settings->seed, zero, sizeof zero) == 0) {
         return "seed is all zero";
     }
-    if (options->max_members > MAX_MEMBERS_MAX || options->max_broadcasts > MAX_MEMBERS_MAX ||
-        options->max_suspicions > MAX_MEMBERS_MAX) {
+    if (options->max_members > LARGEST_LIMIT || options->max_broadcasts > LARGEST_LIMIT ||
+        options->max_suspicions > LARGEST_LIMIT) {
         return "max_members, max_broadcasts or max_suspicions is above 2^30";
     }
     if (options->max_data_size > SELKIE_DATA_MAX) {
@@ -300,20 +328,23 @@ static const char *load_limits(struct settings *settings, const struct selkie_op
     return NULL;
 }
 
-/* Encodes our own update into a scratch buffer to see whether it fits. The test is skipped if every update fits, or if
- * packets have more space than the buffer. */
+/* Returns true if an update about our own identity, `ours`, fits into a packet. If not, we could never even announce
+ * that we leave (P22.5). To find out, it encodes a Down update into a scratch buffer. */
 bool config_fits(const struct selkie_config *config, const struct selkie_codec *codec, const struct cluster *cluster,
                  const struct selkie_identity_type *type, const void *ours) {
     enum { SCRATCH = 1024 };
-    size_t limit = config_update_limit(config, config_header_max(codec, cluster));
-    if (codec->member_max <= limit || limit >= SCRATCH) {
-        return true;
+    size_t space_for_updates = config_update_limit(config, config_header_max(codec, cluster));
+    if (codec->member_max <= space_for_updates) {
+        return true; /* every update fits */
+    }
+    if (space_for_updates >= SCRATCH) {
+        return true; /* too much space to test with our buffer, and far more than an identity needs */
     }
     unsigned char scratch[SCRATCH];
     struct identity identity;
     struct selkie_member member;
-    struct selkie_writer writer = {scratch, limit, false};
-    identity_copy(type, &identity, ours);
+    struct selkie_writer writer = {scratch, space_for_updates, false};
+    identity_copy(type, &identity, ours); /* the codec needs it aligned */
     memset(&member, 0, sizeof member);
     member.struct_size = sizeof member;
     member.identity = identity.as.bytes;
@@ -343,17 +374,18 @@ static const char *load_structs(struct settings *settings, const struct selkie_o
     return load_config(settings, options->config);
 }
 
-const char *settings_load(struct settings *settings, const struct selkie_options *user) {
+/* Loads the options, and the structs that they point to, into *settings. Returns the first error message, or NULL. */
+const char *settings_load(struct settings *settings, const struct selkie_options *given) {
     struct selkie_options options;
     memset(settings, 0, sizeof *settings);
-    if (!user || !versioned_take(&options, sizeof options, user, OPTIONS_OLDEST)) {
+    if (!given || !versioned_take(&options, sizeof options, given, OPTIONS_OLDEST)) {
         return "options are missing, or their struct_size is wrong";
     }
     const char *errmsg = load_structs(settings, &options);
     if (errmsg) {
         return errmsg;
     }
-    errmsg = load_limits(settings, &options);
+    errmsg = load_seed_and_limits(settings, &options);
     if (errmsg) {
         return errmsg;
     }
@@ -371,6 +403,8 @@ const char *settings_load(struct settings *settings, const struct selkie_options
     return NULL;
 }
 
+/* Returns true if the member table and the queue of broadcasts have limits, as an engine in caller-provided memory
+ * requires. A limit of 0 means none. */
 bool settings_bounded(const struct settings *settings) {
     if (settings->max_members == 0) {
         return false;

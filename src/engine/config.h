@@ -26,7 +26,7 @@ struct settings {
 };
 
 /* Copies and validates the options. Returns an error message, or NULL if they are valid. */
-const char *settings_load(struct settings *settings, const struct selkie_options *user);
+const char *settings_load(struct settings *settings, const struct selkie_options *given);
 
 /* Returns true if every table and queue has a limit, as an engine in caller-provided memory requires. */
 bool settings_bounded(const struct settings *settings);

@@ -59,7 +59,9 @@ void count_maximum(selkie *engine, enum counter counter, uint32_t now) {
     }
 }
 
-/* Copies the three lists of counters separately, because the public struct has reserved space after each list. */
+/* Copies the counters into the public struct. The engine keeps three lists of counters back to back in one array: those
+ * of messages, of errors, and of other events. The public struct has reserved space after each list, so each is copied
+ * separately, to the field of its first counter. */
 static void fill_stats(const selkie *engine, struct selkie_stats *stats) {
     const uint64_t *counters = engine->counters;
     unsigned char *to = (unsigned char *)stats;
@@ -70,18 +72,19 @@ static void fill_stats(const selkie *engine, struct selkie_stats *stats) {
            ERROR_COUNTERS * sizeof *counters);
     memcpy(to + offsetof(struct selkie_stats, packets_not_for_us), counters + MESSAGE_COUNTERS + ERROR_COUNTERS,
            EVENT_COUNTERS * sizeof *counters);
-    stats->awareness = engine->awareness;
+    stats->awareness = engine->awareness; /* the health score */
     stats->broadcasts_sent = engine->broadcasts.sent;
     stats->broadcasts_replaced = engine->broadcasts.replaced;
     stats->broadcasts_dropped = engine->broadcasts.dropped;
 }
 
+/* Implements selkie_get_stats. `struct_size` is the size of *stats as the application was compiled. */
 void selkie_get_stats_(const selkie *engine, struct selkie_stats *stats, size_t struct_size) {
     if (struct_size == sizeof *stats) {
         fill_stats(engine, stats);
         return;
     }
-    /* The application was compiled with another version of the struct. */
+    /* The application has another version of the struct, and gets the fields that both versions have. */
     struct selkie_stats all;
     fill_stats(engine, &all);
     versioned_give(stats, struct_size, &all, sizeof all);

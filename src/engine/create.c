@@ -1,4 +1,8 @@
-/* Creates engines, with an allocator or in caller-provided memory, and computes their bounds on memory and timers. */
+/* Creates engines, with an allocator or in caller-provided memory, and computes their bounds on memory and timers.
+ *
+ * A struct settings is the validated copy of the application's options. settings_load makes it, and returns an error
+ * message or NULL. A max_members of 0 means no limit, and so does 0 for the limits on broadcasts. In caller-provided
+ * memory, the allocator is an *arena*, which hands out consecutive pieces of that memory and never frees them. */
 #include "engine/create.h"
 
 #include "base/memory.h"
@@ -45,21 +49,24 @@ static const struct selkie_broadcasts *broadcast_handler(const struct settings *
     return settings->has_broadcasts ? &settings->broadcasts : NULL;
 }
 
+/* Initialises the engine's tables and queues without allocating. Each use of randomness gets its own key, derived from
+ * the seed, so that observing one reveals nothing about the others. */
 static void init_parts(selkie *engine, const struct settings *settings) {
-    struct hash_key addresses = hash_key_derive(settings->seed, PURPOSE_ADDRESSES);
-    struct hash_key choices = hash_key_derive(settings->seed, PURPOSE_CHOICES);
-    struct hash_key keys = hash_key_derive(settings->seed, PURPOSE_BROADCAST_KEYS);
-    struct hash_key suspects = hash_key_derive(settings->seed, PURPOSE_SUSPECTS);
+    struct hash_key address_key = hash_key_derive(settings->seed, PURPOSE_ADDRESSES);
+    struct hash_key random_key = hash_key_derive(settings->seed, PURPOSE_CHOICES);
+    struct hash_key broadcast_key = hash_key_derive(settings->seed, PURPOSE_BROADCAST_KEYS);
+    struct hash_key suspect_key = hash_key_derive(settings->seed, PURPOSE_SUSPECTS);
     engine->identity_key = hash_key_derive(settings->seed, PURPOSE_IDENTITIES);
-    random_init(&engine->random, &choices);
-    members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, &addresses,
+    random_init(&engine->random, &random_key);
+    members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, &address_key,
                  member_limit(settings));
     update_queue_init(&engine->update_queue, &engine->type, &engine->allocator, &engine->random, member_limit(settings),
                       member_sizes(settings));
-    broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, &engine->random, &keys,
-                    or_unbounded(settings->max_broadcasts), or_unbounded(settings->max_broadcast_bytes));
-    suspicion_table_init(&engine->suspicions, &engine->type, &engine->allocator, &suspects, suspicions_limit(settings),
-                         accusers_per_suspicion(settings));
+    broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, &engine->random,
+                    &broadcast_key, or_unbounded(settings->max_broadcasts),
+                    or_unbounded(settings->max_broadcast_bytes));
+    suspicion_table_init(&engine->suspicions, &engine->type, &engine->allocator, &suspect_key,
+                         suspicions_limit(settings), accusers_per_suspicion(settings));
     adapt_init(&engine->adapt, &engine->config);
     neighbour_reset(engine);
     engine->members.refutable = engine->config.refutable_down && (engine->codec.can & SELKIE_CAN_SYNC) != 0;
@@ -73,6 +80,7 @@ static bool is_packed(const struct selkie_codec *codec) {
     return codec->encode_member == packed.encode_member && codec->can == packed.can;
 }
 
+/* Copies the settings into a new engine. */
 static void copy_settings(selkie *engine, const struct settings *settings) {
     engine->type = settings->type;
     engine->runtime = settings->runtime;
@@ -83,6 +91,7 @@ static void copy_settings(selkie *engine, const struct settings *settings) {
     engine->bounded = settings->max_members != 0;
     engine->data_space = settings->max_data_size;
     identity_copy(&engine->type, &engine->identity, settings->identity);
+    /* A runtime that copies identities can ask to be told their size. */
     if (engine->runtime.identity_size) {
         *engine->runtime.identity_size = engine->type.size;
     }
@@ -109,8 +118,9 @@ static bool allocate_to_limits(selkie *engine, const struct settings *settings) 
            data_reserve(engine, settings->max_members);
 }
 
+/* Frees an engine that was created with an allocator. This also works if its creation failed halfway. */
 void free_engine(selkie *engine) {
-    struct selkie_allocator allocator = engine->allocator;
+    struct selkie_allocator allocator = engine->allocator; /* a copy, because the engine itself is freed with it */
     members_free(&engine->members);
     update_queue_free(&engine->update_queue);
     broadcasts_free(&engine->broadcasts);
@@ -124,26 +134,31 @@ void free_engine(selkie *engine) {
     memory_free(&allocator, engine, sizeof *engine);
 }
 
+/* Creates an engine that allocates its memory as it grows. *out is set only on success. */
 int selkie_new_with(selkie **out, const struct selkie_allocator *allocator, const struct selkie_options *options) {
     struct settings settings;
-    struct selkie_allocator copy;
-    if (!allocator || !versioned_take(&copy, sizeof copy, allocator, sizeof copy) || !copy.resize ||
-        settings_load(&settings, options)) {
+    struct selkie_allocator allocator_copy;
+    /* versioned_take copies a struct of the application, and fails if its struct_size is wrong. */
+    bool has_allocator = allocator &&
+                         versioned_take(&allocator_copy, sizeof allocator_copy, allocator, sizeof allocator_copy) &&
+                         allocator_copy.resize;
+    if (!has_allocator || settings_load(&settings, options)) {
         return SELKIE_E_INVALID_CONFIG;
     }
-    selkie *engine = (selkie *)memory_allocate(&copy, sizeof *engine);
+    selkie *engine = (selkie *)memory_allocate(&allocator_copy, sizeof *engine);
     if (!engine) {
         return SELKIE_E_NO_MEMORY;
     }
     memset(engine, 0, sizeof *engine);
-    engine->allocator = copy;
+    engine->allocator = allocator_copy;
     copy_settings(engine, &settings);
     init_parts(engine, &settings);
+    /* The suspicion table starts with memory for one suspicion, and grows on demand. */
     if (!allocate_parts(engine, &settings) || !suspicion_table_reserve(&engine->suspicions, 1)) {
         free_engine(engine);
         return SELKIE_E_NO_MEMORY;
     }
-    packet_compute_limits(engine);
+    packet_compute_limits(engine); /* derives what fits into a packet from the settings */
     *out = engine;
     return SELKIE_OK;
 }
@@ -152,8 +167,9 @@ static bool settings_have_repair(const struct settings *settings) {
     return settings->config.repair && (settings->codec.can & SELKIE_CAN_SYNC) != 0;
 }
 
-/* Returns the memory that selkie_new_in needs. The sum is 64 bits wide, because it may exceed SIZE_MAX on a small
- * machine. */
+/* Returns the memory that selkie_new_in needs: the sum of all that it allocates when every table is at its limit.
+ * arena_bytes rounds a size up to the arena's alignment. The sum is 64 bits wide, because it may exceed SIZE_MAX on a
+ * small machine. */
 static uint64_t memory_needed(const struct settings *settings) {
     uint64_t bytes = arena_bytes(sizeof(selkie)) + arena_bytes(packet_capacity(settings));
     bytes += arena_bytes(probe_bytes(settings->config.num_indirect_probes));
@@ -163,7 +179,7 @@ static uint64_t memory_needed(const struct settings *settings) {
     bytes += broadcasts_bytes(broadcast_handler(settings), settings->max_broadcasts, settings->max_broadcast_bytes);
     bytes += suspicion_table_bytes(&settings->type, suspicions_limit(settings), accusers_per_suspicion(settings));
     if (settings->codec.can & SELKIE_CAN_NACK) {
-        bytes += arena_bytes(relays_bytes(&settings->type));
+        bytes += arena_bytes(relays_bytes(&settings->type)); /* the probes that we relay as a helper */
     }
     if (settings_have_repair(settings)) {
         bytes += arena_bytes(repair_bytes());
@@ -183,6 +199,8 @@ size_t selkie_memory_size(const struct selkie_options *options) {
     return needed <= SIZE_MAX ? (size_t)needed : 0;
 }
 
+/* Creates an engine in caller-provided memory. Everything is allocated now, so every table needs a limit. *out is set
+ * only on success. */
 int selkie_new_in(selkie **out, void *memory, size_t size, const struct selkie_options *options) {
     struct settings settings;
     if (settings_load(&settings, options) || !settings_bounded(&settings)) {
@@ -205,25 +223,29 @@ int selkie_new_in(selkie **out, void *memory, size_t size, const struct selkie_o
     if (!allocate_parts(engine, &settings) || !allocate_to_limits(engine, &settings)) {
         return SELKIE_E_NO_MEMORY;
     }
-    packet_compute_limits(engine);
+    packet_compute_limits(engine); /* derives what fits into a packet from the settings */
     *out = engine;
     return SELKIE_OK;
 }
 
+/* Returns how many timers an engine with these options can have pending at once, so that a runtime can allocate them in
+ * advance (P19.7). Returns 0 if the options are invalid, or if there is no bound because max_members is not set. */
 uint32_t selkie_timers_max(const struct selkie_options *options) {
     struct settings settings;
     if (settings_load(&settings, options) || settings.max_members == 0) {
         return 0;
     }
-    /* P19.7. Two SendIndirectProbe timers can be pending: that of the current probe, and a stale one from before the
-     * connection state changed. Each slot can have a RemoveDown, and the ChangeSuspectToDown of an untracked
-     * suspicion. */
-    enum { SEND_INDIRECT_PROBES = 2, TIMERS_PER_SLOT = 2 };
-    uint32_t nacks = settings.codec.can & SELKIE_CAN_NACK ? RELAYS_MAX : 0;
+    enum {
+        /* ProbeRandomMember and the three periodic tasks, each including its stale timers */
+        REPEATING_TIMERS = REPEAT_KINDS * REPEATS_MAX,
+        SEND_INDIRECT_PROBES = 2, /* that of the current probe, and a stale one */
+        TIMERS_PER_SLOT = 2,      /* RemoveDown, and the timer of an untracked suspicion */
+        REPAIR_SCAN_TIMERS = 2    /* one each to continue the table scan for a request, and for a response */
+    };
+    uint32_t nacks = settings.codec.can & SELKIE_CAN_NACK ? RELAYS_MAX : 0; /* one for each probe that we relay */
     uint32_t timers_per_suspicion = settings.config.refutable_down ? 2 : 1; /* the grace period has its own timer */
-    /* Plus a RepairPart for each of the two scans. */
-    uint32_t repair = settings_have_repair(&settings) ? REPAIR_TIMERS + 2 : 0;
-    uint64_t maximum = REPEAT_KINDS * REPEATS_MAX + SEND_INDIRECT_PROBES + JOIN_TIMERS + nacks + repair +
+    uint32_t repair = settings_have_repair(&settings) ? (uint32_t)REPAIR_TIMERS + REPAIR_SCAN_TIMERS : 0;
+    uint64_t maximum = REPEATING_TIMERS + SEND_INDIRECT_PROBES + JOIN_TIMERS + nacks + repair +
                        (uint64_t)timers_per_suspicion * suspicions_limit(&settings) +
                        (uint64_t)TIMERS_PER_SLOT * settings.max_members;
     return maximum < UINT32_MAX ? (uint32_t)maximum : UINT32_MAX;

@@ -1,4 +1,9 @@
-/* The fields of MemberData messages (P18.4, P18.5). */
+/* Writes and reads the fields of MemberData messages (P18.4, P18.5). A data request and its response start with the
+ * same *header*: the sender's data digest, the salt of the request's Bloom filter, and the part.
+ *
+ * A request covers one *part* of the items: those whose owner's identity hash starts with a given prefix. The part's
+ * `depth` is the length of that prefix, and `bits` is its value. The last argument of writer_put_number and
+ * reader_get_number is the field's size in bytes. */
 #include "engine/data.h"
 
 #include "base/cursor.h"
@@ -12,11 +17,17 @@ size_t data_packet_space(const selkie *engine) {
     return engine->config.max_packet_size > overhead ? engine->config.max_packet_size - overhead : 0;
 }
 
-/* P18.9: an item must fit into a response, which is the message with the most other fields. */
+/* Returns the largest size of one member's data, or 0 if this engine cannot have member data. An item must fit into a
+ * response, which is the message with the most other fields (P18.9). */
 size_t selkie_data_limit(const selkie *engine) {
-    enum { MORE = 1, ITEM_FIELDS = 4 + 2 }; /* the flag `more`; the version and the size */
-    size_t overhead = (size_t)DATA_REQUEST_FIELDS + MORE + engine->codec.member_max + ITEM_FIELDS;
+    enum {
+        MORE_FLAG_BYTES = 1, /* a response says whether more items are missing */
+        VERSION_AND_SIZE_BYTES = 4 + 2
+    };
+    size_t owner_bytes = engine->codec.member_max; /* an item names its owner as an encoded member */
+    size_t overhead = (size_t)DATA_REQUEST_FIELDS + MORE_FLAG_BYTES + owner_bytes + VERSION_AND_SIZE_BYTES;
     size_t space = data_packet_space(engine);
+    /* In caller-provided memory, each item has a fixed space for its bytes. */
     size_t limit = engine->fixed_memory ? engine->data_space : SELKIE_DATA_MAX;
     if (!state_has_repair(engine) || space <= overhead) {
         return 0;
@@ -32,8 +43,8 @@ void data_put_kind(struct selkie_writer *writer, enum data_kind kind) {
 
 /* ---- requests and responses ---- */
 
-void data_put_request(const selkie *engine, struct selkie_writer *writer, enum data_kind kind, uint32_t salt,
-                      struct data_part part) {
+void data_put_request_header(const selkie *engine, struct selkie_writer *writer, enum data_kind kind, uint32_t salt,
+                             struct data_part part) {
     data_put_kind(writer, kind);
     writer_put_number(writer, data_digest(engine), 8);
     writer_put_number(writer, salt, 4);
@@ -41,14 +52,15 @@ void data_put_request(const selkie *engine, struct selkie_writer *writer, enum d
     writer_put_number(writer, part.bits, 1);
 }
 
-bool data_get_request(struct selkie_reader *fields, struct data_request *request) {
+/* Reads the header of a request or a response. Returns false if it is cut off, or names a part that does not exist. */
+bool data_get_request_header(struct selkie_reader *fields, struct data_request *request) {
     uint64_t salt = 0, depth = 0, bits = 0;
     if (!reader_get_number(fields, &request->digest, 8) || !reader_get_number(fields, &salt, 4) ||
         !reader_get_number(fields, &depth, 1) || !reader_get_number(fields, &bits, 1)) {
         return false;
     }
     if (depth > DATA_DEPTH_MAX || bits >> depth != 0) {
-        return false; /* P18.6: no such part exists */
+        return false; /* the prefix is too long, or its value does not fit into `depth` bits (P18.6) */
     }
     request->salt = (uint32_t)salt;
     request->part.depth = (uint8_t)depth;
@@ -60,10 +72,11 @@ bool data_get_request(struct selkie_reader *fields, struct data_request *request
 
 /* Writes one item: its owner, version, size and bytes. Returns false, and leaves the writer unchanged, if it does not
  * fit. */
-static bool put_item(selkie *engine, struct selkie_writer *writer, uint32_t number) {
-    const struct data_item *item = data_at(engine, number);
+static bool put_item(selkie *engine, struct selkie_writer *writer, uint32_t item_index) {
+    const struct data_item *item = data_at(engine, item_index);
     struct selkie_writer before = *writer;
     struct selkie_member owner;
+    /* The owner is encoded like an update. Only its identity matters. Our own item has the slot DATA_OWN. */
     const void *identity =
         item->slot == DATA_OWN ? engine->identity.as.bytes : members_identity(&engine->members, item->slot);
     member_init(&owner, identity, 0, SELKIE_ALIVE);

@@ -1,5 +1,10 @@
-/* Sends requests for missing member data. Each request has a Bloom filter of the items that we already store
- * (P18.21). */
+/* Sends requests for missing member data. Each request has a Bloom filter of the items that we already store, and the
+ * response has the items that are not in it (P18.21). Each round of requests has a new random *salt* for its filters,
+ * so that an item is not hidden by the same false positive twice.
+ *
+ * A request covers one *part* of the items: those whose owner's identity hash starts with a given prefix. The part's
+ * `depth` is the length of that prefix, and `bits` is its value. Items are stored in 256 linked *lists*, by the top
+ * byte of that hash, so a part is a range of lists. A link is an item's index plus 1, and 0 ends a list. */
 #include "engine/data.h"
 
 #include "base/cursor.h"
@@ -13,7 +18,7 @@ enum {
     DATA_PARALLEL_DEPTH = 3  /* the depth that has that many parts */
 };
 
-static void fill_data_filter(const selkie *engine, const struct filter *filter, struct data_lists lists) {
+static void fill_data_filter(const selkie *engine, const struct filter *filter, struct data_list_range lists) {
     for (uint32_t list = lists.first; list < lists.end; list++) {
         for (uint32_t link = engine->data->lists[list]; link != 0; link = data_at(engine, link - 1)->next) {
             filter_add(filter, data_at(engine, link - 1)->item_hash);
@@ -21,7 +26,7 @@ static void fill_data_filter(const selkie *engine, const struct filter *filter, 
     }
 }
 
-static uint32_t count_items(const selkie *engine, struct data_lists lists) {
+static uint32_t count_items(const selkie *engine, struct data_list_range lists) {
     uint32_t items = 0;
     for (uint32_t list = lists.first; list < lists.end; list++) {
         for (uint32_t link = engine->data->lists[list]; link != 0; link = data_at(engine, link - 1)->next) {
@@ -31,13 +36,18 @@ static uint32_t count_items(const selkie *engine, struct data_lists lists) {
     return items;
 }
 
-static void put_data_request(selkie *engine, struct selkie_writer *writer, const void *ctx) {
+/* Writes the body of a request for the part that `ctx` points to: the header, and a filter of our items in that part.
+ * If space is short, the filter is smaller than we want, and has more false positives. */
+static void write_data_request(selkie *engine, struct selkie_writer *writer, const void *ctx) {
+    enum { BYTES_PER_ITEM = 2, MIN_BYTES = 8 }; /* the size of the filter (P18.21) */
     const struct data_part *part = (const struct data_part *)ctx;
-    struct data_lists lists = data_lists_of(*part);
-    data_put_request(engine, writer, DATA_REQUEST, engine->data->salt, *part);
-    size_t wanted = 2 * (size_t)count_items(engine, lists) + 8; /* P18.21: two bytes for each item, if they fit */
+    struct data_list_range lists = data_lists_of_part(*part);
+    data_put_request_header(engine, writer, DATA_REQUEST, engine->data->salt, *part);
+    size_t wanted = MIN_BYTES + BYTES_PER_ITEM * (size_t)count_items(engine, lists);
+    /* Receivers accept the same maximum size as for the filter of a repair request. */
     size_t space = writer->left < REPAIR_FILTER_MAX ? writer->left : (size_t)REPAIR_FILTER_MAX;
-    struct filter filter = {NULL, (uint32_t)(wanted < space ? wanted : space), engine->data->salt};
+    uint32_t filter_size = (uint32_t)(wanted < space ? wanted : space);
+    struct filter filter = {NULL, filter_size, engine->data->salt};
     filter.bytes = writer_take(writer, filter.size);
     if (filter.bytes && filter.size > 0) {
         memset(filter.bytes, 0, filter.size);
@@ -47,25 +57,30 @@ static void put_data_request(selkie *engine, struct selkie_writer *writer, const
 
 static void request_part(selkie *engine, const void *to, uint32_t depth, uint32_t bits) {
     struct data_part part = {(uint8_t)depth, (uint8_t)bits};
-    packet_send_body(engine, SELKIE_MEMBER_DATA, to, put_data_request, &part);
+    packet_send_body(engine, SELKIE_MEMBER_DATA, to, write_data_request, &part);
 }
 
-/* P18.22: returns the lowest depth at which the filter of a part, with one byte for each item, fits into a packet. */
+/* Returns the lowest depth at which the filter of an average part, with one byte for each item, fits into a packet
+ * (P18.22). Each step of depth halves the number of items in a part. */
 static uint32_t depth_for_filter_size(const selkie *engine) {
     size_t space = data_packet_space(engine);
-    size_t filter = space > DATA_REQUEST_FIELDS ? space - DATA_REQUEST_FIELDS : 1;
+    size_t filter_space = space > DATA_REQUEST_FIELDS ? space - DATA_REQUEST_FIELDS : 1; /* after the header */
     uint32_t depth = 0;
-    filter = filter < REPAIR_FILTER_MAX ? filter : (size_t)REPAIR_FILTER_MAX;
-    while (depth < DATA_DEPTH_MAX && (engine->data->index.count >> depth) > filter) {
+    filter_space = filter_space < REPAIR_FILTER_MAX ? filter_space : (size_t)REPAIR_FILTER_MAX;
+    uint32_t item_count = engine->data->index.count;
+    while (depth < DATA_DEPTH_MAX && (item_count >> depth) > filter_space) {
         depth++;
     }
     return depth;
 }
 
+/* Sends one round of requests to `to`, one request for each part. If there are more than DATA_PARALLEL_PARTS parts, it
+ * requests only that many, and the next call continues after them. */
 void data_send_request(selkie *engine, const void *to) {
     struct data *data = engine->data;
     uint32_t depth = depth_for_filter_size(engine);
-    /* P18.22: one response was not enough, so request several parts, each of which gets its own response. */
+    /* A response to the previous round could not hold all missing items. So we split the items into several parts, each
+     * of which gets its own response (P18.22). */
     if (data->was_truncated && depth < DATA_PARALLEL_DEPTH) {
         depth = DATA_PARALLEL_DEPTH;
     }
@@ -73,8 +88,8 @@ void data_send_request(selkie *engine, const void *to) {
     data->was_truncated = false;
     data->salt = random_next(&engine->random);
     for (uint32_t i = 0; i < parts && i < DATA_PARALLEL_PARTS; i++) {
-        data->next_part = (data->next_part + 1) % parts;
-        request_part(engine, to, depth, data->next_part);
+        data->last_part = (data->last_part + 1) % parts;
+        request_part(engine, to, depth, data->last_part);
     }
 }
 

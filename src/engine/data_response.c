@@ -1,4 +1,9 @@
-/* Responds to requests for member data (P18.23). */
+/* Responds to requests for member data (P18.23). A request has a Bloom filter of the items that the requester stores,
+ * and a random *salt* for that filter. We respond with our items that are not in the filter.
+ *
+ * A request covers one *part* of the items: those whose owner's identity hash starts with a given prefix. Items are
+ * stored in 256 linked *lists*, by the top byte of that hash, so a part is a range of lists. A link is an item's index
+ * plus 1, and 0 ends a list. */
 #include "engine/data.h"
 
 #include "base/cursor.h"
@@ -15,38 +20,42 @@ struct data_response {
     bool more;                /* it is missing more items than the list can hold */
 };
 
-static void put_data_response(selkie *engine, struct selkie_writer *writer, const void *ctx) {
+/* Writes the body of the response that `ctx` points to: the header, which repeats the request's salt and part, the flag
+ * `more_flag`, and as many missing items as fit. The flag tells the requester that it is missing further items. */
+static void write_data_response(selkie *engine, struct selkie_writer *writer, const void *ctx) {
     const struct data_response *response = (const struct data_response *)ctx;
-    data_put_request(engine, writer, DATA_RESPONSE, response->request.salt, response->request.part);
-    unsigned char *more = writer_take(writer, 1); /* filled in below, when we know whether all items fit */
+    data_put_request_header(engine, writer, DATA_RESPONSE, response->request.salt, response->request.part);
+    unsigned char *more_flag = writer_take(writer, 1); /* filled in below, when we know whether all items fit */
     data_put_items(engine, writer, &response->missing);
-    if (more) {
-        *more = response->more || engine->data->items_written < response->missing.count;
+    if (more_flag) {
+        *more_flag = response->more || engine->data->items_written < response->missing.count;
     }
 }
 
-static void add_missing_item(struct data_response *response, uint32_t number) {
+static void add_missing_item(struct data_response *response, uint32_t item_index) {
     response->more = response->missing.count == DATA_SENT_MAX;
     if (!response->more) {
-        response->missing.items[response->missing.count++] = number;
+        response->missing.items[response->missing.count++] = item_index;
     }
 }
 
-/* Collects the items of the requested part that are not in the requester's filter. Items too large for our packets are
- * skipped. */
+/* Collects the items of the requested part that are not in the requester's filter, and skips those that are too large
+ * for our packets. Stops when the response overflows (`more`), or after DATA_EXAMINED_MAX items, to bound the work for
+ * one request. */
 static void find_missing_items(const selkie *engine, const struct filter *filter, struct data_response *response) {
-    struct data_lists lists = data_lists_of(response->request.part);
-    size_t limit = selkie_data_limit(engine);
+    struct data_list_range lists = data_lists_of_part(response->request.part);
+    size_t max_item_size = selkie_data_limit(engine);
     uint32_t examined = 0, list_count = lists.end - lists.first;
-    /* P18.27: start at a list that depends on the salt. Otherwise items that the requester's hook always rejects could
-     * fill every response, and hide the items after them. */
+    /* With the hook `check`, the application can reject received items. If we have that hook, the requester probably
+     * has it too, and items that it always rejects could fill every response and hide those after them. So we then
+     * start at a random list, chosen by the salt (P18.27). */
     uint32_t start = engine->hooks.check ? response->request.salt % list_count : 0;
     for (uint32_t i = 0; i < list_count; i++) {
-        uint32_t list = lists.first + ((start + i) & (list_count - 1)); /* list_count is a power of two */
+        uint32_t list = lists.first + ((start + i) & (list_count - 1)); /* modulo list_count, a power of two */
         uint32_t link = engine->data->lists[list];
         for (; link != 0 && examined < DATA_EXAMINED_MAX && !response->more; examined++) {
             const struct data_item *item = data_at(engine, link - 1);
-            if (item->size <= limit && !filter_has(filter, item->item_hash)) {
+            if (item->size <= max_item_size && !filter_has(filter, item->item_hash)) {
                 add_missing_item(response, link - 1);
             }
             link = item->next;
@@ -54,18 +63,21 @@ static void find_missing_items(const selkie *engine, const struct filter *filter
     }
 }
 
+/* Parses the request in `fields`, which is a header followed by the filter, and sends the response. Sets *we_miss_data
+ * if the request shows that the requester has data that we lack. */
 int data_respond(selkie *engine, const void *requester, struct selkie_reader fields, bool *we_miss_data) {
-    unsigned char bytes[REPAIR_FILTER_MAX];
+    unsigned char filter_bytes[REPAIR_FILTER_MAX];
     struct data_response response;
-    if (!data_get_request(&fields, &response.request) || fields.left == 0 || fields.left > sizeof bytes) {
+    if (!data_get_request_header(&fields, &response.request) || fields.left == 0 || fields.left > sizeof filter_bytes) {
         return SELKIE_E_MALFORMED_PACKET;
     }
-    memcpy(bytes, fields.next, fields.left);
-    struct filter filter = {bytes, (uint32_t)fields.left, response.request.salt};
+    /* A struct filter needs writable bytes, and the packet is read-only. */
+    memcpy(filter_bytes, fields.next, fields.left);
+    struct filter filter = {filter_bytes, (uint32_t)fields.left, response.request.salt};
     response.missing.count = 0;
     response.more = false;
     find_missing_items(engine, &filter, &response);
-    packet_send_body(engine, SELKIE_MEMBER_DATA, requester, put_data_response, &response);
+    packet_send_body(engine, SELKIE_MEMBER_DATA, requester, write_data_response, &response);
     /* P18.23: if the requester has all our items and the digests still differ, it has an item that we are missing. */
     *we_miss_data = response.missing.count == 0 && response.request.digest != data_digest(engine);
     return SELKIE_OK;
