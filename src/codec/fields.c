@@ -1,5 +1,9 @@
 /* Encodes and decodes the fields of a record. This file defines the encoding of each kind of field in terms of bytes
- * and integers, and format.h defines the encoding of the integers. */
+ * and integers, and format.h defines the encoding of the integers.
+ *
+ * Here a record is an identity or another struct of the application, in memory. An array of struct selkie_field, which
+ * ends with SELKIE_FIELD_END, lists its fields. Its encoding is that of Rust's serde in the given `format`. `put`
+ * encodes, and `get` decodes. A socket address is a field that consists of a value, the IP address, and a port. */
 #include "codec/fields.h"
 
 #include "base/memory.h"
@@ -59,6 +63,8 @@ static bool field_is_valid(const struct selkie_field *field) {
     return field->kind <= SELKIE_FIELD_SOCKADDR && (field_layouts[field->kind].size == 0) == (field->size != 0);
 }
 
+/* Returns the size in memory of a record with these fields, or 0 if a field is invalid or the size exceeds
+ * UINT16_MAX. */
 size_t selkie_fields_size(const struct selkie_field *fields) {
     size_t size = 0;
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
@@ -81,6 +87,7 @@ static INLINE bool number_put(enum number_format format, struct selkie_writer *w
     return format_put(format, writer, value, (unsigned)width);
 }
 
+/* Decodes an integer, and stores it big-endian in the `width` bytes at `at`. */
 static INLINE bool number_get(enum number_format format, struct selkie_reader *reader, unsigned char *at,
                               size_t width) {
     uint64_t value = 0;
@@ -109,8 +116,9 @@ static INLINE bool ip_put(enum number_format format, struct selkie_writer *write
     return format_put(format, writer, TAG_V6, TAG_WIDTH) && writer_put_bytes(writer, ip, IPV6_BYTES);
 }
 
-/* P29.5: rejects an IPv4-mapped address with the IPv6 tag. Rust distinguishes it from the IPv4 address, but both would
- * have the same bytes in a record. */
+/* Decodes an IP address, which is a tag for the family and then 4 or 16 bytes, into the 16 bytes at `ip`. IPv4 is
+ * stored as an IPv4-mapped IPv6 address. Such an address with the IPv6 tag is therefore rejected (P29.5): Rust
+ * distinguishes it from the IPv4 address, but both would have the same bytes in a record. */
 static INLINE bool ip_get(enum number_format format, struct selkie_reader *reader, unsigned char *ip) {
     uint64_t tag = 0;
     if (!format_get(format, reader, &tag, TAG_WIDTH) || tag > TAG_V6) {
@@ -125,16 +133,17 @@ static INLINE bool ip_get(enum number_format format, struct selkie_reader *reade
 
 /* ---- Strings: a length, then UTF-8. In a record, zeros pad the string to the size of its field ---- */
 
-/* P29.6: returns true for valid UTF-8 without a zero byte, which could not be told from the padding. */
-static bool is_valid_text(const unsigned char *text, size_t left) {
-    while (left > 0) {
+/* Returns true for valid UTF-8 without a zero byte (P29.6). A zero could not be told from the zeros that pad a string
+ * in a record. utf8_take decodes one character, and returns 0 if it is invalid. */
+static bool is_valid_text(const unsigned char *text, size_t remaining) {
+    while (remaining > 0) {
         uint32_t character;
-        size_t size = utf8_take(text, left, &character);
-        if (size == 0 || character == 0) {
+        size_t character_bytes = utf8_take(text, remaining, &character);
+        if (character_bytes == 0 || character == 0) {
             return false;
         }
-        text += size;
-        left -= size;
+        text += character_bytes;
+        remaining -= character_bytes;
     }
     return true;
 }
@@ -148,26 +157,30 @@ static INLINE bool text_put(enum number_format format, struct selkie_writer *wri
            writer_put_bytes(writer, text, size);
 }
 
-static INLINE bool text_get(enum number_format format, struct selkie_reader *reader, unsigned char *text, size_t size) {
+/* Decodes a length and a string into a field of `field_bytes` bytes, and pads it with zeros. */
+static INLINE bool text_get(enum number_format format, struct selkie_reader *reader, unsigned char *text,
+                            size_t field_bytes) {
     uint64_t length = 0;
     if (!format_get(format, reader, &length, LENGTH_WIDTH)) {
         return false;
     }
-    if (length > size) { /* P29.6: truncating the string could make two identities equal */
+    if (length > field_bytes) { /* P29.6: truncating the string could make two identities equal */
         return false;
     }
     if (!reader_get_bytes(reader, text, (size_t)length)) {
         return false;
     }
-    memset(text + length, 0, size - (size_t)length);
+    memset(text + length, 0, field_bytes - (size_t)length);
     return is_valid_text(text, (size_t)length);
 }
 
 /* ---- Fields ----
  *
- * field_put and field_get return the size of the field in memory, or 0 on failure. They spell out the sizes as
- * constants, because looking them up in field_layouts costs 13 % more instructions for a full packet. */
+ * field_put and field_get spell out the sizes as constants, because looking them up in field_layouts costs 13 % more
+ * instructions for a full packet. */
 
+/* Encodes the field of this kind that is stored at `at`. Returns its size in memory, by which the caller advances to
+ * the next field, or 0 on failure. `size` is used only for the kinds without a fixed size: bytes and strings. */
 static INLINE size_t field_put(enum number_format format, struct selkie_writer *writer, unsigned kind, size_t size,
                                const unsigned char *at) {
     switch (kind) {
@@ -207,6 +220,8 @@ static INLINE size_t field_put(enum number_format format, struct selkie_writer *
     }
 }
 
+/* Decodes a field of this kind, and stores it at `at`. Returns its size in memory, by which the caller advances to the
+ * next field, or 0 on failure. `size` is used only for the kinds without a fixed size: bytes and strings. */
 static INLINE size_t field_get(enum number_format format, struct selkie_reader *reader, unsigned kind, size_t size,
                                unsigned char *at) {
     switch (kind) {
@@ -248,14 +263,9 @@ static INLINE size_t field_get(enum number_format format, struct selkie_reader *
 
 /* ---- Records ----
  *
- * record_put and record_get work on the buffer of `left` bytes at `next`. They return the position after the record,
- * NULL if the buffer is too short, or &invalid_value if a field has an invalid value. They take a pointer and a size
- * instead of a writer or reader, so that both stay in registers.
- *
- * Each function is compiled twice. The fast path handles only the fields of a typical identity, IPv4 addresses and u16,
- * and calls no function for them. At the first field of any other kind, it hands the rest of the record to `slow_path`.
- * The slow path is the same function with `slow_path` set to NULL, and handles all kinds. This saves a twelfth of the
- * instructions for a full packet. */
+ * record_put and record_get take a pointer and a size instead of a writer or reader, so that both stay in registers.
+ * Each is compiled twice, as a fast path and a slow path. The fast path calls no function for the fields of a typical
+ * identity. This saves a twelfth of the instructions for a full packet. */
 
 static const unsigned char invalid_value = 0; /* only its address is used */
 
@@ -264,59 +274,68 @@ typedef unsigned char *record_putter(unsigned char *next, size_t left, const str
 typedef const unsigned char *record_getter(const unsigned char *next, size_t left, const struct selkie_field *fields,
                                            void *record);
 
+/* Encodes a record into the `left` bytes at `next`. Returns the position after it, NULL if the buffer is too short, or
+ * &invalid_value if a field has an invalid value. For speed, it handles only u16 and IPv4 fields itself, as in a
+ * typical identity. At the first other field, it hands the rest of the record to `slow_path`, which is this function
+ * compiled with `slow_path` set to NULL, and handles all kinds. */
 static INLINE unsigned char *record_put(enum number_format format, unsigned char *next, size_t left,
                                         const struct selkie_field *fields, const void *record,
                                         record_putter *slow_path) {
     const unsigned char *at = (const unsigned char *)record;
     struct selkie_writer writer = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
-        size_t size;
+        size_t field_bytes;
         if (!slow_path) { /* this is the slow path */
-            size = field_put(format, &writer, fields->kind, fields->size, at);
+            field_bytes = field_put(format, &writer, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
-            size = field_put(format, &writer, SELKIE_FIELD_U16, 0, at);
+            field_bytes = field_put(format, &writer, SELKIE_FIELD_U16, 0, at);
         } else if (fields->kind == SELKIE_FIELD_IPV4) {
-            size = field_put(format, &writer, SELKIE_FIELD_IPV4, 0, at);
+            field_bytes = field_put(format, &writer, SELKIE_FIELD_IPV4, 0, at);
         } else {
             return slow_path(writer.next, writer.left, fields, at);
         }
-        if (size == 0) {
+        if (field_bytes == 0) {
+            /* The cast through uintptr_t only removes the const. */
             return writer.failed ? NULL : (unsigned char *)(uintptr_t)&invalid_value;
         }
-        at += size;
+        at += field_bytes;
     }
     return writer.next;
 }
 
+/* Decodes a record from the `left` bytes at `next`. Returns the position after it, NULL if the buffer is too short, or
+ * &invalid_value if a field has an invalid value. For speed, it handles only u16 and IPv4 fields itself, as in a
+ * typical identity. At the first other field, it hands the rest of the record to `slow_path`, which is this function
+ * compiled with `slow_path` set to NULL, and handles all kinds. */
 static INLINE const unsigned char *record_get(enum number_format format, const unsigned char *next, size_t left,
                                               const struct selkie_field *fields, void *record,
                                               record_getter *slow_path) {
     unsigned char *at = (unsigned char *)record;
     struct selkie_reader reader = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
-        size_t size;
+        size_t field_bytes;
         if (!slow_path) { /* this is the slow path */
-            size = field_get(format, &reader, fields->kind, fields->size, at);
+            field_bytes = field_get(format, &reader, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
-            size = field_get(format, &reader, SELKIE_FIELD_U16, 0, at);
+            field_bytes = field_get(format, &reader, SELKIE_FIELD_U16, 0, at);
         } else if (fields->kind == SELKIE_FIELD_IPV4) {
-            size = field_get(format, &reader, SELKIE_FIELD_IPV4, 0, at);
+            field_bytes = field_get(format, &reader, SELKIE_FIELD_IPV4, 0, at);
         } else {
             return slow_path(reader.next, reader.left, fields, at);
         }
-        if (size == 0) {
+        if (field_bytes == 0) {
             return reader.failed ? NULL : &invalid_value;
         }
-        at += size;
+        at += field_bytes;
     }
     return reader.next;
 }
 
 /* ---- For each format ---- */
 
-/* Advance the writer or reader to `next`, the result of record_put or record_get. If that result is an error, return
- * false and keep the position. Only a short buffer marks the writer or reader as failed, which lets the caller tell it
- * from an invalid value. */
+/* Advances the writer to `next`, the result of record_put. If that is an error (NULL for a short buffer, or
+ * &invalid_value), returns false and keeps the position. Only a short buffer marks the writer as failed, which lets the
+ * caller tell the two apart. */
 static INLINE bool writer_advance_to(struct selkie_writer *writer, unsigned char *next) {
     if (!next || next == &invalid_value) {
         writer->failed = !next;
@@ -327,6 +346,8 @@ static INLINE bool writer_advance_to(struct selkie_writer *writer, unsigned char
     return true;
 }
 
+/* Advances the reader to `next`, the result of record_get. If that is an error (NULL for a short buffer, or
+ * &invalid_value), returns false and keeps the position. Only a short buffer marks the reader as failed. */
 static INLINE bool reader_advance_to(struct selkie_reader *reader, const unsigned char *next) {
     if (!next || next == &invalid_value) {
         reader->failed = !next;
@@ -338,7 +359,7 @@ static INLINE bool reader_advance_to(struct selkie_reader *reader, const unsigne
 }
 
 /* Defines fields_put_NAME and fields_get_NAME of fields.h, and their slow paths. */
-#define FIELDS_OF(name, format)                                                                                        \
+#define DEFINE_FIELD_CODEC(name, format)                                                                               \
     static OUTLINE unsigned char *slow_put_##name(unsigned char *next, size_t left, const struct selkie_field *fields, \
                                                   const void *record) {                                                \
         return record_put(format, next, left, fields, record, NULL);                                                   \
@@ -358,25 +379,28 @@ static INLINE bool reader_advance_to(struct selkie_reader *reader, const unsigne
         return reader_advance_to(reader, next);                                                                        \
     }
 
-FIELDS_OF(bincode1, NUMBERS_BINCODE1)
-FIELDS_OF(bincode1_fixed, NUMBERS_BINCODE1_FIXED)
-FIELDS_OF(bincode2, NUMBERS_BINCODE2)
-FIELDS_OF(postcard, NUMBERS_POSTCARD)
+DEFINE_FIELD_CODEC(bincode1, NUMBERS_BINCODE1)
+DEFINE_FIELD_CODEC(bincode1_fixed, NUMBERS_BINCODE1_FIXED)
+DEFINE_FIELD_CODEC(bincode2, NUMBERS_BINCODE2)
+DEFINE_FIELD_CODEC(postcard, NUMBERS_POSTCARD)
 
 /* ---- Sizes ---- */
 
-/* Returns the maximum or minimum encoded size of a field's value, without the port. */
+/* Returns the maximum or minimum encoded size of a field's value. For a socket address, this excludes the port, which
+ * the caller adds. format_size gives the encoded size of an integer: a number, a string's length, or a family's tag. */
 static size_t encoded_value_size(enum number_format format, const struct selkie_field *field, bool is_maximum) {
-    size_t size = field_value_size(field);
+    size_t bytes_in_memory = field_value_size(field);
     switch (field_layouts[field->kind].type) {
     case VALUE_NUMBER:
-        return format_size(format, is_maximum ? format_max_value((unsigned)size) : 0, (unsigned)size);
+        return format_size(format, is_maximum ? format_max_value((unsigned)bytes_in_memory) : 0,
+                           (unsigned)bytes_in_memory);
     case VALUE_TEXT:
-        return is_maximum ? format_size(format, size, LENGTH_WIDTH) + size : format_size(format, 0, LENGTH_WIDTH);
+        return is_maximum ? format_size(format, bytes_in_memory, LENGTH_WIDTH) + bytes_in_memory
+                          : format_size(format, 0, LENGTH_WIDTH);
     case VALUE_IP:
         return format_size(format, TAG_V6, TAG_WIDTH) + (is_maximum ? IPV6_BYTES : IPV4_BYTES);
-    default:
-        return size;
+    default: /* VALUE_RAW is copied unchanged */
+        return bytes_in_memory;
     }
 }
 

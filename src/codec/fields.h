@@ -16,6 +16,7 @@ bool fields_get_bincode2(struct selkie_reader *reader, const struct selkie_field
 bool fields_put_postcard(struct selkie_writer *writer, const struct selkie_field *fields, const void *record);
 bool fields_get_postcard(struct selkie_reader *reader, const struct selkie_field *fields, void *record);
 
+/* Encodes a record with the function for this format. Each format has its own, so that it is chosen only once. */
 static INLINE bool fields_put(enum number_format format, struct selkie_writer *writer,
                               const struct selkie_field *fields, const void *record) {
     switch (format) {
@@ -30,6 +31,7 @@ static INLINE bool fields_put(enum number_format format, struct selkie_writer *w
     }
 }
 
+/* Decodes a record with the function for this format. Each format has its own, so that it is chosen only once. */
 static INLINE bool fields_get(enum number_format format, struct selkie_reader *reader,
                               const struct selkie_field *fields, void *record) {
     switch (format) {

@@ -42,6 +42,8 @@ static INLINE uint64_t format_max_value(unsigned width) {
 
 enum { MARKER_U16 = 251, MARKER_U32 = 252, MARKER_U64 = 253 };
 
+/* Writes bincode's form of a large integer: the marker byte, which announces `size`, and then the value in `size`
+ * bytes, little-endian. writer_pass claims the bytes, and fails if they do not fit. */
 static INLINE bool varint_put_with_marker(struct selkie_writer *writer, uint8_t marker, uint64_t value, size_t size) {
     unsigned char *out = writer->next;
     if (!writer_pass(writer, 1 + size)) {
@@ -54,6 +56,8 @@ static INLINE bool varint_put_with_marker(struct selkie_writer *writer, uint8_t 
     return true;
 }
 
+/* Writes an integer in bincode's shortest form: a single byte if it is below the markers, and otherwise a marker byte
+ * followed by 2, 4 or 8 bytes. */
 static INLINE bool varint_put(struct selkie_writer *writer, uint64_t value) {
     if (value < MARKER_U16) {
         return writer_put_number(writer, value, 1);
@@ -67,7 +71,9 @@ static INLINE bool varint_put(struct selkie_writer *writer, uint64_t value) {
     return varint_put_with_marker(writer, MARKER_U64, value, 8);
 }
 
-/* Fails if the marker is unknown, or announces more than `width` bytes. */
+/* Reads a variable-length integer of bincode. Its first byte is either the value itself, or a marker that announces a
+ * value of 2, 4 or 8 bytes. Fails if the input ends, or if the marker is unknown or announces more than `width`
+ * bytes. */
 static INLINE bool varint_get(struct selkie_reader *reader, uint64_t *value, unsigned width) {
     const unsigned char *first = reader->next;
     if (!reader_pass(reader, 1)) {
@@ -80,11 +86,11 @@ static INLINE bool varint_get(struct selkie_reader *reader, uint64_t *value, uns
     if (*first == MARKER_U16) {
         return reader_get_number(reader, value, 2);
     }
-    unsigned size = *first == MARKER_U32 ? 4 : 8;
-    if (*first > MARKER_U64 || size > width) {
+    unsigned announced_bytes = *first == MARKER_U32 ? 4 : 8;
+    if (*first > MARKER_U64 || announced_bytes > width) {
         return false;
     }
-    return reader_get_number(reader, value, size);
+    return reader_get_number(reader, value, announced_bytes);
 }
 
 /* ---- postcard's variable-length integers (LEB128) ----
@@ -102,8 +108,9 @@ static INLINE bool leb128_put(struct selkie_writer *writer, uint64_t value) {
     return writer_put_number(writer, value, 1);
 }
 
-/* Fails if the value overflows `width` bytes (P29.3). That check also ends the loop: no width is a multiple of seven
- * bits, so the last possible byte may use fewer than seven bits, and is rejected if it has LEB_MORE set. */
+/* Reads an integer of postcard: seven bits from each byte, the least significant first, until a byte lacks the top bit,
+ * LEB_MORE. Fails if the value overflows `width` bytes (P29.3). That check also limits the loop: fewer than seven bits
+ * remain for the last possible byte, so LEB_MORE in it counts as an overflow. */
 static INLINE bool leb128_get(struct selkie_reader *reader, uint64_t *value, unsigned width) {
     unsigned bits = 8 * width;
     *value = 0;
@@ -113,7 +120,8 @@ static INLINE bool leb128_get(struct selkie_reader *reader, uint64_t *value, uns
             return false;
         }
         unsigned bits_left = bits - shift;
-        if (bits_left < LEB_BITS && *byte >> bits_left != 0) {
+        bool overflows = bits_left < LEB_BITS && *byte >> bits_left != 0;
+        if (overflows) {
             return false;
         }
         *value |= (uint64_t)(*byte & (LEB_MORE - 1)) << shift;
@@ -125,15 +133,15 @@ static INLINE bool leb128_get(struct selkie_reader *reader, uint64_t *value, uns
 
 /* ---- All formats ---- */
 
-/* Writes an integer. serde writes a length with a width of 8, and the tag of an enum with a width of 4. A u8 is the
- * same in all formats, so it does not need this function. */
+/* Writes an integer in this format. Returns false if it does not fit. Only the format with fixed sizes needs
+ * `width`. */
 static INLINE bool format_put(enum number_format format, struct selkie_writer *writer, uint64_t value, unsigned width) {
     switch (format) {
     case NUMBERS_BINCODE1_FIXED:
         return writer_put_number(writer, value, width);
     case NUMBERS_POSTCARD:
         return leb128_put(writer, value);
-    default:
+    default: /* bincode 1 and bincode 2 write the same bytes */
         return varint_put(writer, value);
     }
 }
@@ -146,9 +154,9 @@ static INLINE bool format_get(enum number_format format, struct selkie_reader *r
         return reader_get_number(reader, value, width);
     case NUMBERS_POSTCARD:
         return leb128_get(reader, value, width);
-    case NUMBERS_BINCODE2: /* P29.3: rejects a marker that is wider than the type */
+    case NUMBERS_BINCODE2: /* P29.3: the size that the first byte announces must not exceed the type's */
         return varint_get(reader, value, width);
-    default: /* P29.3: bincode 1 accepts any marker, as long as the value fits the type */
+    default: /* P29.3: bincode 1 accepts any announced size up to 8 bytes, as long as the value fits the type */
         return varint_get(reader, value, 8) && *value <= format_max_value(width);
     }
 }

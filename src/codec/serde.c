@@ -5,7 +5,9 @@
  *     message = tag, then the third party if the message has one, then the probe number u8 if it has one
  *     member  = identity, incarnation u16, state as a tag
  *
- * The codec's `ctx` points to the table of fields that describes an identity. */
+ * The codec's `ctx` points to the table of fields that describes an identity.
+ *
+ * A tag is the number of a variant of a Rust enum. `peer` is the third party. `put` encodes, and `get` decodes. */
 #include "selkie/codec.h"
 
 #include "base/memory.h"
@@ -52,6 +54,7 @@ static INLINE bool incarnation_get(enum number_format format, struct selkie_read
     return true;
 }
 
+/* Encodes a header. Returns false if it does not fit, or if foca could not decode it. */
 static INLINE bool header_fields_put(enum number_format format, const struct selkie_codec *codec,
                                      struct selkie_writer *writer, const struct selkie_header *header) {
     /* P29.4, P29.9: foca knows neither the messages that selkie added nor the request for a nack. */
@@ -73,6 +76,8 @@ static INLINE bool header_fields_put(enum number_format format, const struct sel
     return true;
 }
 
+/* Decodes a header into *header, and its identities into the buffers `source`, `destination` and `peer`. Returns false
+ * if it is truncated or invalid. */
 static INLINE bool header_fields_get(enum number_format format, const struct selkie_codec *codec,
                                      struct selkie_reader *reader, struct selkie_header *header, void *source,
                                      void *destination, void *peer) {
@@ -122,7 +127,8 @@ static INLINE bool member_get(enum number_format format, const struct selkie_cod
 
 /* ---- Creating a codec ---- */
 
-/* P29.7: sets the size bounds by which the engine decides what fits into a packet. */
+/* Sets the sizes by which the engine decides what fits into a packet (P29.7): of the largest header without a third
+ * party, which has two identities, and of the smallest and the largest member. */
 static void serde_set_sizes(struct selkie_codec *codec, enum number_format format, const struct selkie_field *fields) {
     size_t min_identity = fields_min_size(format, fields);
     size_t max_identity = fields_max_size(format, fields);
@@ -134,11 +140,12 @@ static void serde_set_sizes(struct selkie_codec *codec, enum number_format forma
     codec->member_max = (uint16_t)(max_identity + max_incarnation + tag);
 }
 
-/* Completes `serde`, whose four functions the caller has set, and copies it to the application's *codec. */
+/* Completes `serde`, whose encoding and decoding functions the caller has set, and copies it to the application's
+ * *codec. `struct_size` is the size of *codec in the version of the header that the application was compiled with. */
 static int serde_codec_init(struct selkie_codec *codec, size_t struct_size, const struct selkie_field *fields,
                             enum number_format format, struct selkie_codec *serde) {
     size_t identity_size = selkie_fields_size(fields);
-    if (identity_size == 0 || identity_size > SELKIE_IDENTITY_MAX) { /* P29.8 */
+    if (identity_size == 0 || identity_size > SELKIE_IDENTITY_MAX) { /* P29.8; 0 means that the fields are invalid */
         return SELKIE_E_INVALID_CONFIG;
     }
     serde->ctx = (void *)fields; /* the codec only reads it */
@@ -151,10 +158,10 @@ static int serde_codec_init(struct selkie_codec *codec, size_t struct_size, cons
 
 /* ---- The four codecs ----
  *
- * SERDE_CODEC defines the four functions of a codec, and its public constructor. FLATTEN, together with the local
+ * The macro defines the four functions of a codec, and its public constructor. FLATTEN, together with the local
  * copies in header_put and header_get, saves a twentieth of the time of a probe cycle. */
 
-#define SERDE_CODEC(name, format)                                                                                      \
+#define DEFINE_SERDE_CODEC(name, format)                                                                               \
     static FLATTEN bool name##_encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,           \
                                              const struct selkie_header *header) {                                     \
         return header_put(format, codec, writer, header);                                                              \
@@ -184,19 +191,19 @@ static int serde_codec_init(struct selkie_codec *codec, size_t struct_size, cons
         return serde_codec_init(codec, struct_size, fields, format, &serde);                                           \
     }
 
-SERDE_CODEC(bincode1, NUMBERS_BINCODE1)
-SERDE_CODEC(bincode1_fixed, NUMBERS_BINCODE1_FIXED)
-SERDE_CODEC(bincode2, NUMBERS_BINCODE2)
-SERDE_CODEC(postcard, NUMBERS_POSTCARD)
+DEFINE_SERDE_CODEC(bincode1, NUMBERS_BINCODE1)
+DEFINE_SERDE_CODEC(bincode1_fixed, NUMBERS_BINCODE1_FIXED)
+DEFINE_SERDE_CODEC(bincode2, NUMBERS_BINCODE2)
+DEFINE_SERDE_CODEC(postcard, NUMBERS_POSTCARD)
 
-/* ---- Records of the application ----
- *
- * P29.10: only the serde codecs have a `format`. With any other codec, a record is copied unchanged. */
+/* ---- Records of the application ---- */
 
+/* Encodes `record`, a struct of the application that `fields` describes, for example as a broadcast. Only the serde
+ * codecs have a `format`. With any other codec, the struct is copied unchanged (P29.10). */
 bool selkie_put_fields(const struct selkie_codec *codec, struct selkie_writer *writer,
                        const struct selkie_field *fields, const void *record) {
     size_t size = selkie_fields_size(fields);
-    if (size == 0) {
+    if (size == 0) { /* the table of fields is invalid */
         return false;
     }
     if (codec->format) {
@@ -205,10 +212,12 @@ bool selkie_put_fields(const struct selkie_codec *codec, struct selkie_writer *w
     return selkie_put(writer, record, size);
 }
 
+/* Decodes `record`, a struct of the application that `fields` describes, for example from a broadcast. Only the serde
+ * codecs have a `format`. With any other codec, the struct is copied unchanged (P29.10). */
 int selkie_get_fields(const struct selkie_codec *codec, struct selkie_reader *reader, const struct selkie_field *fields,
                       void *record) {
     size_t size = selkie_fields_size(fields);
-    if (size == 0) {
+    if (size == 0) { /* the table of fields is invalid */
         return SELKIE_E_DECODE;
     }
     bool succeeded;

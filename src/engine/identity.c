@@ -3,8 +3,10 @@
 
 #include "base/memory.h"
 
+/* Returns true if `a` replaces `b`, which is another identity with the same address. The application's callback
+ * decides. Without one, the larger big-endian number after the address wins (P1.3). */
 bool identity_wins(const struct selkie_identity_type *type, const void *a, const void *b) {
-    if (!type->wins) { /* P1.3: the addresses are equal, so only the bytes after them decide */
+    if (!type->wins) { /* the addresses are equal, so only the bytes after them decide */
         return memcmp(a, b, type->size) > 0;
     }
     struct identity aligned_a, aligned_b;
@@ -20,10 +22,15 @@ bool identity_is_accepted(const struct selkie_identity_type *type, const void *i
     return type->is_valid_address(type->ctx, aligned.as.bytes);
 }
 
+/* Replaces *identity with its successor, which the callback `renew` makes, so that we can rejoin (P8.6). Returns false,
+ * and changes nothing, if there is none, or if it does not win against the original: the other members would ignore
+ * it. */
 bool identity_renew(const struct selkie_identity_type *type, struct identity *identity) {
     struct identity renewed = *identity;
-    const void *own_type = type; /* selkie_renew_by_one needs the type as its context, instead of type->ctx */
-    void *ctx = type->renew == selkie_renew_by_one ? (void *)(uintptr_t)own_type : type->ctx;
+    /* The library's own callback needs the sizes in the type, so it gets the type as its context. The cast through
+     * uintptr_t only removes the const. */
+    bool is_built_in = type->renew == selkie_renew_by_one;
+    void *ctx = is_built_in ? (void *)(uintptr_t)type : type->ctx;
     if (!type->renew || !type->renew(ctx, renewed.as.bytes)) {
         return false;
     }
@@ -35,18 +42,19 @@ bool identity_renew(const struct selkie_identity_type *type, struct identity *id
     return true;
 }
 
-/* Increments the bytes after the address as a big-endian number. Returns false if that number would overflow. */
+/* A `renew` callback that increments the bytes after the address as a big-endian number: the last byte below 0xff is
+ * incremented, and the bytes after it become 0. Returns false if the number would overflow. */
 bool selkie_renew_by_one(void *ctx, void *identity) {
     const struct selkie_identity_type *type = (const struct selkie_identity_type *)ctx;
     unsigned char *bytes = (unsigned char *)identity;
-    unsigned at = type->size;
-    while (at > type->addr_size && bytes[at - 1] == 0xff) {
-        at--;
+    unsigned carry_start = type->size; /* the start of the trailing 0xff bytes */
+    while (carry_start > type->addr_size && bytes[carry_start - 1] == 0xff) {
+        carry_start--;
     }
-    if (at == type->addr_size) {
+    if (carry_start == type->addr_size) {
         return false;
     }
-    bytes[at - 1]++;
-    memset(bytes + at, 0, (size_t)(type->size - at));
+    bytes[carry_start - 1]++;
+    memset(bytes + carry_start, 0, (size_t)(type->size - carry_start));
     return true;
 }

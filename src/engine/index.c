@@ -1,6 +1,10 @@
 /* The hash index. Each bucket is a chain whose links are stored in the items. There are at least four buckets for every
  * five items. Each new bucket takes about half of the items of one existing bucket. The index therefore grows by one
- * page of buckets at a time, and never rehashes the whole table. */
+ * page of buckets at a time, and never rehashes the whole table.
+ *
+ * An item is an element of the indexed array, and starts with its key. A link refers to an item: it is the item's
+ * number plus 1, so that 0 (NO_LINK) can end a chain. A bucket holds the link to its first item, and each item the link
+ * to the next. The upper half of a key's hash, masked with `mask`, is the number of its bucket. */
 #include "engine/index.h"
 
 #include "base/inline.h"
@@ -9,11 +13,14 @@
 #include "base/prefetch.h"
 #include "base/small.h"
 
+enum { NO_LINK = 0 };
+
 /* Returns the number of buckets for this many items: four for every five. */
 static uint32_t buckets_for(uint32_t items) {
     return items - items / 5;
 }
 
+/* Initialises an empty index over `items`, without allocating. Each item has its link at `link_offset`. */
 void index_init(struct index *index, const struct pages *items, size_t key_size, size_t link_offset,
                 const struct hash_key *hash_key) {
     index->items = items;
@@ -50,44 +57,45 @@ static uint32_t *bucket_of(const struct index *index, uint64_t hash) {
     return pages_u32(&index->buckets, bucket & (index->mask >> !exists));
 }
 
-static uint32_t link_of(const struct index *index, const unsigned char *item) {
+static uint32_t next_link(const struct index *index, const unsigned char *item) {
     return small_load4(item + index->link_offset);
 }
 
-static void link_to(const struct index *index, unsigned char *item, uint32_t next) {
+static void set_next_link(const struct index *index, unsigned char *item, uint32_t next) {
     memcpy(item + index->link_offset, &next, sizeof next);
 }
 
-static unsigned char *item_of(const struct index *index, uint32_t link) {
+static unsigned char *item_at_link(const struct index *index, uint32_t link) {
     return (unsigned char *)pages_at(index->items, link - 1);
 }
 
-/* Compares an item's key with `key`. A key of up to 8 bytes (`is_short`) is compared as the integer `number`, which
+/* Compares an item's key with `key`. A key of up to 8 bytes (`is_short`) is compared as the integer `short_key`, which
  * avoids a call. */
-static INLINE bool has_key(const struct index *index, const unsigned char *item, const void *key, uint64_t number,
+static INLINE bool has_key(const struct index *index, const unsigned char *item, const void *key, uint64_t short_key,
                            bool is_short) {
-    return is_short ? small_number(item, index->key_size) == number : small_equal(item, key, index->key_size);
+    return is_short ? small_number(item, index->key_size) == short_key : small_equal(item, key, index->key_size);
 }
 
-/* Searches the chain of the key's bucket. The first item is tested without a branch, because the CPU cannot predict the
- * outcome: two in five searches end there. That saves a sixth of the time for a packet of known updates. */
+/* Returns the number of the item with this key, or INDEX_NONE, and the key's hash. A key of up to 8 bytes (`is_short`)
+ * is hashed and compared as an integer. The first item of the chain is tested without a branch, because the CPU cannot
+ * predict the outcome: two in five searches end there. That saves a sixth of the time for a packet of redundant updates. */
 static INLINE struct index_location locate(const struct index *index, const void *key, bool is_short) {
-    uint64_t number = is_short ? small_number(key, index->key_size) : 0;
-    uint64_t hash = is_short ? hash_number(&index->hash_key, number) : hash_of(index, key);
+    uint64_t short_key = is_short ? small_number(key, index->key_size) : 0;
+    uint64_t hash = is_short ? hash_number(&index->hash_key, short_key) : hash_of(index, key);
     uint32_t link = *bucket_of(index, hash);
-    if (link != 0) {
-        const unsigned char *first = item_of(index, link);
-        uint32_t found = has_key(index, first, key, number, is_short), next = link_of(index, first);
-        link = (link & (0u - found)) | (next & (found - 1u)); /* found ? link : next */
+    if (link != NO_LINK) {
+        const unsigned char *first = item_at_link(index, link);
+        uint32_t found = has_key(index, first, key, short_key, is_short), next = next_link(index, first);
+        link = (link & (0u - found)) | (next & (found - 1u)); /* found ? link : next; the loop stops at a match */
     }
-    while (link != 0) {
-        const unsigned char *item = item_of(index, link);
-        if (has_key(index, item, key, number, is_short)) {
+    while (link != NO_LINK) {
+        const unsigned char *item = item_at_link(index, link);
+        if (has_key(index, item, key, short_key, is_short)) {
             break;
         }
-        link = link_of(index, item);
+        link = next_link(index, item);
     }
-    struct index_location location = {link - 1, hash}; /* link 0 wraps around to INDEX_NONE */
+    struct index_location location = {link - 1, hash}; /* NO_LINK wraps around to INDEX_NONE */
     return location;
 }
 
@@ -107,8 +115,8 @@ uint32_t index_find(const struct index *index, const void *key) {
     return index->count > 0 ? index_locate(index, key).item : INDEX_NONE;
 }
 
-/* Prefetches in three passes, so that the cache misses of all keys overlap: the buckets, then the first item of each
- * chain, then the second. */
+/* Loads into the CPU cache what a search for each of these keys will read. It works in three passes, so that the cache
+ * misses of all keys overlap: the buckets, then the first item of each chain, then the second. */
 void index_prefetch(const struct index *index, const void *const *keys, uint32_t count) {
     uint32_t *buckets[INDEX_BATCH], links[INDEX_BATCH];
     if (index->count == 0) {
@@ -120,14 +128,14 @@ void index_prefetch(const struct index *index, const void *const *keys, uint32_t
     }
     for (uint32_t i = 0; i < count; i++) {
         links[i] = *buckets[i];
-        if (links[i] != 0) {
-            prefetch(item_of(index, links[i]));
+        if (links[i] != NO_LINK) {
+            prefetch(item_at_link(index, links[i]));
         }
     }
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t second = links[i] != 0 ? link_of(index, item_of(index, links[i])) : 0;
-        if (second != 0) {
-            prefetch(item_of(index, second));
+        uint32_t second = links[i] != NO_LINK ? next_link(index, item_at_link(index, links[i])) : (uint32_t)NO_LINK;
+        if (second != NO_LINK) {
+            prefetch(item_at_link(index, second));
         }
     }
 }
@@ -145,20 +153,21 @@ static void set_bucket_count(struct index *index, uint32_t count) {
 /* Fills the newly added last bucket by splitting the bucket that has the same number without the top bit. The items
  * whose masked hash has that bit set move to the new bucket. */
 static void fill_last_bucket(struct index *index) {
-    uint32_t last = index->bucket_count - 1, lower_mask = index->mask >> 1;
-    uint32_t *split = pages_u32(&index->buckets, last & lower_mask);
-    uint32_t heads[2] = {0, 0}; /* the chains of the items that stay, and of those that move */
-    uint32_t link = *split;
-    while (link != 0) {
-        unsigned char *item = item_of(index, link);
-        uint32_t next = link_of(index, item);
+    uint32_t last = index->bucket_count - 1;
+    uint32_t lower_mask = index->mask >> 1; /* the mask without its top bit */
+    uint32_t *split_bucket = pages_u32(&index->buckets, last & lower_mask);
+    uint32_t heads[2] = {NO_LINK, NO_LINK}; /* the chains of the items that stay, and of those that move */
+    uint32_t link = *split_bucket;
+    while (link != NO_LINK) {
+        unsigned char *item = item_at_link(index, link);
+        uint32_t next = next_link(index, item);
         bool moves = (hash_of(index, item) >> 32 & index->mask) > lower_mask;
         uint32_t *head = &heads[moves];
-        link_to(index, item, *head);
+        set_next_link(index, item, *head);
         *head = link;
         link = next;
     }
-    *split = heads[0];
+    *split_bucket = heads[0];
     *pages_u32(&index->buckets, last) = heads[1];
 }
 
@@ -167,11 +176,13 @@ static void fill_last_bucket(struct index *index) {
 static void prefetch_next_split(const struct index *index) {
     uint32_t later = index->bucket_count + INDEX_BATCH;
     uint32_t link = *pages_u32(&index->buckets, later & index->mask >> 1);
-    if (link != 0) {
-        prefetch(item_of(index, link));
+    if (link != NO_LINK) {
+        prefetch(item_at_link(index, link));
     }
 }
 
+/* Allocates the buckets for `capacity` items, and puts each new bucket into use by splitting an existing one. Returns
+ * false, and changes nothing, if there is no memory. */
 bool index_reserve(struct index *index, uint32_t capacity) {
     if (!pages_reserve(&index->buckets, buckets_for(capacity))) {
         return false;
@@ -180,7 +191,8 @@ bool index_reserve(struct index *index, uint32_t capacity) {
         set_bucket_count(index, index->buckets.capacity); /* there are no items, so no bucket has to be split */
     }
     while (index->bucket_count < index->buckets.capacity) {
-        if (index->count >= INDEX_LARGE) {
+        bool exceeds_cpu_cache = index->count >= INDEX_LARGE;
+        if (exceeds_cpu_cache) {
             prefetch_next_split(index);
         }
         set_bucket_count(index, index->bucket_count + 1);
@@ -192,33 +204,37 @@ bool index_reserve(struct index *index, uint32_t capacity) {
 /* ---- inserting and removing ---- */
 
 void index_insert(struct index *index, uint32_t item) {
-    index_insert_hashed(index, item, hash_of(index, item_of(index, item + 1)));
+    index_insert_hashed(index, item, hash_of(index, item_at_link(index, item + 1)));
 }
 
 INLINE_ACROSS void index_insert_hashed(struct index *index, uint32_t item, uint64_t hash) {
     SELKIE_ASSERT(index->bucket_count > 0);
-    unsigned char *inserted = item_of(index, item + 1);
+    uint32_t own_link = item + 1;
+    unsigned char *inserted = item_at_link(index, own_link);
     uint32_t *bucket = bucket_of(index, hash);
-    link_to(index, inserted, *bucket);
-    *bucket = item + 1;
+    set_next_link(index, inserted, *bucket);
+    *bucket = own_link;
     index->count++;
 }
 
+/* Unlinks the item with this number from its chain: the bucket, or the item before it, gets the link to the item after
+ * it. The item must be in the index, and must still hold its key. */
 void index_remove(struct index *index, uint32_t item) {
-    const unsigned char *removed = item_of(index, item + 1);
+    uint32_t own_link = item + 1;
+    const unsigned char *removed = item_at_link(index, own_link);
     uint32_t *bucket = bucket_of(index, hash_of(index, removed));
-    uint32_t link = *bucket, next = link_of(index, removed);
+    uint32_t link = *bucket, after_removed = next_link(index, removed);
     index->count--;
-    if (link == item + 1) {
-        *bucket = next;
+    if (link == own_link) {
+        *bucket = after_removed;
         return;
     }
     for (;;) {
-        SELKIE_ASSERT(link != 0);
-        unsigned char *before = item_of(index, link);
-        link = link_of(index, before);
-        if (link == item + 1) {
-            link_to(index, before, next);
+        SELKIE_ASSERT(link != NO_LINK);
+        unsigned char *predecessor = item_at_link(index, link);
+        link = next_link(index, predecessor);
+        if (link == own_link) {
+            set_next_link(index, predecessor, after_removed);
             return;
         }
     }

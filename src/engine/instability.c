@@ -1,3 +1,6 @@
+/* Detects instability: evidence that the network or we are at fault, and not a silent suspect (P7.33). Failures are
+ * counted over the last FAILURE_WINDOW probe cycles. Refutations are counted in consecutive windows of
+ * REFUTATION_WINDOW probe cycles each. */
 #include "engine/instability.h"
 
 #include "engine/state.h"
@@ -32,15 +35,16 @@ void instability_count_refutation(selkie *engine, uint32_t slot) {
     members_set_last_refutation(&engine->members, slot, current_window(engine));
 }
 
-/* Returns true if more than confirmed_most_percent of the members are Suspect or failed recently. A network fault is
- * then more likely than that many crashes. */
+/* Returns true if more than one member, and more than confirmed_most_percent of the cluster, is Suspect or failed
+ * recently. A network fault is then more likely than that many crashes. */
 static bool many_members_fail(const selkie *engine) {
     uint32_t failing = engine->members.suspects;
     for (uint32_t i = 0; i < FAILURE_WINDOW; i++) {
         failing += engine->instability.failed[i];
     }
     uint64_t percent = engine->config.confirmed_most_percent;
-    return failing > 1 && (uint64_t)failing * 100 > percent * (engine->members.active + 1u);
+    uint32_t cluster_size = engine->members.active + 1u; /* including us */
+    return failing > 1 && (uint64_t)failing * 100 > percent * cluster_size;
 }
 
 /* Returns true if the last two windows had more than 8 refutations, and more than one for every two active members.
@@ -53,8 +57,8 @@ static bool many_members_refute(const selkie *engine) {
 /* Returns true if this member refuted a suspicion in the current or the previous window, and so is known to be
  * unreliable. */
 static bool refuted_recently(const selkie *engine, uint32_t slot) {
-    uint8_t refuted = members_last_refutation(&engine->members, slot);
-    return refuted != 0 && (refuted == current_window(engine) || refuted == previous_window(engine));
+    uint8_t window = members_last_refutation(&engine->members, slot);
+    return window != 0 && (window == current_window(engine) || window == previous_window(engine));
 }
 
 bool is_unstable(const selkie *engine, uint32_t slot) {

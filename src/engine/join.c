@@ -1,6 +1,9 @@
 /* Joins a cluster through seeds (P16). Each attempt sends an Announce to all seeds until we have joined. Later attempts
  * only go to the seeds that are not active, because a seed that restarted or started late knows no member and cannot
- * find us. The delay between attempts doubles. It is reset when we become Disconnected, or when a seed goes Down. */
+ * find us. The delay between attempts doubles. It is reset when we become Disconnected, or when a seed goes Down.
+ *
+ * Timers cannot be cancelled, so each Join timer has a serial number, and only the latest one counts. `waiting` says
+ * that this one is pending, and `pending_delay_us` is its delay. `timers` also counts the superseded ones. */
 #include "engine/join.h"
 
 #include "base/memory.h"
@@ -16,6 +19,8 @@ size_t join_bytes(const struct selkie_identity_type *type) {
     return (size_t)SELKIE_SEEDS_MAX * type->size;
 }
 
+/* Makes the array of seeds hold at least `capacity` bytes. If it grows, the old seeds are lost, because the caller
+ * replaces them all. Returns false, and changes nothing, if there is no memory. */
 static bool reserve_seeds(selkie *engine, size_t capacity) {
     struct join *join = &engine->join;
     if (capacity <= join->capacity) {
@@ -41,8 +46,8 @@ void join_free(selkie *engine) {
 
 /* ---- attempts ---- */
 
-static const void *seed_at(const selkie *engine, uint32_t number) {
-    return engine->join.seeds + (size_t)number * engine->type.size;
+static const void *seed_at(const selkie *engine, uint32_t nth) {
+    return engine->join.seeds + (size_t)nth * engine->type.size;
 }
 
 static bool seed_is_active(const selkie *engine, const void *seed) {
@@ -55,10 +60,11 @@ static bool has_joined(const selkie *engine) {
     return engine->connection == SELKIE_CONNECTED && (!state_has_repair(engine) || engine->repair.initial_sync_done);
 }
 
-/* Makes one join attempt. Returns false if there was no seed to announce to, which ends the attempts (P16.3). */
+/* Makes one join attempt: sends an Announce to every seed but ourselves, or, once we have joined, to those that are not
+ * active. Returns false if it sent none, which ends the attempts (P16.3). */
 static bool announce_to_seeds(selkie *engine) {
     if (engine->connection == SELKIE_UNDEAD) {
-        return false; /* P16.4 */
+        return false; /* P16.4: our identity is Down for good, so it cannot join */
     }
     bool to_all_seeds = !has_joined(engine);
     bool announced = false;
@@ -75,13 +81,15 @@ static bool announce_to_seeds(selkie *engine) {
     return announced;
 }
 
-/* Schedules the next attempt after the current delay plus up to 25 % of jitter, and doubles the delay (P16.2). */
+/* Schedules the next attempt after the current delay plus up to 25 % of jitter, and doubles the delay up to its maximum
+ * (P16.2). The maximum is lower while we are not Connected, because only a seed can connect us. */
 static void schedule_join_attempt(selkie *engine) {
     struct join *join = &engine->join;
     if (join->timers >= JOIN_TIMERS) {
-        return; /* the new delay takes effect after the current timer has fired */
+        return; /* too many timers are pending; the new delay takes effect after the latest one has fired */
     }
-    struct timer timer = {TIMER_JOIN, 0, 0, ++join->serial, {0}};
+    struct timer timer = {TIMER_JOIN, 0, 0, 0, {0}};
+    timer.serial = ++join->serial; /* supersedes the pending timers */
     uint64_t jitter_us = random_below(&engine->random, (uint32_t)(join->delay_us / 4));
     uint64_t max_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_MAX : JOIN_DELAY_MAX_DISCONNECTED;
     join->waiting = timer_submit(engine, timer, join->delay_us + jitter_us);
@@ -92,6 +100,7 @@ static void schedule_join_attempt(selkie *engine) {
     join->delay_us = 2 * join->delay_us < max_us ? 2 * join->delay_us : max_us;
 }
 
+/* Handles the timer Join: makes the next attempt, and schedules another as long as there are seeds to announce to. */
 void join_timeout(selkie *engine, const struct timer *timer) {
     struct join *join = &engine->join;
     if (join->timers > 0) {
@@ -101,6 +110,7 @@ void join_timeout(selkie *engine, const struct timer *timer) {
         return; /* a newer timer has superseded this one */
     }
     join->waiting = false;
+    /* Only a timer that was scheduled while we were not Connected can have a delay below JOIN_DELAY_FIRST. */
     bool just_connected = engine->connection == SELKIE_CONNECTED && join->pending_delay_us < JOIN_DELAY_FIRST;
     if (just_connected) {
         /* P16.2: a seed has just replied. Allow time for the initial sync before announcing again. */
@@ -111,6 +121,8 @@ void join_timeout(selkie *engine, const struct timer *timer) {
     }
 }
 
+/* If there are seeds, goes back to the shortest delay, and schedules an attempt unless the pending timer is as
+ * short. */
 void join_reset_backoff(selkie *engine) {
     struct join *join = &engine->join;
     if (join->count > 0) {
@@ -138,28 +150,30 @@ void join_restart_timers(selkie *engine) {
 
 /* ---- the seeds ---- */
 
+/* Replaces the seeds with this array of `count` identities, makes the first join attempt, and schedules the next
+ * (P16.1). If it fails, the old seeds stay in effect. */
 int join_seeds(selkie *engine, const void *identities, size_t count) {
     struct join *join = &engine->join;
-    size_t size = engine->type.size;
+    size_t identity_size = engine->type.size;
     if (engine->fixed_memory && count > SELKIE_SEEDS_MAX) {
-        return SELKIE_E_INVALID_CONFIG; /* P16.5 */
+        return SELKIE_E_INVALID_CONFIG; /* P16.5: caller-provided memory has space for no more */
     }
     if (count > 0 && !identities) {
         return SELKIE_E_INVALID_CONFIG;
     }
-    if (count > UINT32_MAX / size) {
-        return SELKIE_E_NO_MEMORY;
+    if (count > UINT32_MAX / identity_size) {
+        return SELKIE_E_NO_MEMORY; /* the size of the array would overflow */
     }
     for (size_t i = 0; i < count; i++) {
-        if (!identity_is_valid(&engine->type, (const unsigned char *)identities + i * size)) {
+        if (!identity_is_valid(&engine->type, (const unsigned char *)identities + i * identity_size)) {
             return SELKIE_E_INVALID_CONFIG;
         }
     }
-    if (!reserve_seeds(engine, count * size)) {
+    if (!reserve_seeds(engine, count * identity_size)) {
         return SELKIE_E_NO_MEMORY;
     }
     if (count > 0) {
-        memcpy(join->seeds, identities, count * size);
+        memcpy(join->seeds, identities, count * identity_size);
     }
     join->count = (uint32_t)count;
     if (announce_to_seeds(engine)) {

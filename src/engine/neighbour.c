@@ -1,3 +1,6 @@
+/* Finds our neighbour: the Alive member whose identity hash follows ours on the ring of all hashes (P6.19). A member's
+ * distance is its hash minus ours, modulo 2^64. The search goes through the slots in order, and may take several
+ * calls. */
 #include "engine/neighbour.h"
 
 #include "engine/state.h"
@@ -22,9 +25,11 @@ static void consider_as_neighbour(selkie *engine, uint64_t our_hash, uint32_t sl
     }
 }
 
+/* Keeps the neighbour current after the record in this slot has changed. If it is the neighbour's, that member may no
+ * longer qualify, so the search restarts. Any other Alive member may be nearer than the neighbour. */
 void neighbour_member_changed(selkie *engine, uint32_t slot) {
     if (engine->config.neighbour_probes == 0) {
-        return;
+        return; /* the neighbour is never probed */
     }
     if (slot == engine->neighbour.slot) {
         neighbour_reset(engine);
@@ -33,14 +38,17 @@ void neighbour_member_changed(selkie *engine, uint32_t slot) {
     }
 }
 
+/* Continues the search at the slot `searched`, and returns the slot of the nearest member so far, or SELKIE_NO_SLOT.
+ * Each call covers a limited number of slots, so that a large table does not delay a probe. */
 uint32_t neighbour_find(selkie *engine) {
-    enum { MAX_PER_CALL = 1000 };
+    enum { MAX_SLOTS_PER_CALL = 1000 };
     struct neighbour *neighbour = &engine->neighbour;
-    uint32_t end = neighbour->searched + MAX_PER_CALL;
+    uint32_t end = neighbour->searched + MAX_SLOTS_PER_CALL;
     if (end > engine->members.used_slots) {
         end = engine->members.used_slots;
     }
-    uint64_t our_hash = neighbour->searched < end ? view_hash(engine, engine->identity.as.bytes) : 0;
+    bool has_slots_to_search = neighbour->searched < end; /* if not, we save computing the hash */
+    uint64_t our_hash = has_slots_to_search ? view_hash(engine, engine->identity.as.bytes) : 0;
     for (; neighbour->searched < end; neighbour->searched++) {
         if (is_alive(engine, neighbour->searched)) {
             consider_as_neighbour(engine, our_hash, neighbour->searched);

@@ -20,6 +20,8 @@ static void deliver(selkie *engine, const struct selkie_notification *notificati
     }
 }
 
+/* Notifies the application about a member, with aligned copies of its identities. `old_identity` is the identity that
+ * it had before, for RENAME and REJOIN, and otherwise NULL. */
 void notify_member(selkie *engine, enum selkie_notification_kind kind, const struct selkie_member *member,
                    const void *old_identity) {
     if (!engine->runtime.notify) {
@@ -41,6 +43,7 @@ void notify_member(selkie *engine, enum selkie_notification_kind kind, const str
     deliver(engine, &notification);
 }
 
+/* Notifies the application about us. We have no record in the table, so the member is built from the engine's state. */
 void notify_ourselves(selkie *engine, enum selkie_notification_kind kind, const void *old_identity) {
     struct selkie_member member;
     memset(&member, 0, sizeof member);
@@ -58,6 +61,8 @@ void notify_header(selkie *engine, enum selkie_notification_kind kind, const str
     deliver(engine, &notification);
 }
 
+/* Notifies the application that the target of the current probe did not reply, if the setting `observe` asks for that.
+ * The notification describes the target with its record, if there still is one. */
 void notify_probe_failed(selkie *engine) {
     if (!(engine->config.observe & SELKIE_OBSERVE_PROBE_FAILED)) {
         return;
@@ -68,8 +73,9 @@ void notify_probe_failed(selkie *engine) {
     if (slot != SELKIE_NO_SLOT) {
         members_describe(&engine->members, slot, &notification.member);
     }
-    /* If the probed identity has left the table meanwhile, report the incarnation that it had when the probe began. */
-    if (slot == SELKIE_NO_SLOT || !identity_equal(&engine->type, notification.member.identity, target)) {
+    bool removed_or_replaced =
+        slot == SELKIE_NO_SLOT || !identity_equal(&engine->type, notification.member.identity, target);
+    if (removed_or_replaced) { /* report the incarnation that the target had when the probe began */
         notification.member.incarnation = engine->probe.incarnation;
         notification.member.slot = SELKIE_NO_SLOT;
     }
