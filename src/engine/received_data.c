@@ -1,4 +1,7 @@
-/* Stores the member data that arrives in packets. */
+/* Stores the member data that arrives in packets. An item's *owner* is the member whose data it is. Stored items are
+ * identified by their index, and INDEX_NONE means that there is no item. DATA_OWN is used as the slot of our own data.
+ * Items are *requested* if they respond to our data request, and otherwise they are changes that were pushed to us. The
+ * hook `check` is a callback with which the program can reject an item. */
 #include "engine/data.h"
 
 #include "base/cursor.h"
@@ -17,7 +20,8 @@ struct received_data {
     size_t size;
 };
 
-/* Reads the next item (P18.5). Returns false if it is malformed (P18.6). */
+/* Reads the next item: its owner, a 4-byte version, a 2-byte size, and the data (P18.5). Returns false if it is
+ * truncated, too large, or has version 0, since versions start at 1 (P18.6). */
 static bool read_data(const selkie *engine, struct selkie_reader *fields, struct received_data *received) {
     uint64_t version = 0, size = 0;
     if (receive_member(engine, fields, &received->owner) != SELKIE_OK || !reader_get_number(fields, &version, 4) ||
@@ -30,22 +34,23 @@ static bool read_data(const selkie *engine, struct selkie_reader *fields, struct
     return received->bytes != NULL;
 }
 
-enum data_precedence { DATA_OLDER, DATA_KNOWN, DATA_NEWER };
+enum data_precedence { DATA_OLDER, DATA_EQUAL, DATA_NEWER };
 
-/* P18.3: compares a received item with our item `number`. The higher version is newer. At equal versions the higher
- * item hash wins, so that all members choose the same data. */
-static enum data_precedence compare_data(const selkie *engine, uint32_t number, const struct received_data *received) {
-    if (number == INDEX_NONE) {
+/* Returns whether a received item is older than, equal to, or newer than our item at `item_index`. The higher version
+ * is newer. At equal versions the higher item hash wins, so that all members choose the same data (P18.3). */
+static enum data_precedence compare_data(const selkie *engine, uint32_t item_index,
+                                         const struct received_data *received) {
+    if (item_index == INDEX_NONE) {
         return DATA_NEWER;
     }
-    const struct data_item *stored = data_at(engine, number);
+    const struct data_item *stored = data_at(engine, item_index);
     if (stored->version != received->version) {
         return stored->version < received->version ? DATA_NEWER : DATA_OLDER;
     }
     uint64_t item_hash =
         data_item_hash(engine, received->owner.identity.as.bytes, received->version, received->bytes, received->size);
     if (stored->item_hash == item_hash) {
-        return DATA_KNOWN;
+        return DATA_EQUAL;
     }
     return stored->item_hash < item_hash ? DATA_NEWER : DATA_OLDER;
 }
@@ -59,8 +64,8 @@ static void notify_data(selkie *engine, uint32_t slot) {
 /* Stores newer data of the member in this slot, and notifies the application. Data that we did not request is also
  * queued for gossip (P18.12). Returns false if there is no memory. */
 static bool store_received_data(selkie *engine, uint32_t slot, const struct received_data *received, bool requested) {
-    uint32_t number = data_put(engine, slot, received->version, received->bytes, received->size);
-    if (number == INDEX_NONE) {
+    uint32_t item_index = data_put(engine, slot, received->version, received->bytes, received->size);
+    if (item_index == INDEX_NONE) {
         count(engine, COUNTER_data_refused);
         return false;
     }
@@ -68,7 +73,7 @@ static bool store_received_data(selkie *engine, uint32_t slot, const struct rece
     if (requested) {
         count(engine, COUNTER_data_repaired);
     } else {
-        data_queue_change(engine, number);
+        data_queue_change(engine, item_index);
     }
     notify_data(engine, slot);
     return true;
@@ -77,16 +82,16 @@ static bool store_received_data(selkie *engine, uint32_t slot, const struct rece
 /* P18.16: another member has newer data of our own identity, which an earlier process must have set. We supersede it by
  * giving our data the next version. If we have no data, an empty item does that. */
 static void supersede_version(selkie *engine, uint32_t version) {
-    uint32_t number = data_find(engine, DATA_OWN);
-    if (number == INDEX_NONE) {
-        number = data_put(engine, DATA_OWN, version + 1, NULL, 0);
+    uint32_t item_index = data_find(engine, DATA_OWN);
+    if (item_index == INDEX_NONE) {
+        item_index = data_put(engine, DATA_OWN, version + 1, NULL, 0);
     } else {
-        data_set_version(engine, number, version + 1);
+        data_set_version(engine, item_index, version + 1);
     }
-    if (number == INDEX_NONE) {
+    if (item_index == INDEX_NONE) {
         count(engine, COUNTER_data_refused);
     } else {
-        data_queue_change(engine, number);
+        data_queue_change(engine, item_index);
     }
 }
 
@@ -106,28 +111,30 @@ static bool is_valid_data(const selkie *engine, const void *identity, uint32_t v
     return !engine->hooks.check || engine->hooks.check(engine->hooks.ctx, identity, version, bytes, size);
 }
 
-/* Handles one received item. If our copy is newer, its number is added to `newer`, to be sent back (P18.15). */
+/* Handles one received item. A newer item of another member is stored, and counted in `result`. A newer item of our own
+ * identity stems from an earlier process, so we give our data a still higher version, or report in `result` that there
+ * is none. If the item is older, our copy is added to `corrections`, to be sent back (P18.15). */
 static void receive_item(selkie *engine, const struct received_data *received, bool requested,
-                         struct data_result *result, struct data_list *newer) {
+                         struct data_result *result, struct data_list *corrections) {
     uint32_t slot;
     if (!find_owner(engine, received->owner.identity.as.bytes, &slot)) {
         return;
     }
-    uint32_t number = data_find(engine, slot);
-    enum data_precedence precedence = compare_data(engine, number, received);
+    uint32_t item_index = data_find(engine, slot);
+    enum data_precedence precedence = compare_data(engine, item_index, received);
     /* P18.26: the hook sees every item that could replace ours, and every item of our own identity that differs from
      * our data. */
-    bool is_checked = precedence == DATA_NEWER || (precedence == DATA_OLDER && slot == DATA_OWN);
-    if (is_checked &&
+    bool needs_check = precedence == DATA_NEWER || (precedence == DATA_OLDER && slot == DATA_OWN);
+    if (needs_check &&
         !is_valid_data(engine, received->owner.identity.as.bytes, received->version, received->bytes, received->size)) {
         return;
     }
     switch (precedence) {
-    case DATA_KNOWN:
+    case DATA_EQUAL:
         break;
     case DATA_OLDER:
-        if (newer->count < DATA_CORRECTIONS_MAX) {
-            newer->items[newer->count++] = number;
+        if (corrections->count < DATA_CORRECTIONS_MAX) {
+            corrections->items[corrections->count++] = item_index;
         }
         break;
     case DATA_NEWER:
@@ -142,20 +149,22 @@ static void receive_item(selkie *engine, const struct received_data *received, b
     }
 }
 
+/* Handles the items in `fields` up to the first malformed one, and sends our copy back to `source` for those that are
+ * outdated. The result has the number of items that were stored. */
 struct data_result data_store_items(selkie *engine, const void *source, struct selkie_reader fields, bool requested) {
     struct data_result result = {0, SELKIE_OK, false};
-    struct data_list newer; /* our items that are newer than those in the packet */
+    struct data_list corrections; /* our items that are newer than those in the packet */
     struct received_data received;
-    newer.count = 0;
+    corrections.count = 0;
     while (fields.left > 0 && result.error == SELKIE_OK) {
         if (read_data(engine, &fields, &received)) {
-            receive_item(engine, &received, requested, &result, &newer);
+            receive_item(engine, &received, requested, &result, &corrections);
         } else {
             result.error = SELKIE_E_MALFORMED_PACKET;
         }
     }
-    if (newer.count > 0) {
-        data_send_changes(engine, source, &newer);
+    if (corrections.count > 0) {
+        data_send_changes(engine, source, &corrections);
     }
     /* P18.14: the first new change in each gossip period is forwarded immediately, to speed up its propagation. */
     if (result.count > 0 && !requested && !engine->data->has_forwarded) {
@@ -165,14 +174,17 @@ struct data_result data_store_items(selkie *engine, const void *source, struct s
     return result;
 }
 
+/* Passes the stored item of the member at this address to the hook `check` again, because the program's verdict may
+ * have changed. Removes the item if the hook now rejects it. In both cases the program is notified of the member's
+ * data. */
 int data_check_again(selkie *engine, const void *address) {
     uint32_t slot = members_find(&engine->members, address);
-    uint32_t number = data_find(engine, slot);
-    if (number == INDEX_NONE) {
+    uint32_t item_index = data_find(engine, slot);
+    if (item_index == INDEX_NONE) {
         return SELKIE_E_UNKNOWN_MEMBER;
     }
-    const struct data_item *item = data_at(engine, number);
-    struct identity owner;
+    const struct data_item *item = data_at(engine, item_index);
+    struct identity owner; /* an aligned copy for the hook */
     identity_copy(&engine->type, &owner, members_identity(&engine->members, slot));
     if (!is_valid_data(engine, owner.as.bytes, item->version, item->bytes, item->size)) {
         data_remove(engine, slot);

@@ -1,5 +1,10 @@
-/* Updates are decoded in groups, so that the members of a whole group can be looked up together. That takes a third
- * less time if the member table does not fit into the CPU caches. */
+/* Validates and applies the updates of a packet. They are decoded in *groups* of up to MEMBERS_BATCH, so that the
+ * members of a whole group can be looked up together. That takes a third less time if the member table does not fit
+ * into the CPU caches.
+ *
+ * An update is *redundant* if it certainly has no effect. The *packed codec* gives all updates the same size,
+ * member_min, and encodes them as the member table stores them, so they can be compared with our records without
+ * decoding. */
 #include "engine/received_updates.h"
 
 #include "base/cursor.h"
@@ -12,19 +17,20 @@ struct group {
     struct identity storage[2]; /* aligned storage for all identities; long identities make the group smaller */
 };
 
-/* Decodes the next group of at most `left` updates. Each update uses two aligned buffers of the group's storage: one
- * for its identity, and one for its accuser. */
-static int decode_group(const selkie *engine, struct selkie_reader *reader, uint32_t left, struct group *group) {
-    size_t align = _Alignof(struct identity), size = (engine->type.size + align - 1) / align * align;
+/* Decodes the next group of at most `remaining` updates. Each update uses two aligned buffers of the group's storage:
+ * one for its identity, and one for its accuser. */
+static int decode_group(const selkie *engine, struct selkie_reader *reader, uint32_t remaining, struct group *group) {
+    size_t align = _Alignof(struct identity);
+    size_t buffer_size = (engine->type.size + align - 1) / align * align; /* an identity, padded for alignment */
     unsigned char *position = group->storage[0].as.bytes, *end = position + sizeof group->storage;
     int error = SELKIE_OK;
     group->count = 0;
-    while (group->count < left && group->count < MEMBERS_BATCH && (size_t)(end - position) >= 2 * size) {
-        error = decode_member(engine, reader, &group->updates[group->count], position, position + size);
+    while (group->count < remaining && group->count < MEMBERS_BATCH && (size_t)(end - position) >= 2 * buffer_size) {
+        error = decode_member(engine, reader, &group->updates[group->count], position, position + buffer_size);
         if (error != SELKIE_OK) {
             break;
         }
-        position += 2 * size;
+        position += 2 * buffer_size;
         group->count++;
     }
     return error;
@@ -42,28 +48,28 @@ static void find_group(const selkie *engine, struct group *group) {
 
 /* Returns true if an update certainly has no effect. Even an update that is not newer can matter if it is an
  * accusation, has the flag SELKIE_LEFT, or is about our own address. */
-static bool is_known(const selkie *engine, uint32_t slot, const struct selkie_member *update) {
+static bool is_redundant_update(const selkie *engine, uint32_t slot, const struct selkie_member *update) {
     return members_compare(&engine->members, slot, update) == MEMBERS_NOT_NEWER && update->state != SELKIE_SUSPECT &&
            update->flags == 0 && !state_has_our_address(engine, update->identity);
 }
 
-static bool is_group_known(const selkie *engine, struct group *group) {
-    bool known = true;
+static bool is_group_redundant(const selkie *engine, struct group *group) {
+    bool redundant = true;
     find_group(engine, group);
-    for (uint32_t i = 0; i < group->count && known; i++) {
-        known = is_known(engine, group->slots[i], &group->updates[i]);
+    for (uint32_t i = 0; i < group->count && redundant; i++) {
+        redundant = is_redundant_update(engine, group->slots[i], &group->updates[i]);
     }
-    return known;
+    return redundant;
 }
 
 /* `bytes` holds `count` updates in the packed format. Returns how many of them, from the start, are byte for byte equal
  * to our record of another Alive member, and so change nothing. */
 static uint32_t count_unchanged(const selkie *engine, const unsigned char *bytes, uint32_t count) {
-    size_t size = engine->codec.member_min;
+    size_t update_size = engine->codec.member_min;
     const void *addresses[MEMBERS_BATCH];
     uint32_t slots[MEMBERS_BATCH], unchanged = 0;
     for (uint32_t i = 0; i < count; i++) {
-        addresses[i] = bytes + i * size;
+        addresses[i] = bytes + i * update_size; /* a packed update begins with the address */
     }
     members_find_several(&engine->members, addresses, count, slots);
     while (unchanged < count &&
@@ -75,36 +81,38 @@ static uint32_t count_unchanged(const selkie *engine, const unsigned char *bytes
 }
 
 /* For the packed codec: skips the leading updates that are equal to our records, without decoding them, and returns
- * their number. This saves a fifth of the time for a packet of known updates. */
+ * their number. This saves a fifth of the time for a packet of redundant updates. */
 static uint32_t skip_unchanged(const selkie *engine, struct selkie_reader *reader, uint32_t count) {
-    size_t size = engine->codec.member_min;
-    uint32_t skipped = 0, batch, unchanged;
+    size_t update_size = engine->codec.member_min;
+    uint32_t skipped = 0, group_size, unchanged;
     do {
-        uint32_t left = count - skipped;
-        batch = left < MEMBERS_BATCH ? left : (uint32_t)MEMBERS_BATCH;
-        if (batch * size > reader->left) {
-            batch = (uint32_t)(reader->left / size); /* do not read past the end of a truncated packet */
+        uint32_t remaining = count - skipped;
+        group_size = remaining < MEMBERS_BATCH ? remaining : (uint32_t)MEMBERS_BATCH;
+        if (group_size * update_size > reader->left) {
+            group_size = (uint32_t)(reader->left / update_size); /* do not read past the end of a truncated packet */
         }
-        unchanged = count_unchanged(engine, reader->next, batch);
-        reader_take(reader, unchanged * size);
+        unchanged = count_unchanged(engine, reader->next, group_size);
+        reader_take(reader, unchanged * update_size);
         skipped += unchanged;
-    } while (unchanged == MEMBERS_BATCH);
+    } while (unchanged == MEMBERS_BATCH); /* a full group was skipped, so more may follow */
     return skipped;
 }
 
-int check_received_updates(const selkie *engine, struct selkie_reader *reader, uint32_t count, bool *all_known) {
+/* Validates `count` updates by decoding them, without applying them. Sets *all_redundant if all are redundant, so that
+ * the caller need not decode them again. */
+int check_received_updates(const selkie *engine, struct selkie_reader *reader, uint32_t count, bool *all_redundant) {
     struct group group;
-    uint32_t left = engine->has_packed_codec ? count - skip_unchanged(engine, reader, count) : count;
-    /* With the packed codec, any update that was not skipped may be new. With other codecs, each decoded group is
-     * compared with the table. */
-    *all_known = left == 0 || !engine->has_packed_codec;
-    for (; left > 0; left -= group.count) {
-        int error = decode_group(engine, reader, left, &group);
+    uint32_t remaining = engine->has_packed_codec ? count - skip_unchanged(engine, reader, count) : count;
+    /* With the packed codec, the updates are redundant only if all were skipped as equal to our records. With other
+     * codecs, we assume that they are until the loop finds a group that is not. */
+    *all_redundant = remaining == 0 || !engine->has_packed_codec;
+    for (; remaining > 0; remaining -= group.count) {
+        int error = decode_group(engine, reader, remaining, &group);
         if (error != SELKIE_OK) {
             return error;
         }
-        if (*all_known && !is_group_known(engine, &group)) {
-            *all_known = false;
+        if (*all_redundant && !is_group_redundant(engine, &group)) {
+            *all_redundant = false;
         }
     }
     return SELKIE_OK;
@@ -112,6 +120,8 @@ int check_received_updates(const selkie *engine, struct selkie_reader *reader, u
 
 /* ---- applying ---- */
 
+/* Decodes and applies `count` updates, group by group. They were validated before, so decoding fails only if the codec
+ * is inconsistent. The updates before such a failure are still applied. */
 void apply_received_updates(selkie *engine, struct selkie_reader reader, uint32_t count, bool disseminate) {
     struct group group;
     int error = SELKIE_OK;

@@ -1,4 +1,7 @@
-/* Chooses the random receivers of gossip, periodic tasks and broadcasts. */
+/* Chooses the random receivers of gossip, periodic tasks and broadcasts.
+ *
+ * A *sample* yields members in random order, each at most once. A *failed* member is Down but not final, so it may
+ * still refute. */
 #include "engine/receivers.h"
 
 #include "engine/packet.h"
@@ -10,6 +13,9 @@ struct receivers receivers_begin(selkie *engine) {
     return receivers;
 }
 
+/* Returns the slot of the next receiver, or SELKIE_NO_SLOT. With refutable_down, suspects come last, because they
+ * probably do not receive packets (P13.14). They wait in `deferred`, and once that is full, further suspects are
+ * returned like Alive members. */
 uint32_t receivers_next(const selkie *engine, struct receivers *receivers) {
     uint32_t slot = members_sample_next(&receivers->sample);
     if (!state_refutable_down(engine)) {
@@ -49,16 +55,20 @@ void send_to_random_active(selkie *engine, enum selkie_message message, uint32_t
 void send_to_random_down(selkie *engine, enum selkie_message message, uint32_t count) {
     struct members *members = &engine->members;
     /* P15.3: with refutable_down, final members are left out, because they never return under the same identity. */
-    bool all = !state_refutable_down(engine);
-    send_to_sample(engine, all ? members_sample_down(members) : members_sample_failed(members), message, count);
+    bool includes_final = !state_refutable_down(engine);
+    send_to_sample(engine, includes_final ? members_sample_down(members) : members_sample_failed(members), message,
+                   count);
 }
 
+/* Sends a Broadcast message to random active members, and skips those for which the program wants no broadcasts. Stops
+ * when the broadcast queue is empty, or after num_indirect_probes packets, since that setting is also the fan-out here
+ * (P14.11). */
 void send_broadcasts_to_random(selkie *engine) {
     struct members_sample sample = members_sample_active(&engine->members);
     uint32_t sent = 0, slot;
     while (sent < engine->config.num_indirect_probes && engine->broadcasts.backlog.count > 0 &&
            (slot = members_sample_next(&sample)) != SELKIE_NO_SLOT) {
-        struct identity identity;
+        struct identity identity; /* an aligned copy for the program's callback */
         identity_copy(&engine->type, &identity, members_identity(&engine->members, slot));
         if (broadcasts_wanted(&engine->broadcasts, identity.as.bytes)) {
             packet_send(engine, SELKIE_BROADCAST, identity.as.bytes, NULL, 0);

@@ -16,9 +16,9 @@ enum {
 /* The progress of a partition recovery, which sends notices to a few failed members and suspects in each gossip
  * period. */
 struct recovery {
-    uint32_t failed; /* the number of failed members that still have to get a notice */
-    uint32_t offset; /* a random offset into the failed members, if there are too many to cover */
-    bool suspects;   /* the suspicions from `next_suspect` on still have to be visited */
+    uint32_t failed_remaining; /* failed members that still have to get a notice */
+    uint32_t offset;           /* a random offset into the failed members, if there are too many */
+    bool suspects_remain;      /* the suspicions from `next_suspect` on still have to be visited */
     uint32_t next_suspect;
     uint32_t notices; /* rate-limited notices since recovery_reset_notice_limit */
 };

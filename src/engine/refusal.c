@@ -5,14 +5,16 @@
 #include "engine/apply.h"
 #include "engine/connection.h"
 
+/* Handles the program's report that this member's machine refused a packet. We accuse an active member as if our probe
+ * had failed (P6.18). With early expiry, its suspicion also records the refusal, which may declare it Down. */
 int refusal_received(selkie *engine, const void *identity) {
-    struct identity refused;
+    struct identity refused; /* an aligned copy */
     identity_copy(&engine->type, &refused, identity);
     uint32_t slot = members_find_identity(&engine->members, refused.as.bytes);
     if (slot == SELKIE_NO_SLOT || !members_is_active(&engine->members, slot)) {
         return SELKIE_OK;
     }
-    if (!apply_reserve(engine, 1, 0)) {
+    if (!apply_reserve(engine, 1, 0)) { /* for one update, and no new member */
         return SELKIE_E_NO_MEMORY;
     }
     accuse_member(engine, refused.as.bytes, members_incarnation(&engine->members, slot));

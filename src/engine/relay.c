@@ -1,5 +1,8 @@
-/* A helper waits for the target's reply for four fifths of the round-trip time. An entry stays in use until its timer
- * has fired, so there are never more pending timers than entries (P10.7). */
+/* Tracks the probes that we relay as a helper, each in an *entry* of a fixed array. If the target does not reply within
+ * four fifths of the round-trip time, the probe is *unanswered*. We then send the origin a nack if it requested one,
+ * and remember the target for a few probe cycles, so that we can confirm a suspicion of it (P7.30).
+ *
+ * An entry stays in use until its timer has fired, so there are never more pending timers than entries (P10.7). */
 #include "engine/relay.h"
 
 #include "base/memory.h"
@@ -53,27 +56,31 @@ static uint32_t find_free_relay(const struct relays *relays) {
     return RELAYS_MAX;
 }
 
-void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t number, bool nack_requested) {
+/* Starts tracking a probe that we sent to `target` on behalf of `origin`, and schedules the timer that ends the wait
+ * for the reply. Does nothing if all entries are in use. */
+void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t probe_number, bool nack_requested) {
     uint32_t position = find_free_relay(&engine->relays);
     if (position == RELAYS_MAX) {
         return;
     }
     struct relay *relay = &engine->relays.entries[position];
-    struct timer timer = {TIMER_SEND_NACK, 0, position, engine->relays.serial++, {0}};
+    struct timer timer = {TIMER_SEND_NACK, 0, 0, 0, {0}};
+    timer.number = position;
+    timer.serial = engine->relays.serial++;
     relay->serial = timer.serial;
     relay->answered = false;
     relay->nack_requested = nack_requested;
-    relay->number = number;
-    relay->unanswered_until = 0;
+    relay->number = probe_number;
+    relay->unanswered_until = 0; /* forgets the unanswered probe that the entry may have recorded */
     memcpy(origin_of(engine, position), origin, engine->type.size);
     memcpy(target_of(engine, position), target, engine->type.size);
     relay->is_pending = timer_submit(engine, timer, relay_nack_after_us(engine->config.probe_rtt_us));
 }
 
-void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t number) {
+void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t probe_number) {
     for (uint32_t position = 0; position < RELAYS_MAX; position++) {
         struct relay *relay = &engine->relays.entries[position];
-        if (relay->is_pending && relay->number == number &&
+        if (relay->is_pending && relay->number == probe_number &&
             identity_equal(&engine->type, target_of(engine, position), target) &&
             identity_equal(&engine->type, origin_of(engine, position), origin)) {
             relay->answered = true;
@@ -81,8 +88,10 @@ void relay_answered(selkie *engine, const void *origin, const void *target, uint
     }
 }
 
+/* Handles the timer SendNack, which ends the wait for the target's reply. If the probe is unanswered, remembers that,
+ * sends the nack if one was requested, copies the target's identity to *target, and returns true. */
 bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct identity *target) {
-    uint32_t position = timer->number % RELAYS_MAX;
+    uint32_t position = timer->number % RELAYS_MAX; /* stays in bounds even if the timer is damaged */
     struct relay *relay = &engine->relays.entries[position];
     if (!relay->is_pending || relay->serial != timer->serial) {
         return false; /* the runtime delivered the timer twice */
@@ -91,7 +100,8 @@ bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct
     if (stale || relay->answered) {
         return false;
     }
-    relay->unanswered_until = engine->relays.unanswered_until = engine->probe.cycle + RELAY_UNANSWERED_CYCLES;
+    relay->unanswered_until = engine->probe.cycle + RELAY_UNANSWERED_CYCLES;
+    engine->relays.unanswered_until = relay->unanswered_until; /* the maximum over all entries */
     identity_copy(&engine->type, target, target_of(engine, position));
     if (relay->nack_requested) {
         packet_send(engine, SELKIE_NACK, origin_of(engine, position), target->as.bytes, relay->number);
@@ -102,7 +112,7 @@ bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct
 /* Returns the first entry from `position` on that records a recent unanswered probe of this member, or RELAYS_MAX. */
 static uint32_t find_unanswered(const selkie *engine, const void *identity, uint32_t position) {
     if (engine->relays.unanswered_until <= engine->probe.cycle) {
-        return RELAYS_MAX;
+        return RELAYS_MAX; /* even the latest unanswered probe of any member is too old */
     }
     for (; position < RELAYS_MAX; position++) {
         bool is_recent = engine->relays.entries[position].unanswered_until > engine->probe.cycle;

@@ -45,10 +45,10 @@ void relays_clear(selkie *engine);
 
 /* Starts tracking a probe that we sent to `target` on behalf of `origin`. Does nothing if all entries are in use
  * (P10.7). */
-void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t number, bool nack_requested);
+void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t probe_number, bool nack_requested);
 
 /* Records that `target` replied to that probe, which cancels the nack (P10.8). */
-void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t number);
+void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t probe_number);
 
 /* Handles the timer SendNack. If the target has not replied, sends the nack if one was requested, copies the target's
  * identity to *target, and returns true. */

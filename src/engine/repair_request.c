@@ -1,4 +1,11 @@
-/* Builds and sends repair requests (P17.7 to P17.10). repair.h explains the protocol. */
+/* Builds and sends repair requests (P17.7 to P17.10). repair.h explains the protocol.
+ *
+ * A filter of a large view does not fit into a packet. The members are then divided by hash into *slices*, and each
+ * request covers one slice. Each request has a random *salt*, which varies the filter's false positives and identifies
+ * the response. `attempts` counts the consecutive unproductive requests.
+ *
+ * The filter is built by a scan. A *scan* is one pass over the member table. It runs in *parts* of a limited number of
+ * slots, one part in each call, and the timer RepairPart starts the next part. */
 #include "engine/repair.h"
 
 #include "base/cursor.h"
@@ -8,17 +15,19 @@
 #include "engine/state.h"
 #include "engine/view.h"
 
+/* Writes the body of a request, which is in `ctx`: no updates, our digest, the request's fields, and its filter
+ * (P17.2). The last argument of writer_put_number is the field's size in bytes. */
 static void put_repair_request(selkie *engine, struct selkie_writer *writer, const void *ctx) {
     const struct repair_request *request = (const struct repair_request *)ctx;
     writer_put_big16(writer, 0); /* the update count */
     writer_put_number(writer, view_digest(engine), 8);
     writer_put_number(writer, request->salt, 4);
-    writer_put_number(writer, request->known, 8);
+    writer_put_number(writer, request->filter_sum, 8);
     writer_put_number(writer, request->slices, 2);
     writer_put_number(writer, request->slice, 2);
     writer_put_number(writer, request->attempts, 1);
     unsigned char *filter = writer_take(writer, request->filter.size);
-    if (filter) {
+    if (filter) { /* NULL if it does not fit, which the writer records as a failure */
         memcpy(filter, request->filter.bytes, request->filter.size);
     }
 }
@@ -33,25 +42,28 @@ static uint32_t filter_space(const selkie *engine) {
 }
 
 /* Prepares a request with an empty filter. If a filter of our whole view would not fit into a packet, the request
- * covers the next slice of it (P17.9). Returns false if packets are too small for any filter. */
+ * covers the next slice of the view (P17.9). Returns false if packets are too small for any filter. */
 static bool begin_request(selkie *engine, struct repair_request *request) {
     struct repair *repair = &engine->repair;
-    uint32_t space = filter_space(engine);
-    if (space == 0) {
+    uint32_t max_bytes = filter_space(engine);
+    if (max_bytes == 0) {
         return false;
     }
-    uint64_t wanted = ((uint64_t)engine->members.active + 1) * FILTER_BITS / 8 + 8; /* P17.8, in bytes */
-    uint64_t slices = (wanted + space - 1) / space;
+    /* P17.8: the filter has a fixed number of bits for each member, and a few more bytes so that it is never tiny. */
+    enum { BITS_PER_MEMBER = FILTER_BITS, BITS_PER_BYTE = 8, EXTRA_BYTES = 8 };
+    uint64_t view_size = (uint64_t)engine->members.active + 1; /* including ourselves */
+    uint64_t total_bytes = view_size * BITS_PER_MEMBER / BITS_PER_BYTE + EXTRA_BYTES;
+    uint64_t slices = (total_bytes + max_bytes - 1) / max_bytes; /* rounded up */
     repair->slices = (uint16_t)(slices < UINT16_MAX ? slices : UINT16_MAX);
     repair->slice = (uint16_t)((repair->slice + 1) % repair->slices);
     repair->salt = random_next(&engine->random);
     request->salt = repair->salt;
-    request->known = 0;
+    request->filter_sum = 0; /* the sum of the hashes in the filter */
     request->slices = repair->slices;
     request->slice = repair->slice;
     request->attempts = repair->attempts;
     request->filter.salt = request->salt;
-    request->filter.size = (uint32_t)(wanted / slices < space ? wanted / slices : space);
+    request->filter.size = (uint32_t)(total_bytes / slices < max_bytes ? total_bytes / slices : max_bytes);
     memset(request->filter.bytes, 0, request->filter.size);
     return true;
 }
@@ -61,10 +73,12 @@ static void add_to_filter(const selkie *engine, struct repair_request *request, 
     uint64_t hash = view_hash(engine, identity);
     if (repair_in_slice(request, hash)) {
         filter_add(&request->filter, hash);
-        request->known += hash;
+        request->filter_sum += hash;
     }
 }
 
+/* Adds the active members in the next part of the table to the filter of our request. Sends the request if that was the
+ * last part, and otherwise repair_part_end schedules the next. */
 void repair_request_continue(selkie *engine) {
     struct repair_outgoing *outgoing = &engine->repair.work->outgoing;
     struct repair_part part = repair_part_begin(engine, &outgoing->scan);
@@ -79,6 +93,9 @@ void repair_request_continue(selkie *engine) {
     }
 }
 
+/* Begins a request to `to`, with a filter that holds only ourselves, and starts the scan that completes and sends it.
+ * Sends an Announce instead if the cluster may not support repair, or if packets are too small for a filter. The reply
+ * to that is a Feed, which also lists members. */
 void repair_request_start(selkie *engine, const void *to) {
     struct repair *repair = &engine->repair;
     struct repair_outgoing *outgoing = &repair->work->outgoing;

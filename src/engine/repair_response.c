@@ -1,4 +1,12 @@
-/* Responds to a repair request with a Share (P17.11, P17.12). repair.h explains the protocol. */
+/* Responds to a repair request with a Share (P17.11, P17.12). repair.h explains the protocol.
+ *
+ * A scan compares our members with the request's Bloom filter. A *scan* is one pass over the member table. It runs in
+ * *parts* of a limited number of slots, one part in each call, and the timer RepairPart starts the next part. A request
+ * may cover only one *slice* of the members, which is chosen by hash.
+ *
+ * An active member that is not in the filter is *missing* at the requester. A Down member that is in the filter is
+ * *disputed*, because the requester seems to consider it active. A *failed* member is Down but not final, so it may
+ * still refute. */
 #include "engine/repair.h"
 
 #include "base/cursor.h"
@@ -8,7 +16,7 @@
 #include "engine/state.h"
 #include "engine/view.h"
 
-enum { SHARE_COUNT = 2, SHARE_FIELDS = 12 }; /* the bytes before and after the updates of a Share */
+enum { SHARE_COUNT_BYTES = 2, SHARE_TRAILER_BYTES = 12 }; /* the bytes before and after the updates of a Share */
 
 /* ---- scanning the member table ---- */
 
@@ -32,6 +40,8 @@ static void scan_down_member(struct repair_incoming *incoming, uint32_t slot, ui
     }
 }
 
+/* Notes in `incoming` whether the member in this slot is missing, disputed, or active in both views. Skips a member
+ * outside the request's slice, because the filter says nothing about it. */
 static void scan_member(const selkie *engine, struct repair_incoming *incoming, uint32_t slot) {
     uint64_t hash = view_hash(engine, members_identity(&engine->members, slot));
     if (!repair_in_slice(&incoming->request, hash)) {
@@ -53,11 +63,12 @@ static bool put_member(selkie *engine, struct selkie_writer *writer, uint32_t sl
 /* Writes the members that the requester is missing, as many as fit. Returns their number. */
 static uint32_t put_missing(selkie *engine, struct selkie_writer *writer, const struct repair_incoming *incoming) {
     uint32_t maximum = REPAIR_MISSING_MAX, count = 0;
+    /* The scan counted all missing members, but stored only the first ones. */
     uint32_t listed = incoming->missing_count < maximum ? incoming->missing_count : maximum;
     for (uint32_t i = 0; i < listed; i++) {
         uint32_t slot = incoming->missing[i];
         if (!known_alive_allows(engine, members_identity(&engine->members, slot))) {
-            continue; /* P17.24: our view is outdated, and this member may be gone */
+            continue; /* P17.24: we were paused or cut off, and have no sign since that this member is alive */
         }
         if (!put_member(engine, writer, slot)) {
             break;
@@ -67,10 +78,10 @@ static uint32_t put_missing(selkie *engine, struct selkie_writer *writer, const 
     return count;
 }
 
-/* P17.12: writes a disputed member, and returns true if it did. A final member is always written. A failed member is
- * normally left out, because it gets a notice and may refute. If the requests stay unproductive, the requester
- * evidently missed the failure. The member is then written as Suspect, so that the requester's own timeout removes
- * it. */
+/* Writes a disputed member, and returns true if it did (P17.12). A final member is always written. A failed member is
+ * normally left out, because it gets a notice and may refute. But after several unproductive requests (`attempts`), the
+ * requester has evidently missed the failure. The member is then written as Suspect, so that the requester's own
+ * timeout removes it. */
 static bool put_disputed(selkie *engine, struct selkie_writer *writer, uint32_t slot, uint8_t attempts) {
     struct selkie_member failed;
     if (!members_has(&engine->members, slot) || members_is_active(&engine->members, slot)) {
@@ -86,14 +97,16 @@ static bool put_disputed(selkie *engine, struct selkie_writer *writer, uint32_t 
     return attempts >= REPAIR_ATTEMPTS_BEFORE_FALLBACK && packet_put_member(engine, writer, &failed);
 }
 
+/* Writes the body of a Share for the scanned request in `ctx`: the update count, the disputed and the missing members,
+ * and a trailer. The trailer has our digest, and the request's salt, by which the requester recognises the response. */
 static void put_share(selkie *engine, struct selkie_writer *writer, const void *ctx) {
     const struct repair_incoming *incoming = (const struct repair_incoming *)ctx;
-    struct selkie_writer count_writer = *writer;
-    if (writer->left < SHARE_COUNT + SHARE_FIELDS) { /* the codec wrote a longer header than its header_max */
-        return;
+    struct selkie_writer count_writer = *writer; /* fills in the count once it is known */
+    if (writer->left < SHARE_COUNT_BYTES + SHARE_TRAILER_BYTES) {
+        return; /* the codec wrote a longer header than its header_max */
     }
-    writer_take(writer, SHARE_COUNT);
-    writer->left -= SHARE_FIELDS; /* keep the members from using the space of the trailing fields */
+    writer_take(writer, SHARE_COUNT_BYTES);
+    writer->left -= SHARE_TRAILER_BYTES; /* keep the members from using the space of the trailer */
     uint32_t count = 0;
     for (uint32_t i = 0; i < incoming->disputed_count; i++) {
         if (put_disputed(engine, writer, incoming->disputed[i], incoming->request.attempts)) {
@@ -101,8 +114,9 @@ static void put_share(selkie *engine, struct selkie_writer *writer, const void *
         }
     }
     count += put_missing(engine, writer, incoming);
-    writer->left += SHARE_FIELDS;
+    writer->left += SHARE_TRAILER_BYTES;
     writer_put_big16(&count_writer, count);
+    /* The requester counts itself in its digest, so we count it too, even if it is not in our table yet. */
     writer_put_number(writer, view_digest_with(engine, incoming->requester.as.bytes), 8);
     writer_put_number(writer, incoming->request.salt, 4);
 }
@@ -111,25 +125,29 @@ static void put_share(selkie *engine, struct selkie_writer *writer, const void *
  * resolves the mismatch. Returns true if the requester knows a member that we are missing. */
 static bool send_share(selkie *engine) {
     struct repair_incoming *incoming = &engine->repair.work->incoming;
-    /* If the sums match, every member that the requester knows is active in our table too. The disputed members were
-     * then false positives of the filter. */
-    if (incoming->common_sum == incoming->request.known) {
+    /* filter_sum adds up the hashes that the requester put into the filter, and common_sum those of our view that we
+     * found in it. If they are equal, all of the requester's members are active here too, so the disputed members were
+     * false positives of the filter. */
+    if (incoming->common_sum == incoming->request.filter_sum) {
         incoming->disputed_count = 0;
     }
-    if (packet_fits_update(engine, SHARE_FIELDS)) {
+    if (packet_fits_update(engine, SHARE_TRAILER_BYTES)) {
         packet_send_body(engine, SELKIE_SHARE, incoming->requester.as.bytes, put_share, incoming);
     }
-    data_send_digest(engine, incoming->requester.as.bytes);
+    data_send_digest(engine, incoming->requester.as.bytes); /* the requester may be missing member data too */
     for (uint32_t i = 0; i < incoming->disputed_count; i++) {
         uint32_t slot = incoming->disputed[i];
-        if (members_has(&engine->members, slot) && !members_is_active(&engine->members, slot) &&
-            !members_is_final(&engine->members, slot)) {
+        bool is_down = members_has(&engine->members, slot) && !members_is_active(&engine->members, slot);
+        if (is_down && !members_is_final(&engine->members, slot)) {
             send_notice(engine, members_identity(&engine->members, slot));
         }
     }
+    /* If the views differ although the requester has all our members, it must have one that we lack. */
     return incoming->missing_count == 0 && !incoming->digests_match;
 }
 
+/* Scans the next part of the table, and sends the Share if that was the last part. Returns true only if the Share is
+ * done and the requester knows a member that we are missing. */
 bool repair_response_continue(selkie *engine) {
     struct repair_incoming *incoming = &engine->repair.work->incoming;
     struct repair_part part = repair_part_begin(engine, &incoming->scan);
@@ -144,11 +162,12 @@ bool repair_response_continue(selkie *engine) {
 }
 
 /* Parses the fields that follow the digest (P17.2), and copies the filter, because the scan may outlast the packet.
- * Returns false if the fields are malformed. */
+ * Returns false if the fields are malformed. The last argument of reader_get_number is the field's size in bytes, and
+ * the filter is the rest of the packet. */
 static bool parse_request(struct repair_incoming *incoming, struct selkie_reader fields) {
     struct repair_request *request = &incoming->request;
     uint64_t salt = 0, slices = 0, slice = 0, attempts = 0;
-    if (!reader_get_number(&fields, &salt, 4) || !reader_get_number(&fields, &request->known, 8) ||
+    if (!reader_get_number(&fields, &salt, 4) || !reader_get_number(&fields, &request->filter_sum, 8) ||
         !reader_get_number(&fields, &slices, 2) || !reader_get_number(&fields, &slice, 2) ||
         !reader_get_number(&fields, &attempts, 1) || fields.left == 0 || fields.left > REPAIR_FILTER_MAX) {
         return false;
@@ -164,6 +183,8 @@ static bool parse_request(struct repair_incoming *incoming, struct selkie_reader
     return true;
 }
 
+/* Parses a request, and starts the scan that ends with sending the Share. Sets *we_miss_member if the scan finishes in
+ * this call and shows that the requester knows a member that we lack. */
 int repair_respond(selkie *engine, const void *requester, struct selkie_reader fields, bool digests_match,
                    bool *we_miss_member) {
     struct repair_incoming *incoming = &engine->repair.work->incoming;
@@ -180,10 +201,11 @@ int repair_respond(selkie *engine, const void *requester, struct selkie_reader f
     incoming->common_sum = 0;
     incoming->missing_count = 0;
     incoming->disputed_count = 0;
-    /* We are part of our own view, but the scan will not find us in the member table. */
-    uint64_t own = view_hash(engine, engine->identity.as.bytes);
-    if (repair_in_slice(&incoming->request, own) && filter_has(&incoming->request.filter, own)) {
-        incoming->common_sum += own;
+    /* common_sum adds up the hashes of the members that are in both views. We are part of our own view, but the scan
+     * will not find us in the member table. */
+    uint64_t own_hash = view_hash(engine, engine->identity.as.bytes);
+    if (repair_in_slice(&incoming->request, own_hash) && filter_has(&incoming->request.filter, own_hash)) {
+        incoming->common_sum += own_hash;
     }
     *we_miss_member = repair_response_continue(engine);
     return SELKIE_OK;

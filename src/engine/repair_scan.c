@@ -1,4 +1,6 @@
-/* Requests and responses scan the member table in parts, so that no single call takes long (P17.18). */
+/* Requests and responses scan the member table in parts, so that no single call takes long (P17.18).
+ *
+ * A *scan* is one pass over the table, and a *part* is the range of slots that one call visits. */
 #include "engine/repair.h"
 
 #include "engine/state.h"
@@ -10,9 +12,10 @@ bool repair_in_slice(const struct repair_request *request, uint64_t hash) {
 }
 
 struct repair_part repair_part_begin(const selkie *engine, const struct repair_scan *scan) {
-    uint32_t left = engine->members.used_slots > scan->next_slot ? engine->members.used_slots - scan->next_slot : 0;
-    struct repair_part part = {scan->next_slot,
-                               scan->next_slot + (left < SCAN_PART_SLOTS ? left : (uint32_t)SCAN_PART_SLOTS)};
+    uint32_t table_end = engine->members.used_slots;
+    uint32_t remaining = table_end > scan->next_slot ? table_end - scan->next_slot : 0;
+    uint32_t length = remaining < SCAN_PART_SLOTS ? remaining : (uint32_t)SCAN_PART_SLOTS;
+    struct repair_part part = {scan->next_slot, scan->next_slot + length};
     return part;
 }
 
@@ -25,13 +28,17 @@ uint32_t repair_part_next(const selkie *engine, struct repair_part *part) {
     return SELKIE_NO_SLOT;
 }
 
+/* Records that a part has been scanned. Returns true if it was the last one. Otherwise schedules the timer RepairPart
+ * for the next part, and abandons the scan if the runtime rejects that timer. */
 bool repair_part_end(selkie *engine, struct repair_scan *scan, enum repair_scan_kind kind, struct repair_part part) {
     scan->next_slot = part.end;
     if (part.end >= engine->members.used_slots) {
         scan->is_running = false;
         return true;
     }
-    struct timer timer = {TIMER_REPAIR_PART, 0, (uint32_t)kind, ++scan->serial, {0}};
+    struct timer timer = {TIMER_REPAIR_PART, 0, 0, 0, {0}};
+    timer.number = (uint32_t)kind;
+    timer.serial = ++scan->serial;
     scan->is_running = timer_submit(engine, timer, SELKIE_MS(1));
     return false;
 }

@@ -1,4 +1,8 @@
-/* The repeating timers and their periods. */
+/* The repeating timers and their periods.
+ *
+ * Stale timers stay with the runtime until they fire, so several timers of one kind can be pending. An engine with
+ * max_members (`bounded`) allows at most REPEATS_MAX of each kind (P19.7). A further timer is *deferred*: it is
+ * scheduled when one of the stale timers fires. */
 #include "engine/repeat.h"
 
 #include "engine/health.h"
@@ -11,8 +15,8 @@ static const enum timer_kind repeat_kinds[REPEAT_KINDS] = {
     TIMER_PERIODIC_GOSSIP,
 };
 
-/* Returns the period of a timer, or 0 if its task is turned off. The probe period grows with the health score
- * (P10.4). */
+/* Returns the period of a timer, or 0 if its task is turned off. The probe period grows with the health score, which is
+ * stored in `awareness` (P10.4). */
 static uint64_t period_of(const selkie *engine, enum timer_kind kind) {
     switch (kind) {
     case TIMER_PROBE_RANDOM_MEMBER:
@@ -21,11 +25,13 @@ static uint64_t period_of(const selkie *engine, enum timer_kind kind) {
         return engine->config.periodic_announce.every_us;
     case TIMER_PERIODIC_ANNOUNCE_DOWN:
         return engine->config.periodic_announce_to_down_members.every_us;
-    default:
+    default: /* TIMER_PERIODIC_GOSSIP */
         return engine->config.periodic_gossip.every_us;
     }
 }
 
+/* Schedules the timer of this kind after its period, or defers it if too many are pending. Returns false only if its
+ * task is turned off. */
 bool repeat_timer(selkie *engine, enum timer_kind kind) {
     uint64_t period = period_of(engine, kind);
     if (period == 0) {
@@ -61,11 +67,15 @@ bool repeat_while_disconnected(selkie *engine) {
     return engine->repeats.while_disconnected;
 }
 
+/* Records that a repeating timer has fired. A stale timer makes way for the deferred timer of its kind, which is
+ * scheduled now unless a new epoch has cancelled it too. */
 void repeat_timer_fired(selkie *engine, enum timer_kind kind, bool stale) {
     if (engine->repeats.pending[kind] > 0) {
         engine->repeats.pending[kind]--;
     }
     if (!stale && kind == TIMER_PERIODIC_ANNOUNCE_DOWN) {
+        /* The flag says that such a timer from our time as Disconnected is pending, so that connecting does not
+         * schedule a second one (P5.12). That timer has now fired. */
         engine->repeats.while_disconnected = false;
     }
     if (!stale || !engine->repeats.deferred[kind]) {

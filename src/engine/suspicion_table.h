@@ -64,13 +64,13 @@ uint64_t suspicion_table_bytes(const struct selkie_identity_type *type, uint32_t
 uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *identity, uint16_t incarnation);
 
 /* Ends a suspicion. Its entry is freed as soon as none of its timers is pending (P7.22). */
-void suspicion_table_remove(struct suspicion_table *suspicions, uint32_t number);
+void suspicion_table_remove(struct suspicion_table *suspicions, uint32_t entry);
 
 /* Records that a timer of the suspicion has fired. Returns false if the suspicion has already ended. */
-bool suspicion_table_timer_fired(struct suspicion_table *suspicions, uint32_t number);
+bool suspicion_table_timer_fired(struct suspicion_table *suspicions, uint32_t entry);
 
-/* Returns `number` if that entry still holds the suspicion with this serial, and SUSPICION_NONE otherwise. */
-uint32_t suspicion_table_of_timer(const struct suspicion_table *suspicions, uint32_t number, uint32_t serial);
+/* Returns `entry` if that entry still holds the suspicion with this serial, and SUSPICION_NONE otherwise. */
+uint32_t suspicion_table_of_timer(const struct suspicion_table *suspicions, uint32_t entry, uint32_t serial);
 
 /* Returns the running suspicion of this identity at this incarnation, or SUSPICION_NONE. */
 uint32_t suspicion_table_find(const struct suspicion_table *suspicions, const void *identity, uint16_t incarnation);
@@ -82,14 +82,14 @@ void suspicion_table_make_stale(struct suspicion_table *suspicions);
 /* Removes all suspicions immediately, because their timers were lost. */
 void suspicion_table_clear(struct suspicion_table *suspicions);
 
-/* Returns the first suspicion from `number` on that is running and not stale, or SUSPICION_NONE. */
-uint32_t suspicion_table_next(const struct suspicion_table *suspicions, uint32_t number);
+/* Returns the first suspicion from `entry` on that is running and not stale, or SUSPICION_NONE. */
+uint32_t suspicion_table_next(const struct suspicion_table *suspicions, uint32_t entry);
 
-struct suspicion *suspicion_table_at(const struct suspicion_table *suspicions, uint32_t number);
-const void *suspicion_table_identity(const struct suspicion_table *suspicions, uint32_t number); /* not aligned */
+struct suspicion *suspicion_table_at(const struct suspicion_table *suspicions, uint32_t entry);
+const void *suspicion_table_identity(const struct suspicion_table *suspicions, uint32_t entry); /* not aligned */
 
 /* Returns the array of accuser hashes: the first accuser, and then one for each confirmation. 0 means an unknown
  * accuser. */
-uint32_t *suspicion_table_accusers(const struct suspicion_table *suspicions, uint32_t number);
+uint32_t *suspicion_table_accusers(const struct suspicion_table *suspicions, uint32_t entry);
 
 #endif

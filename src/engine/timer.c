@@ -16,6 +16,8 @@ static uint32_t packed_kind(const struct selkie_timer *packed) {
     return (uint32_t)(packed->opaque[2] >> 32);
 }
 
+/* Unpacks a timer that the runtime delivered, as the inverse of `pack`. The three words hold the identity hash; the
+ * epoch and the number; and the kind and the serial. Returns false if the kind is invalid. */
 bool timer_read(const struct selkie_timer *packed, struct timer *timer) {
     if (packed_kind(packed) >= TIMER_KINDS) {
         return false;

@@ -1,3 +1,8 @@
+/* Detects crashed processes from refusals (P6.20 to P6.22). A process that is restarting also refuses packets for a
+ * moment, so a refusal is *conclusive* only once the suspicion has outlasted the *restart window*. That window and the
+ * *age* of a suspicion are measured in gossip rounds.
+ *
+ * To *check* a suspect means to send it a notice, which provokes either a refusal or a refutation. */
 #include "engine/unreachable.h"
 
 #include "engine/accusers.h"
@@ -31,8 +36,8 @@ static uint32_t conclusive_age(const selkie *engine, const struct suspicion *sus
 static struct suspicion *suspicion_in_slot(const selkie *engine, uint32_t slot) {
     struct selkie_member member;
     members_describe(&engine->members, slot, &member);
-    uint32_t number = find_suspicion(engine, &member);
-    return number != SUSPICION_NONE ? suspicion_table_at(&engine->suspicions, number) : NULL;
+    uint32_t entry = find_suspicion(engine, &member);
+    return entry != SUSPICION_NONE ? suspicion_table_at(&engine->suspicions, entry) : NULL;
 }
 
 /* Sends the suspect a notice. A machine without the process refuses it, and a live member refutes it. */
@@ -48,6 +53,8 @@ void unreachable_on_suspected(selkie *engine, uint32_t slot) {
     }
 }
 
+/* Records that another member reports the suspect in this slot Down, and checks the suspect, because we do not take
+ * that report on trust (P7.16). `suspicion` is NULL if the suspicion is untracked. */
 void unreachable_on_reported_down(selkie *engine, uint32_t slot) {
     struct suspicion *suspicion = suspicion_in_slot(engine, slot);
     if (suspicion) {
@@ -61,17 +68,19 @@ void unreachable_on_reported_down(selkie *engine, uint32_t slot) {
     }
 }
 
+/* Records in the suspicion that the suspect's machine refused a packet, and whether that refusal is conclusive (P6.20).
+ * An untracked suspicion cannot record anything. */
 void unreachable_on_refusal(selkie *engine, uint32_t slot) {
     struct suspicion *suspicion = suspicion_in_slot(engine, slot);
     if (!suspicion) {
         return;
     }
-    bool first = !suspicion->has_refusal;
+    bool is_first_refusal = !suspicion->has_refusal;
     suspicion->has_refusal = true;
     if (suspicion_age(engine, suspicion) >= conclusive_age(engine, suspicion)) {
         suspicion->has_conclusive_refusal = true;
     }
-    if (first && !suspicion->has_conclusive_refusal) {
+    if (is_first_refusal && !suspicion->has_conclusive_refusal) {
         /* The refusal may be forged. The notice lets a live member refute long before a refusal is conclusive. */
         check_suspect(engine, slot);
     }
@@ -79,7 +88,7 @@ void unreachable_on_refusal(selkie *engine, uint32_t slot) {
 
 /* P6.22: returns true if the suspect is to be checked in this gossip period. */
 static bool is_check_due(const selkie *engine, const struct suspicion *suspicion) {
-    enum { LATER = 2 };
+    enum { EXTRA_ROUNDS = 2 };
     uint32_t age = suspicion_age(engine, suspicion), window = restart_window(engine);
     if (suspicion->is_reported_down && age == conclusive_age(engine, suspicion)) {
         return true; /* it was reported Down, and a refusal has just become conclusive */
@@ -87,22 +96,25 @@ static bool is_check_due(const selkie *engine, const struct suspicion *suspicion
     if (suspicion->has_refusal) {
         return age % window == 0; /* we have seen a refusal, so we check at the end of each restart window */
     }
-    /* We check only once, and a little later, because by then most members have learned the result from gossip. */
-    return age == window + LATER;
+    /* Without a refusal so far, we check only once, shortly after the restart window. The delay saves packets, because
+     * by then most members have learned the result from gossip. */
+    return age == window + EXTRA_ROUNDS;
 }
 
+/* Runs in each gossip round. Advances the clock by which suspicions age, and checks the suspects that are due (P6.22).
+ * The setting refusal_checks turns the checks off if it is 0. */
 void unreachable_on_gossip_period(selkie *engine) {
     engine->gossip_periods++;
     if (engine->config.refusal_checks == 0 || !state_has_early_expiry(engine) || engine->members.suspects == 0) {
         return;
     }
-    uint32_t number = suspicion_table_next(&engine->suspicions, 0);
-    for (; number != SUSPICION_NONE; number = suspicion_table_next(&engine->suspicions, number + 1)) {
-        const struct suspicion *suspicion = suspicion_table_at(&engine->suspicions, number);
+    uint32_t entry = suspicion_table_next(&engine->suspicions, 0);
+    for (; entry != SUSPICION_NONE; entry = suspicion_table_next(&engine->suspicions, entry + 1)) {
+        const struct suspicion *suspicion = suspicion_table_at(&engine->suspicions, entry);
         if (!is_check_due(engine, suspicion)) {
             continue;
         }
-        uint32_t slot = members_find_identity(&engine->members, suspicion_table_identity(&engine->suspicions, number));
+        uint32_t slot = members_find_identity(&engine->members, suspicion_table_identity(&engine->suspicions, entry));
         /* Skip a suspicion that was refuted or superseded, and only remains in the table until its timer fires. */
         if (slot != SELKIE_NO_SLOT && members_state(&engine->members, slot) == SELKIE_SUSPECT &&
             suspicion_in_slot(engine, slot) == suspicion) {

@@ -1,5 +1,10 @@
-/* The update queue, on top of a backlog that decides the order of sending. A backlog item is either a slot of the
- * member table, or the number of a leave update with the bit ITEM_LEAVE_UPDATE set. */
+/* The update queue, on top of a *backlog*, which decides the order of sending. Each queued update has a backlog
+ * *entry*, which holds an *item*: either a slot of the member table, or the position of a leave update with the bit
+ * ITEM_LEAVE_UPDATE set. Leave updates are stored in full, in `leave_updates`, because their identity need not be in
+ * the table.
+ *
+ * A slot's *link*, and a leave update's field `entry`, hold the number of the backlog entry plus 1, so that 0 means
+ * that nothing is queued. All arrays are `pages`, which grow up to a limit. */
 #include "engine/update_queue.h"
 
 #include "base/memory.h"
@@ -8,6 +13,8 @@
 
 #define ITEM_LEAVE_UPDATE ((uint32_t)1 << 31)
 
+enum { UPDATE_PRIORITY = 0 }; /* all updates have the same priority in the backlog */
+
 struct leave_update {
     uint32_t entry;  /* its backlog entry plus 1; 0 if this element is free */
     uint32_t serial; /* older leave updates have lower serials */
@@ -15,12 +22,12 @@ struct leave_update {
     uint8_t flags; /* bits of enum selkie_member_flag */
 };
 
-static struct leave_update *leave_update_at(const struct update_queue *queue, uint32_t number) {
-    return (struct leave_update *)pages_at(&queue->leave_updates, number);
+static struct leave_update *leave_update_at(const struct update_queue *queue, uint32_t position) {
+    return (struct leave_update *)pages_at(&queue->leave_updates, position);
 }
 
-static unsigned char *leave_update_identity(const struct update_queue *queue, uint32_t number) {
-    return (unsigned char *)leave_update_at(queue, number) + sizeof(struct leave_update);
+static unsigned char *leave_update_identity(const struct update_queue *queue, uint32_t position) {
+    return (unsigned char *)leave_update_at(queue, position) + sizeof(struct leave_update);
 }
 
 static size_t leave_update_bytes(const struct selkie_identity_type *type) {
@@ -35,6 +42,8 @@ static uint32_t entry_limit(uint32_t max_members) {
     return max_members == MEMBERS_NO_LIMIT ? UINT32_MAX : max_members + UPDATE_QUEUE_LEAVE_UPDATES;
 }
 
+/* Initialises an empty queue for a table of up to `max_members`. `sizes` is the number of different encoded sizes that
+ * updates can have, since the backlog groups its entries by size. */
 void update_queue_init(struct update_queue *queue, const struct selkie_identity_type *type,
                        const struct selkie_allocator *allocator, struct random *random, uint32_t max_members,
                        uint32_t sizes) {
@@ -58,6 +67,8 @@ uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t ma
            pages_bytes(leave_update_bytes(type), leave_update_limit(max_members));
 }
 
+/* Reserves memory for `more` updates with this many transmissions, for the links of `slots` slots, and for one more
+ * leave update, each as far as its limit allows. Returns false if there is no memory. */
 bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots, unsigned transmissions) {
     uint32_t space = queue->backlog.entries.limit - queue->backlog.count;
     uint32_t leave_updates = queue->leave_updates_live + 1;
@@ -76,9 +87,9 @@ bool update_queue_reserve_all(struct update_queue *queue, uint32_t max_members) 
            pages_reserve(&queue->leave_updates, queue->leave_updates.limit);
 }
 
-static void drop_leave_update(struct update_queue *queue, uint32_t number) {
-    backlog_remove(&queue->backlog, leave_update_at(queue, number)->entry - 1);
-    leave_update_at(queue, number)->entry = 0;
+static void drop_leave_update(struct update_queue *queue, uint32_t position) {
+    backlog_remove(&queue->backlog, leave_update_at(queue, position)->entry - 1);
+    leave_update_at(queue, position)->entry = 0;
     queue->leave_updates_live--;
 }
 
@@ -93,7 +104,8 @@ static void drop_leave_update_of(struct update_queue *queue, const void *address
 }
 
 /* Prefetches in three passes, so that the cache misses overlap: the links, then the backlog entries, then their list
- * neighbours. */
+ * neighbours. This prepares for queueing updates of these slots, which moves their entries within the backlog's linked
+ * lists. */
 void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count) {
     uint32_t entries[MEMBERS_BATCH], queued = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -125,21 +137,23 @@ void update_queue_remove(struct update_queue *queue, uint32_t slot) {
     }
 }
 
+/* Queues an update of the member in this slot. An address has at most one queued update, so this drops a leave update
+ * of the address, and reuses the slot's entry if it has one (P13.2). */
 void update_queue_put(struct update_queue *queue, uint32_t slot, const void *identity, unsigned transmissions,
-                      size_t size) {
+                      size_t encoded_size) {
     if (queue->leave_updates_live > 0) {
         drop_leave_update_of(queue, identity);
     }
     uint32_t *link = pages_u32(&queue->links, slot);
     if (*link != 0) {
-        backlog_renew(&queue->backlog, *link - 1, 0, transmissions, size);
+        backlog_renew(&queue->backlog, *link - 1, UPDATE_PRIORITY, transmissions, encoded_size);
     } else {
-        *link = backlog_push(&queue->backlog, slot, 0, transmissions, size) + 1;
+        *link = backlog_push(&queue->backlog, slot, UPDATE_PRIORITY, transmissions, encoded_size) + 1;
     }
 }
 
-/* Returns the number of a free element for a leave update. If all are in use, drops the oldest leave update and returns
- * its number. */
+/* Returns a free position in `leave_updates`: one that was used before, or else a new one. If all are in use, drops the
+ * oldest leave update, which has the lowest serial, and returns its position. */
 static uint32_t allocate_leave_update(struct update_queue *queue) {
     uint32_t oldest = 0;
     for (uint32_t i = 0; i < queue->leave_updates_used; i++) {
@@ -158,18 +172,21 @@ static uint32_t allocate_leave_update(struct update_queue *queue) {
     return oldest;
 }
 
+/* Queues a copy of `leave_update`, and drops any other queued update of its address (P13.2). `slot` is the slot of that
+ * address, or SELKIE_NO_SLOT. */
 void update_queue_put_leave_update(struct update_queue *queue, const struct selkie_member *leave_update, uint32_t slot,
-                                   unsigned transmissions, size_t size) {
+                                   unsigned transmissions, size_t encoded_size) {
     drop_leave_update_of(queue, leave_update->identity);
     if (slot != SELKIE_NO_SLOT) {
         update_queue_remove(queue, slot);
     }
     uint32_t position = allocate_leave_update(queue);
-    struct leave_update *kept = leave_update_at(queue, position);
-    kept->entry = backlog_push(&queue->backlog, position | ITEM_LEAVE_UPDATE, 0, transmissions, size) + 1;
-    kept->serial = queue->leave_update_serial++;
-    kept->incarnation = leave_update->incarnation;
-    kept->flags = leave_update->flags;
+    struct leave_update *stored = leave_update_at(queue, position);
+    stored->entry =
+        backlog_push(&queue->backlog, position | ITEM_LEAVE_UPDATE, UPDATE_PRIORITY, transmissions, encoded_size) + 1;
+    stored->serial = queue->leave_update_serial++;
+    stored->incarnation = leave_update->incarnation;
+    stored->flags = leave_update->flags;
     memcpy(leave_update_identity(queue, position), leave_update->identity, queue->type->size);
     queue->leave_updates_live++;
 }
@@ -178,12 +195,16 @@ bool update_queue_leave_update(const struct update_queue *queue, uint32_t item, 
     if ((item & ITEM_LEAVE_UPDATE) == 0) {
         return false;
     }
-    const struct leave_update *kept = leave_update_at(queue, item & ~ITEM_LEAVE_UPDATE);
-    member_init(leave_update, leave_update_identity(queue, item & ~ITEM_LEAVE_UPDATE), kept->incarnation, SELKIE_DOWN);
-    leave_update->flags = kept->flags;
+    const struct leave_update *stored = leave_update_at(queue, item & ~ITEM_LEAVE_UPDATE);
+    member_init(leave_update, leave_update_identity(queue, item & ~ITEM_LEAVE_UPDATE), stored->incarnation,
+                SELKIE_DOWN);
+    leave_update->flags = stored->flags;
     return true;
 }
 
+/* Counts one transmission for each update that was written into a packet, as recorded in `fill` (P13.3). The backlog
+ * drops the entries that have no transmissions left and returns their items one by one, which we mark as no longer
+ * queued. */
 void update_queue_commit(struct update_queue *queue, struct backlog_fill *fill) {
     uint32_t item;
     while ((item = backlog_fill_commit(fill)) != BACKLOG_NONE) {

@@ -41,15 +41,15 @@ static inline bool update_queue_reserve(struct update_queue *queue, uint32_t mor
 /* Reserves memory for as many updates as the limits allow. */
 bool update_queue_reserve_all(struct update_queue *queue, uint32_t max_members);
 
-/* Queues an update of the member in this slot, and replaces any queued update of the same address. `size` is its
- * current encoded size. Memory must have been reserved. */
+/* Queues an update of the member in this slot, and replaces any queued update of the same address. Memory must have
+ * been reserved. */
 void update_queue_put(struct update_queue *queue, uint32_t slot, const void *identity, unsigned transmissions,
-                      size_t size);
+                      size_t encoded_size);
 
 /* Queues a copy of `leave_update`, and replaces any queued update of the same address. `slot` is the slot of that
  * address, or SELKIE_NO_SLOT. */
 void update_queue_put_leave_update(struct update_queue *queue, const struct selkie_member *leave_update, uint32_t slot,
-                                   unsigned transmissions, size_t size);
+                                   unsigned transmissions, size_t encoded_size);
 
 /* Prefetches what update_queue_put will read for up to MEMBERS_BATCH slots. A slot may be SELKIE_NO_SLOT. */
 void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count);

@@ -21,8 +21,8 @@ static int write_at(int file, size_t offset, const char *bytes, size_t size) {
     return file_write(file, bytes, size);
 }
 
-/* Writes the bytes beyond the old end of the file first. If the disk is full, that write fails before any of the old
- * contents were overwritten, and truncating restores the file. */
+/* Replaces the contents of an open file, and syncs it. Writes the bytes beyond the old end of the file first. If the
+ * disk is full, that write fails before any of the old contents were overwritten, and truncating restores the file. */
 static int overwrite(int file, size_t old_size, const char *bytes, size_t size) {
     size_t overlap = old_size < size ? old_size : size;
     int error = write_at(file, overlap, bytes + overlap, size - overlap);
@@ -41,6 +41,7 @@ static int overwrite(int file, size_t old_size, const char *bytes, size_t size) 
     return file_sync(file);
 }
 
+/* Overwrites the existing file that `old` describes. Unlike a rename, this is not atomic. */
 static int write_in_place(const char *path, const struct file_info *old, const void *bytes, size_t size) {
     const int file = file_open(path, OPEN_WRITE);
     if (file < 0) {
@@ -106,6 +107,8 @@ static int write_temporary(int file, const char *target, const struct file_info 
     return file_sync(file);
 }
 
+/* Writes a temporary file and renames it over `target`. `old` describes the existing file, or is NULL. If other writers
+ * hold all temporary files, waits a few seconds for one of them. */
 static int replace_by_rename(const char *target, const struct file_info *old, const void *bytes, size_t size) {
     struct temporary temporary;
     int error = open_temporary(&temporary, target);
@@ -136,6 +139,8 @@ static bool requires_write_in_place(int error) {
 
 enum hard_links { UPDATE_HARD_LINKS, DETACH_HARD_LINKS };
 
+/* Replaces the regular file that `path` leads to, or creates it. Renames if possible, and otherwise writes in place,
+ * which *is_in_place reports. `links` says whether the file's other hard links must get the new contents too. */
 static int replace_path(const char *path, const void *bytes, size_t size, enum hard_links links, bool *is_in_place) {
     char target[PLATFORM_PATH_SIZE];
     struct file_info old;

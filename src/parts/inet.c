@@ -1,5 +1,9 @@
 /* The identity selkie_inet: its fields, its type, and conversions from and to socket addresses and text. Sockets are in
- * inet_udp.c. */
+ * inet_udp.c.
+ *
+ * An identity has a 16-byte IPv6 address, a port and a generation, all in network byte order. An IPv4 address is stored
+ * in its IPv4-mapped form, ::ffff:a.b.c.d. The functions that parse or validate return NULL on success, and otherwise
+ * an error message. */
 #define _POSIX_C_SOURCE 200809L /* clock_gettime */
 
 #include "selkie/inet.h"
@@ -123,6 +127,8 @@ static bool is_valid_address(void *ctx, const void *identity) {
     return selkie_inet_member_validate((const struct selkie_inet *)identity) == NULL;
 }
 
+/* Returns the description of this identity for the engine. `struct_size` tells the engine which fields are filled in:
+ * all before the reserved ones. */
 const struct selkie_identity_type *selkie_inet_type(void) {
     static const struct selkie_identity_type type = {
         .struct_size = offsetof(struct selkie_identity_type, reserved_pointers),
@@ -151,6 +157,8 @@ static struct selkie_inet from_v6(const struct in6_addr *ip, uint16_t port) {
     return inet;
 }
 
+/* Converts a socket address of `size` bytes into an identity with generation 0. Returns false if it is truncated, or is
+ * neither IPv4 nor IPv6. It is copied before it is read, because `from` need not be aligned. */
 bool selkie_inet_from_sockaddr(struct selkie_inet *inet, const struct sockaddr *from, socklen_t size) {
     /* Copy only the bytes up to the family, because `from` may be shorter than a struct sockaddr. */
     struct sockaddr head;
@@ -191,6 +199,8 @@ static socklen_t to_v6(const struct selkie_inet *inet, struct sockaddr_storage *
     return sizeof v6;
 }
 
+/* Writes the socket address by which a socket of this `family` reaches `inet`. AF_UNSPEC selects the family of `inet`.
+ * Returns the size of the address, or 0 if such a socket cannot reach it. */
 socklen_t selkie_inet_to_sockaddr(const struct selkie_inet *inet, int family, struct sockaddr_storage *to) {
     bool v4 = selkie_inet_is_v4(inet);
     if (v4 && (family == AF_INET || family == AF_UNSPEC)) {
@@ -205,7 +215,8 @@ socklen_t selkie_inet_to_sockaddr(const struct selkie_inet *inet, int family, st
 
 /* ---- Text ---- */
 
-/* Writes the port in network byte order. Returns NULL on success, or an error message. */
+/* Parses a decimal port, which must be all of `text`, into *port in network byte order. Returns NULL on success, or an
+ * error message. */
 static const char *parse_port(const char *text, uint16_t *port) {
     unsigned value = 0;
     size_t digits = strspn(text, "0123456789");
@@ -289,6 +300,7 @@ bool selkie_inet_parse(struct selkie_inet *inet, const char *text) {
     return parse_inet(inet, text) == NULL;
 }
 
+/* Parses an address and a port, and also checks that a member can have them. Leaves *inet unchanged on failure. */
 const char *selkie_inet_parse_member(struct selkie_inet *inet, const char *text) {
     struct selkie_inet parsed;
     const char *errmsg = parse_inet(&parsed, text);
@@ -308,12 +320,12 @@ const char *selkie_inet_validate(const char *text) {
 
 /* Writes a number in decimal at `end`, without a terminating zero. Returns the position after its last digit. */
 static char *put_decimal(char *end, unsigned number) {
-    unsigned unit = 1;
-    while (number / unit >= 10) {
-        unit *= 10;
+    unsigned place_value = 1;
+    while (number / place_value >= 10) {
+        place_value *= 10;
     }
-    for (; unit > 0; unit /= 10) {
-        *end++ = (char)('0' + number / unit % 10);
+    for (; place_value > 0; place_value /= 10) {
+        *end++ = (char)('0' + number / place_value % 10);
     }
     return end;
 }
@@ -328,6 +340,8 @@ static void format_v4(const struct selkie_inet *inet, char *end) {
     *put_decimal(end, selkie_inet_port(inet)) = '\0';
 }
 
+/* Writes "ADDRESS:PORT", with brackets around an IPv6 address, to `text`, which has SELKIE_INET_TEXT_SIZE bytes.
+ * Returns `text`. */
 char *selkie_inet_format(const struct selkie_inet *inet, char *text) {
     char host[IP_TEXT_SIZE];
     unsigned port = selkie_inet_port(inet);

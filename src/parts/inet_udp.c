@@ -19,6 +19,8 @@ static bool bind_and_get_port(int fd, struct selkie_inet *at) {
     return true;
 }
 
+/* Opens a UDP socket and binds it to *at. If the port is 0, *at receives the port that the system chose. Returns the
+ * socket, or -1. */
 int selkie_inet_open(struct selkie_inet *at) {
     int family = selkie_inet_is_v4(at) ? AF_INET : AF_INET6;
     int fd = socket_open(family);
@@ -42,6 +44,8 @@ static bool should_retry_socket_call(unsigned attempts) {
     return attempts < ATTEMPTS_MAX && errno != EAGAIN && errno != EWOULDBLOCK;
 }
 
+/* Sends one datagram, and returns false with errno set if that fails. A send can fail with the ICMP error of an earlier
+ * packet, so it is retried a few times. */
 bool selkie_inet_send(int socket, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct sockaddr_storage address;
     socklen_t address_size;
@@ -62,6 +66,8 @@ bool selkie_inet_send(int socket, const struct selkie_inet *to, const void *byte
     }
 }
 
+/* Receives one datagram, and writes its sender to *from unless that is NULL. Returns its size, or 0 if there is none or
+ * on an error. A receive can fail with the ICMP error of an earlier packet, so it is retried a few times. */
 size_t selkie_inet_receive(int socket, void *bytes, size_t size, struct selkie_inet *from) {
     struct sockaddr_storage address;
     socklen_t address_size;

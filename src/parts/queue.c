@@ -3,7 +3,12 @@
  * application calls the engine and `filling` has to grow.
  *
  * Each item is a struct record followed by a payload of identities and bytes, each padded to ALIGN. A buffer moves when
- * it grows, so a stored record has no pointers into it. They are set when the record is returned to the application. */
+ * it grows, so a stored record has no pointers into it. They are set when the record is returned to the application.
+ *
+ * Unread notifications and packets count towards the queue's byte limit, and a buffer's `limited` is their size. Timers
+ * are exempt, because the engine depends on them. The *schedule* `timers` keeps timers until they are due. An item that
+ * cannot be queued is counted in `lost`. The allocator's one function, resize(ctx, memory, old size, new size),
+ * allocates if `memory` is NULL, and frees if the new size is 0. */
 #include "selkie/queue.h"
 
 #include <string.h>
@@ -93,8 +98,8 @@ static struct record *append_record(struct selkie_queue *queue, enum selkie_queu
 static struct record *append_record_within_limit(struct selkie_queue *queue, enum selkie_queued kind,
                                                  size_t payload_size) {
     size_t size = round_to_alignment(sizeof(struct record)) + payload_size;
-    size_t waiting = queue->filling.limited + queue->draining.limited;
-    if (size > queue->limit || waiting > queue->limit - size) {
+    size_t unread_bytes = queue->filling.limited + queue->draining.limited;
+    if (size > queue->limit || unread_bytes > queue->limit - size) {
         return NULL;
     }
     struct record *record = append_record(queue, kind, payload_size);
@@ -128,6 +133,8 @@ static size_t find_identity_fields(struct stored_notification *stored,
     return count;
 }
 
+/* Queues a copy of a notification, with its header and all identities that it points to, because those are valid only
+ * during this callback. */
 static void on_notify(void *ctx, const struct selkie_notification *notification) {
     struct selkie_queue *queue = (struct selkie_queue *)ctx;
     struct stored_notification stored = {.notification = *notification};
@@ -146,18 +153,18 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     unsigned char *at = record_payload(record) + round_to_alignment(sizeof stored);
     for (size_t i = 0; i < count; i++, at += stride) {
         memcpy(at, *fields[i], queue->identity_size);
-        *fields[i] = &identity_placeholder;
+        *fields[i] = &identity_placeholder; /* not NULL, so that the pointer is set when the record is read */
     }
     memcpy(record_payload(record), &stored, sizeof stored);
 }
 
-/* The payload of a packet is the identity of its destination, followed by its bytes. */
+/* Queues a copy of a packet. The payload is the identity of its destination, followed by its bytes. */
 static void on_send_to(void *ctx, const void *identity, const void *bytes, size_t size) {
     struct selkie_queue *queue = (struct selkie_queue *)ctx;
-    size_t stride = round_to_alignment(queue->identity_size);
+    size_t padded_identity_size = round_to_alignment(queue->identity_size);
     struct record *record = NULL;
     if (size <= SIZE_MAX / 4) { /* so that no sum of sizes overflows */
-        record = append_record_within_limit(queue, SELKIE_QUEUED_SEND, stride + round_to_alignment(size));
+        record = append_record_within_limit(queue, SELKIE_QUEUED_SEND, padded_identity_size + round_to_alignment(size));
     }
     if (record == NULL) {
         queue->lost[SELKIE_QUEUED_SEND]++;
@@ -165,11 +172,12 @@ static void on_send_to(void *ctx, const void *identity, const void *bytes, size_
     }
     record->item.size = size;
     memcpy(record_payload(record), identity, queue->identity_size);
-    memcpy(record_payload(record) + stride, bytes, size);
+    memcpy(record_payload(record) + padded_identity_size, bytes, size);
 }
 
-/* Reserves capacity in the schedule before it accepts a timer. selkie_queue_next_due later moves the timer there, and
- * could no longer report a failure to the engine. */
+/* Queues a timer, and returns false if there is no memory. It first reserves capacity in the schedule for all buffered
+ * timers and this one. selkie_queue_next_due later moves them there, and could no longer report a failure to the
+ * engine. */
 static bool on_submit_after(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
     struct selkie_queue *queue = (struct selkie_queue *)ctx;
     struct record *record = NULL;
@@ -216,6 +224,8 @@ static void swap_buffers(struct selkie_queue *queue) {
     queue->drained = 0;
 }
 
+/* Returns the oldest unread item, or NULL if there is none. Once `draining` has been read to its end, the two buffers
+ * change roles. */
 const struct selkie_queue_item *selkie_queue_next(struct selkie_queue *queue) {
     if (queue->drained == queue->draining.used) {
         swap_buffers(queue);
@@ -238,6 +248,8 @@ const struct selkie_queue_item *selkie_queue_next(struct selkie_queue *queue) {
     return &record->item;
 }
 
+/* Like selkie_queue_next, but keeps the timers for the application: each moves into the schedule, with its delay
+ * counted from `now_us`. Returns the next packet or notification, or else a timer that is due, or else NULL. */
 const struct selkie_queue_item *selkie_queue_next_due(struct selkie_queue *queue, uint64_t now_us) {
     const struct selkie_queue_item *item;
     while ((item = selkie_queue_next(queue)) != NULL && item->kind == SELKIE_QUEUED_TIMER) {

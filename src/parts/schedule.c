@@ -3,7 +3,10 @@
  * Each level of the heap is a separate allocation, twice as large as the level above it. Growing the heap therefore
  * copies no timers, and no call takes long.
  *
- * Entries have indexes from 1, level by level. The children of index n are 2n and 2n + 1. */
+ * Entries have indexes from 1, level by level. The children of index n are 2n and 2n + 1.
+ *
+ * The allocator's one function, resize(ctx, memory, old size, new size), allocates if `memory` is NULL, and frees if
+ * the new size is 0. A schedule in caller-provided memory has no allocator. */
 #include "selkie/schedule.h"
 
 #include <limits.h>
@@ -33,20 +36,22 @@ struct selkie_schedule {
 
 /* ---- Levels ---- */
 
-static size_t level_size(uint32_t level) {
+static size_t level_bytes(uint32_t level) {
     return ((size_t)1 << level) * sizeof(struct entry);
 }
 
+/* Allocates the next level of the heap, which holds 2^level entries. Returns false if that is not possible. */
 static bool add_level(struct selkie_schedule *schedule) {
     uint32_t level = schedule->levels_count;
     if (schedule->allocator.resize == NULL) { /* caller-provided memory cannot grow */
         return false;
     }
-    if (level == LEVELS || SIZE_MAX / sizeof(struct entry) >> level == 0) { /* an index or level_size would overflow */
+    size_t max_entries = SIZE_MAX / sizeof(struct entry);
+    if (level == LEVELS || max_entries >> level == 0) { /* an index or level_bytes would overflow */
         return false;
     }
     struct entry *entries =
-        (struct entry *)schedule->allocator.resize(schedule->allocator.ctx, NULL, 0, level_size(level));
+        (struct entry *)schedule->allocator.resize(schedule->allocator.ctx, NULL, 0, level_bytes(level));
     if (entries == NULL) {
         return false;
     }
@@ -59,7 +64,7 @@ static bool add_level(struct selkie_schedule *schedule) {
 static void free_levels(struct selkie_schedule *schedule, uint32_t from) {
     while (schedule->levels_count > from) {
         uint32_t level = --schedule->levels_count;
-        schedule->allocator.resize(schedule->allocator.ctx, schedule->levels[level], level_size(level), 0);
+        schedule->allocator.resize(schedule->allocator.ctx, schedule->levels[level], level_bytes(level), 0);
         schedule->capacity -= (uint32_t)1 << level;
     }
 }
@@ -77,6 +82,7 @@ bool selkie_schedule_reserve(struct selkie_schedule *schedule, uint32_t more) {
 
 /* ---- Creating and freeing ---- */
 
+/* Creates an empty schedule with capacity for `reserve` timers. A NULL allocator selects the default. */
 int selkie_schedule_new(struct selkie_schedule **schedule, const struct selkie_allocator *allocator, uint32_t reserve) {
     struct selkie_allocator resolved = allocator_or_default(allocator);
     struct selkie_schedule *created = (struct selkie_schedule *)resolved.resize(resolved.ctx, NULL, 0, sizeof *created);
@@ -97,7 +103,8 @@ size_t selkie_schedule_memory_size(uint32_t timers) {
     return size <= SIZE_MAX ? (size_t)size : SIZE_MAX;
 }
 
-/* The memory holds the struct, and then the levels in order. The last level may be incomplete. */
+/* Creates a schedule for at most `timers` timers in caller-provided memory, which holds the struct and then the levels
+ * in order. Level k starts at entry 2^k - 1, and the last level may be incomplete. */
 int selkie_schedule_new_in(struct selkie_schedule **schedule, void *memory, size_t size, uint32_t timers) {
     size_t needed = selkie_schedule_memory_size(timers);
     if (needed == SIZE_MAX || size < needed || (uintptr_t)memory % SELKIE_MEMORY_ALIGN != 0) {
@@ -202,6 +209,7 @@ bool selkie_schedule_push(struct selkie_schedule *schedule, const struct selkie_
     return true;
 }
 
+/* Removes the earliest timer and copies it to *timer, if it is due at `now_us`. Otherwise returns false. */
 bool selkie_schedule_pop(struct selkie_schedule *schedule, uint64_t now_us, struct selkie_timer *timer) {
     if (schedule->count == 0 || earliest_entry(schedule)->due_us > now_us) {
         return false;
@@ -222,6 +230,8 @@ uint64_t selkie_schedule_next_due(const struct selkie_schedule *schedule) {
     return schedule->count == 0 ? UINT64_MAX : earliest_entry(schedule)->due_us;
 }
 
+/* Returns the time until the earliest timer is due, as a timeout for poll: in milliseconds, or -1 if there is no
+ * timer. */
 int selkie_schedule_wait_ms(const struct selkie_schedule *schedule, uint64_t now_us) {
     if (schedule->count == 0) {
         return -1;
