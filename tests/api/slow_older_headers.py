@@ -9,6 +9,7 @@ import test_api
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "upgrade"))
 import _earlier  # noqa: E402
 
+COMMITS = {"0.2": "cf4a4946", "0.3": "b6a0e4a6", "0.4": "43e69f99", "0.5": "3aaa9c95"}
 setUpModule = test_api.setUpModule
 
 
@@ -17,7 +18,7 @@ class OlderBinaries(test_api.Binaries):
 
     @classmethod
     def setUpClass(cls):
-        cls.sources = {release: _earlier.source(cls.work, release) for release in cls.releases}
+        cls.sources = {release: _earlier.source(cls.work, COMMITS[release]) for release in cls.releases}
 
     def headers_of(self, version):
         return self.sources[version.name] / "include"

@@ -36,7 +36,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = {"cf4a4946": "0.2", "b6a0e4a6": "0.2", "43e69f99": "0.2", "0.5": "0.2"}  # oldest first
+SONAMES = {"0.2": "0.2", "0.3": "0.2", "0.4": "0.2", "0.5": "0.2"}  # by release, oldest first
 *OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 FORMER_NAMES = """
@@ -236,7 +236,7 @@ class Examples(Api):
     def drive_cache(self, program):
         first, second, address = self.start_pair(program)
         self.until_printed(first, address)
-        answer = "colour=blue" if program.name.startswith("cf4a4946") else "^blue"
+        answer = "colour=blue" if program.name.startswith("0.2") else "^blue"
         end = time.monotonic() + SECONDS
         while not re.search(answer, second.printed, re.M):  # the members may still disagree on the owner
             self.assertLess(time.monotonic(), end, second.printed)
@@ -280,7 +280,7 @@ class Examples(Api):
         for name in ("db-1", "web-1"):
             credential = self.file_of(program, name)
             credential.touch(0o600)
-            credential.write_bytes((FOLDER / f"43e69f99/state/{name}.credential").read_bytes())
+            credential.write_bytes((FOLDER / f"0.4/state/{name}.credential").read_bytes())
             files[name] = (credential, f"{credential}.revocations", free_address())
         restricted = self.start(program, *files["web-1"])
         self.until_printed(restricted, "^missing right: event:hello")

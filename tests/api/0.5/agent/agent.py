@@ -173,7 +173,7 @@ class Alone(Case):
 
     def test_empty_definitions_outrank_the_copy_of_the_previous_version(self):
         (self.folder / "basic.registrations").replace(self.folder / "agent.snapshot.registrations")
-        copy = (STATE / "../../43e69f99/state/agent.snapshot.registrations-0.4").read_text()
+        copy = (STATE / "../../0.4/state/agent.snapshot.registrations-0.4").read_text()
         (self.folder / "agent.snapshot.registrations-0.4").write_text(copy)
         self.start("--config", "agent.conf")
         self.assertEqual(self.instances().keys(), {"plain:2", "shop:8080"})

@@ -73,7 +73,7 @@ static void check_store(void) {
     static char bytes[1 << 16];
     enum selkie_kv_file state;
     struct selkie_kv_status status;
-    FILE *file = fopen("../43e69f99/state/keyed.kv", "rb");
+    FILE *file = fopen("../0.4/state/keyed.kv", "rb");
     CHECK(file != NULL);
     const size_t size = fread(bytes, 1, sizeof bytes, file);
     fclose(file);

@@ -34,7 +34,7 @@ int main(void) {
     while (!selkie_node_kv_is_synced(handle.node))
         run_briefly();
 
-    CHECK(selkie_uv_kv_start_merge(&handle, "../43e69f99/state/keyed.kv", on_merged, &of_sample) == 0);
+    CHECK(selkie_uv_kv_start_merge(&handle, "../0.4/state/keyed.kv", on_merged, &of_sample) == 0);
     CHECK(selkie_uv_kv_start_merge(&handle, "state/missing", on_merged, &of_missing) == 0 && merges == 0);
     while (merges < 2)
         run_briefly();
