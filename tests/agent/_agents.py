@@ -10,6 +10,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -17,7 +18,19 @@ import _failures
 import _loopback
 import _selkie
 
-DEADLINE = 120  # seconds; far more than anything here takes, also on a busy machine
+
+def timeout_s(program, environment):
+    """How long a test waits for a state. Whoever runs a test of the agent by hand wants to see a failure soon. The slow
+    tests wait for long timers, and CI and scripts/test run tests beside compilers."""
+    if "TEST_TIMEOUT_S" in environment:
+        return int(environment["TEST_TIMEOUT_S"])
+    is_quick = pathlib.Path(program).resolve().match("tests/agent/test_*.py")
+    if is_quick and not environment.get("CI"):
+        return 20
+    return 120
+
+
+DEADLINE = timeout_s(sys.argv[0], os.environ)
 PAUSE = "this process did not run for a while"  # a warning that each busy machine causes
 LINES = 200  # of each log, if a test fails
 ROUTES = {"info": "agent", "leader": "leader", "members": "members"}  # commands whose JSON is the response of a route

@@ -7,6 +7,8 @@ import sys
 import _agents
 from _agents import DEADLINE, Connection, _selkie, until
 
+COMMAND_DEADLINE = DEADLINE + 20  # a command waits 20 s for a store that is not synced
+
 # Appends each run to FILE as one line. It waits while FILE.hold exists, and fails while FILE.fail exists.
 HANDLER = """
 import json, os, sys, time
@@ -72,7 +74,7 @@ def command(agent, *arguments):
 
 def run(agent, *arguments, data=b""):
     """Exit code, standard output as bytes, and standard error of `selkie kv`."""
-    done = subprocess.run(command(agent, *arguments), input=data, capture_output=True, timeout=DEADLINE, check=False)
+    done = subprocess.run(command(agent, *arguments), input=data, capture_output=True, timeout=COMMAND_DEADLINE)
     return done.returncode, done.stdout, done.stderr.decode()
 
 

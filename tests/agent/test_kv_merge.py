@@ -107,7 +107,7 @@ class Merge(unittest.TestCase):
         backup.write_text("[]")
         actions = (("get", "ban"), ("list",), ("export",), ("delete", "--prefix", "ban"), ("import", backup))
         running = [self.enterContext(_kv.start(aside, *arguments)) for arguments in actions]
-        errors = [each.communicate(timeout=_agents.DEADLINE)[1].decode() for each in running]  # after 20 s
+        errors = [each.communicate(timeout=_kv.COMMAND_DEADLINE)[1].decode() for each in running]  # after 20 s
         for error in (*errors, aside.run("wait", "--synced", "--timeout", "0")[2]):
             self.assertRegex(error, rf"seeds has answered.*\({file}.aside, {file}.aside2\).*`selkie kv merge FILE`")
         self.assertIn("own file", run(aside, "merge", self.folder / "link")[2])
