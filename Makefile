@@ -19,6 +19,7 @@
 #   make bench-count  the same operations as instruction counts, under valgrind
 #   make docs         the manual and the reference as a website, in build/docs/html
 #   make lint         the linters of C, shell and Python
+#   make settings     write docs/settings.md from the declarations of the settings
 #   make format       clang-format, in place
 #   make amalgamation one .c and one .h, in build/amalgamation
 #   make install      to PREFIX, below DESTDIR if that is set; `make uninstall` with the same two removes it
@@ -35,7 +36,7 @@ TEST_ARGS ?=
 PHASES ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
-.PHONY: all lab demo check test slow deployment mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy format amalgamation install uninstall packages release clean
+.PHONY: all lab demo check test slow deployment mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy settings format amalgamation install uninstall packages release clean
 
 all:
 	@scripts/build default --target product -j $(JOBS)
@@ -114,6 +115,10 @@ lint:
 	@scripts/lint
 
 tidy: lint
+
+settings:
+	@scripts/build default --target selkie_program -j $(JOBS)
+	@scripts/manual-pages --settings build/default/selkie docs
 
 format:
 	@git ls-files '*.c' '*.h' | xargs clang-format -i

@@ -27,7 +27,7 @@ from markup import Reference, code, heading, inline, toctree
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 WITH_PAGES = ("agent", "contrib", "docs", "lab", "python", "src")
-MARKDOWN = ["*.md", "tests/*/*.md", *(f"{top}/**/*.md" for top in WITH_PAGES)]
+MARKDOWN = ["*.md", "tests/*.md", "tests/*/*.md", *(f"{top}/**/*.md" for top in WITH_PAGES)]
 LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".yaml": "yaml", ".yml": "yaml", ".cmake": "cmake"}
 SECTION = re.compile(r'<h(\d)[^>]*id="(.*?)">(.*?)</h\d>(.*?)(?=<h\d|\Z)', re.S)  # in the output of mandoc
 DIRECTORIES = {"include/selkie": "reference/c/index", "examples": "examples", "examples/python": "examples"}
@@ -40,7 +40,7 @@ def link_to_page(match: re.Match[str]) -> str:
 
 
 def add_commands(reference: Reference, build: pathlib.Path) -> None:
-    """A page for each manual page, and for the topics of `selkie help` that list settings."""
+    """A page for each manual page, and for the settings of the simulator."""
     pages = []
     for path in sorted((build / "man/man1").glob("*.1"), key=lambda path: path.stem):
         if path.read_text().startswith(".so"):
@@ -66,12 +66,10 @@ def add_commands(reference: Reference, build: pathlib.Path) -> None:
         pages.append(page)
     index = heading("Manual pages") + toctree(pages).replace(":hidden:", ":maxdepth: 1")
     reference.pages["reference/commands/index"] = index
-    text = heading("Settings") + "selkie-agent(1) describes each setting of the agent in full.\n\n"
-    for topic, title in (("settings", "The agent"), ("engine", "The protocol")):
-        summary = subprocess.check_output([build / "selkie", "help", topic], text=True)
-        text += heading(title, "-") + code(summary, "text")
-        reference.targets[f"selkie help {topic}"] = ("manual page", "reference/settings", "")
-    reference.pages["reference/settings"] = text
+    summary = subprocess.check_output([build / "selkie", "help", "engine"], text=True)
+    reference.pages["reference/settings"] = heading("Settings of the simulator") + code(summary, "text")
+    reference.targets["selkie help engine"] = ("manual page", "reference/settings", "")
+    reference.targets["selkie help settings"] = ("manual page", "docs/settings", "")
 
 
 def add_source(reference: Reference, name: str) -> str:

@@ -22,6 +22,14 @@ class Pages(unittest.TestCase):
             for flag in re.findall(r"^  -(-[a-z-]+)", _selkie.run("help", command)[1], re.M):
                 self.assertRegex(page, rf"(?m)^\.It Fl {flag}( |$)", command)
 
+    def test_the_page_of_settings_is_current(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run([_selkie.SOURCE / "scripts/manual-pages", "--settings", _selkie.SELKIE, folder], check=True)
+        page = (_selkie.SOURCE / "docs/settings.md").read_text()
+        self.assertEqual(page, (folder / "settings.md").read_text(), "run `make settings`")
+        declared = re.findall(r"^  --([a-z-]+)", _selkie.run("help", "agent")[1], re.M)
+        self.assertEqual([*re.findall(r"^\| `([a-z-]+)", page, re.M), "help"], declared)
+
     def test_pages_name_commands_and_flags_that_exist(self):
         flags = {command: re.findall(r"^  (--[a-z-]+)", _selkie.run("help", command)[1], re.M) for command in COMMANDS}
         named = 0

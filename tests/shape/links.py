@@ -1,4 +1,4 @@
-"""Links in the pages lead to files and headings that exist."""
+"""Links in the pages lead to files and headings that exist, and the indexes of docs and tests are complete."""
 
 import re
 
@@ -35,7 +35,21 @@ def complaint(page, link):
     return None
 
 
-complaints = []
+def missing_from_indexes():
+    docs, tests = _tree.SOURCE / "docs", _tree.SOURCE / "tests"
+    linked = LINK.findall((docs / "README.md").read_text())
+    for page in sorted([*docs.glob("*.md"), *docs.glob("dev/*.md")]):
+        name = page.relative_to(docs).as_posix()
+        if name != "README.md" and name not in linked:
+            yield f"docs/README.md does not list {name}"
+    index = (tests / "README.md").read_text()
+    directories = {path.parent.name for path in _tree.files() if path.parent.parent == tests}
+    for name in sorted(directories):
+        if f"`{name}/`" not in index:
+            yield f"tests/README.md does not list {name}/"
+
+
+complaints = list(missing_from_indexes())
 links = 0
 pages = [path for path in _tree.files() if path.suffix == ".md"]
 for page in pages:

@@ -18,7 +18,7 @@ FORMS = {
     "a separator after the name of a setting": r"(^ {4,}|^#?|`)(name|join|key|tag|service|check|election|on) = ",
 }
 # These describe or support everything that the agent accepts.
-EXEMPT = re.compile(r"docs/(older-forms|upgrading)\.md|docs/protocol/|packaging/(man|prometheus|grafana)/")
+EXEMPT = re.compile(r"docs/(older-forms|settings|upgrading)\.md|docs/protocol/|packaging/(man|prometheus|grafana)/")
 MANUAL = re.compile(r"README\.md|(lab/)?docs/.*\.md|packaging/|contrib/")
 
 complaints = []
