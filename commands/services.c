@@ -97,7 +97,7 @@ static void ask_for_reasons(const struct client_options *options, json_t *servic
         const char *answer = json_text_of(answers, json_text_of(service, "member_address"));
         const json_t *endpoint = json_object_get(service, "endpoint");
         struct instance_id id;
-        if (instance_id_read(&id, json_text_of(service, "endpoint"), &ignored) && !instance_id_suits_node(&id)) {
+        if (instance_id_read(&id, json_text_of(service, "endpoint"), &ignored) && !instance_id_suits_member_data(&id)) {
             continue; /* the answer is only about member data */
         }
         json_t *reason = find_reason(answer, json_text_of(service, endpoint != NULL ? "endpoint" : "id"));

@@ -139,8 +139,8 @@ static enum instance_health health_of(enum record_status status, bool is_drainin
 
 /* Member data does not say which check has changed, so all get its verdict until the record agrees. Of instances that
  * share an endpoint it describes the best, so it can only make them worse. */
-static struct catalog_instance *impose_health(struct catalog_instance *instance,
-                                              const struct selkie_node_instance *listed, bool is_shared) {
+static struct catalog_instance *apply_entry_health(struct catalog_instance *instance,
+                                                   const struct selkie_node_instance *listed, bool is_shared) {
     const struct instance_record *record = instance->source->record;
     const enum record_status status = status_in_member_data(listed), recorded = record_worst_status(record);
     instance->is_in_member_data = true;
@@ -178,7 +178,7 @@ static void derive_fields(struct catalog_instance *instance, const struct catalo
 static bool is_unchanged(const struct catalog_instance *a, const struct catalog_instance *b) {
     return a->source == b->source && a->digest == b->digest && a->health == b->health && a->status == b->status &&
            a->record.is_draining == b->record.is_draining && a->is_in_member_data == b->is_in_member_data &&
-           a->is_pending == b->is_pending && a->is_withheld == b->is_withheld;
+           a->is_pending == b->is_pending && a->is_incomplete == b->is_incomplete;
 }
 
 static void free_instance(const struct catalog_instance *instance) {
@@ -197,7 +197,7 @@ static int order_in_member(const void *a, const void *b) {
     return order != 0 ? order : one->has_record - other->has_record;
 }
 
-const struct catalog_instance *merge_take(struct catalog_instances *rest, const struct catalog_instance *like) {
+const struct catalog_instance *merge_seek(struct catalog_instances *rest, const struct catalog_instance *like) {
     while (rest->count > 0) {
         const struct catalog_instance *first = rest->items[0];
         const int order = first == like ? 0 : order_in_member(first, like);
@@ -213,13 +213,13 @@ const struct catalog_instance *merge_take(struct catalog_instances *rest, const 
     return NULL;
 }
 
-/* Like merge_take, for the instance that was made from this very record. */
-static const struct catalog_instance *take_of_record(struct catalog_instances *rest, const struct known_record *known) {
+/* Like merge_seek, for the instance that was made from this very record. */
+static const struct catalog_instance *seek_by_record(struct catalog_instances *rest, const struct known_record *known) {
     if (rest->count > 0 && rest->items[0]->source == known) {
-        return merge_take(rest, rest->items[0]);
+        return merge_seek(rest, rest->items[0]);
     }
     const struct catalog_instance like = {.record = *known->record, .has_record = true};
-    const struct catalog_instance *found = merge_take(rest, &like);
+    const struct catalog_instance *found = merge_seek(rest, &like);
     return found != NULL && found->source == known ? found : NULL;
 }
 
@@ -227,7 +227,7 @@ static const struct catalog_instance *take_of_record(struct catalog_instances *r
 struct merge {
     const struct catalog *catalog;
     const struct catalog_member *owner, *next;
-    bool withholds_all;
+    bool are_all_incomplete;
     struct member_records *records; /* may be NULL */
     struct sorted list;             /* instances of the owner that stay, and new ones, which have no member yet */
     struct sorted plain;            /* the new instances without a record, until they join the list */
@@ -241,7 +241,7 @@ static bool is_new(const struct catalog_instance *instance) {
 /* Whether the instances that only a record describes stay as they are, if their records do. */
 static bool can_stay(const struct merge *merge) {
     const struct catalog_member *owner = merge->owner, *next = merge->next;
-    return merge->records->merged.withheld_all == merge->withholds_all && owner->ip == next->ip &&
+    return merge->records->merged.were_all_incomplete == merge->are_all_incomplete && owner->ip == next->ip &&
            (owner->maintenance == NULL) == (next->maintenance == NULL);
 }
 
@@ -268,7 +268,7 @@ static void append_all(struct sorted *list, struct catalog_instances instances) 
 
 /* Adds instances of the owner whose records have not changed. It reads only those that member data has described. */
 static void add_unchanged(struct merge *merge, struct catalog_instances rest) {
-    const struct catalog_instances listed = merge->owner->listed;
+    const struct catalog_instances listed = merge->owner->in_member_data;
     for (size_t i = 0; i < listed.count && rest.count > 0; i++) {
         const struct catalog_instance *old = listed.items[i];
         const size_t index =
@@ -316,12 +316,12 @@ static void add_records(struct merge *merge) {
         if (is_certified && !is_allowed(known, &credential)) {
             continue;
         }
-        const struct catalog_instance *old = may_stay ? take_of_record(&rest, known) : NULL;
+        const struct catalog_instance *old = may_stay ? seek_by_record(&rest, known) : NULL;
         const bool stays = old != NULL && !old->is_in_member_data;
         merge->list.items[merge->list.count++] = stays ? (void *)old : from_record(known);
     }
     add_unchanged(merge, slice(previous, end, previous.count));
-    *merged = (struct merged_records){by_id->count, by_id->count, serial, merge->withholds_all};
+    *merged = (struct merged_records){by_id->count, by_id->count, serial, merge->are_all_incomplete};
 }
 
 /* Returns the place of the record's instance in the list. It is NULL if the member may not have that instance, or if
@@ -342,8 +342,8 @@ static void **find_listed(const struct merge *merge, const struct known_record *
 }
 
 /* Applies an entry to the instances of its records. Returns false if there are none. */
-static bool impose_on_records(struct merge *merge, const struct selkie_node_instance *listed,
-                              const struct instance_id *id, const char *default_id) {
+static bool apply_entry_to_records(struct merge *merge, const struct selkie_node_instance *listed,
+                                   const struct instance_id *id, const char *default_id) {
     const struct sorted *all = &merge->records->by_endpoint;
     const size_t first = sorted_search(all->items, all->count, records_order_by_endpoint, id, SORTED_AT);
     size_t end = first, count = 0;
@@ -355,7 +355,7 @@ static bool impose_on_records(struct merge *merge, const struct selkie_node_inst
     for (size_t i = first; i < end; i++) {
         void **place = find_listed(merge, all->items[i], listed, default_id);
         if (place != NULL) {
-            *place = impose_health(is_new(*place) ? *place : from_record(all->items[i]), listed, count > 1);
+            *place = apply_entry_health(is_new(*place) ? *place : from_record(all->items[i]), listed, count > 1);
         }
     }
     merge->listed_count += count;
@@ -367,7 +367,7 @@ static void add_listed(struct merge *merge, const struct selkie_node_instance *l
     const struct instance_id id = instance_id_of(listed);
     char text[INSTANCE_ID_SIZE];
     const struct catalog_instance plain = {.record = {.service = listed->service, .id = instance_id_format(&id, text)}};
-    if (merge->records != NULL && impose_on_records(merge, listed, &id, text)) {
+    if (merge->records != NULL && apply_entry_to_records(merge, listed, &id, text)) {
         return;
     }
     if (sorted_find(&merge->plain, order_in_member, &plain) == NULL) {
@@ -380,8 +380,9 @@ static void add_listed(struct merge *merge, const struct selkie_node_instance *l
 static const struct catalog_instance *finish_instance(const struct merge *merge, struct catalog_instance *instance,
                                                       const struct catalog_instance *old) {
     /* An instance that gets its first record keeps its plain description until that record arrives. */
-    const bool was_shown = old != NULL && !old->is_withheld;
-    instance->is_withheld = merge->withholds_all || (instance->is_pending && merge->catalog->has_store && !was_shown);
+    const bool was_shown = old != NULL && !old->is_incomplete;
+    instance->is_incomplete =
+        merge->are_all_incomplete || (instance->is_pending && merge->catalog->has_store && !was_shown);
     instance->member = merge->owner;
     derive_fields(instance, merge->next);
     if (old != NULL && merge->owner->ip == merge->next->ip && is_unchanged(old, instance)) {
@@ -402,21 +403,21 @@ static void finish_instances(const struct merge *merge, struct catalog_member *n
     for (size_t i = 0; i < count; i++) {
         struct catalog_instance *instance = merge->list.items[i];
         const bool is_shared = previous.count > 0 && previous.items[0] == instance; /* saves reading the instance */
-        const struct catalog_instance *old = merge_take(&previous, instance);
+        const struct catalog_instance *old = merge_seek(&previous, instance);
         items[i] = !is_shared && is_new(instance) ? finish_instance(merge, instance, old) : instance;
         if (!is_shared && items[i]->is_in_member_data) {
             listed[listed_count++] = items[i];
         }
     }
     next->instances = (struct catalog_instances){items, count};
-    next->listed = (struct catalog_instances){listed, listed_count};
+    next->in_member_data = (struct catalog_instances){listed, listed_count};
 }
 
 void merge_instances(const struct catalog *catalog, const struct catalog_member *owner, struct catalog_member *next,
-                     bool withholds_all) {
+                     bool are_all_incomplete) {
     const struct selkie_node_member data = catalog_describe_member(next);
     struct member_records *records = records_find(catalog, &next->address);
-    struct merge merge = {.catalog = catalog, .owner = owner, .next = next, .withholds_all = withholds_all};
+    struct merge merge = {.catalog = catalog, .owner = owner, .next = next, .are_all_incomplete = are_all_incomplete};
     struct selkie_node_instance listed;
     if (records != NULL && (next->has_name || next->is_failed)) {
         merge.records = records;
@@ -460,7 +461,7 @@ struct catalog_instances catalog_instances_without(struct catalog_instances list
     const struct catalog_instance **items = memory_resize(NULL, list.count + 1, sizeof(void *));
     size_t count = 0;
     for (size_t i = 0; i < list.count; i++) {
-        if (merge_take(&others, list.items[i]) != list.items[i]) {
+        if (merge_seek(&others, list.items[i]) != list.items[i]) {
             items[count++] = list.items[i];
         }
     }
@@ -471,7 +472,7 @@ void merge_free(struct catalog_instances list, struct catalog_instances rest) {
     void *items = (void *)list.items;
     merge_trim(&list, &rest);
     for (size_t i = 0; i < list.count; i++) {
-        if (merge_take(&rest, list.items[i]) != list.items[i]) {
+        if (merge_seek(&rest, list.items[i]) != list.items[i]) {
             free_instance(list.items[i]);
         }
     }

@@ -158,13 +158,13 @@ static void remove_stale(struct member_records *records) {
     }
 }
 
-static bool has_room(const struct member_records *records, const struct known_record *known) {
+static bool has_capacity(const struct member_records *records, const struct known_record *known) {
     return records->by_key.count < MEMBER_RECORDS_MAX && records->cost + known->cost <= MEMBER_RECORD_BYTES_MAX;
 }
 
 /* Both have the same key, and so the same service and ID. */
-static bool can_take_place(const struct member_records *records, const struct known_record *previous,
-                           const struct known_record *known) {
+static bool can_replace_in_place(const struct member_records *records, const struct known_record *previous,
+                                 const struct known_record *known) {
     if (previous->record == NULL || known->record == NULL || order_by_endpoint_and_id(previous, known) != 0) {
         return false;
     }
@@ -172,7 +172,8 @@ static bool can_take_place(const struct member_records *records, const struct kn
 }
 
 /* Most changes are of the state alone. A removal and an insertion would each move half of all three arrays. */
-static void take_place(struct member_records *records, struct known_record *previous, struct known_record *known) {
+static void replace_in_place(struct member_records *records, struct known_record *previous,
+                             struct known_record *known) {
     const size_t index = mark_unmerged(records, previous);
     SELKIE_ASSERT(records->by_id.items[index] == previous);
     records->by_id.items[index] = known;
@@ -187,17 +188,17 @@ static void take_place(struct member_records *records, struct known_record *prev
 /* Takes ownership of the record. Returns false if there is no room for it. */
 static bool put_record(struct member_records *records, struct known_record *known) {
     struct known_record *previous = sorted_find(&records->by_key, order_by_key, known->key);
-    if (previous != NULL && can_take_place(records, previous, known)) {
-        take_place(records, previous, known);
+    if (previous != NULL && can_replace_in_place(records, previous, known)) {
+        replace_in_place(records, previous, known);
         return true;
     }
     if (previous != NULL) {
         remove_record(records, previous);
     }
-    if (!has_room(records, known)) {
+    if (!has_capacity(records, known)) {
         remove_stale(records);
     }
-    if (!has_room(records, known)) {
+    if (!has_capacity(records, known)) {
         records_release(known);
         return false;
     }
@@ -348,9 +349,9 @@ static struct member_records *begin_change(struct catalog *catalog, const struct
 static void finish_change(struct catalog *catalog, struct member_records *records) {
     struct member_entry *entry = find_entry(catalog, &records->address);
     if (entry != NULL) {
-        set_listed(&catalog->outdated, &entry->outdated_link, true);
+        set_in_list(&catalog->outdated, &entry->outdated_link, true);
     }
-    set_listed(&catalog->stale, &records->stale_link, has_stale(records));
+    set_in_list(&catalog->stale, &records->stale_link, has_stale(records));
     if (records->by_key.count == 0) {
         SELKIE_ASSERT(records->cost == 0 && records->digest == 0);
         free_owner(catalog, records);

@@ -572,7 +572,7 @@ void consul_start(struct consul *consul) {
     (void)uv_idle_init(consul->context->loop, &consul->next_slice);
     (void)uv_timer_init(consul->context->loop, &consul->store_check);
     consul->next_slice.data = consul->store_check.data = consul;
-    consul->observer = (struct catalog_observer){.settled = review_queries, .context = consul};
+    consul->observer = (struct catalog_observer){.batch_ended = review_queries, .context = consul};
     catalog_observe(consul->catalog, &consul->observer);
 }
 

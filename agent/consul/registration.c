@@ -24,7 +24,7 @@ static json_t *translate_body(const struct consul_call *call, json_t *(*translat
 }
 
 /* The change stays in effect if the disk fails. Consul's clients see nothing but the status, and retry after 500. */
-static void respond_with_fate(void *request, const char *problem) {
+static void respond_with_outcome(void *request, const char *problem) {
     struct error error;
     if (problem == NULL) {
         consul_respond(request, "");
@@ -42,7 +42,7 @@ static void respond_after_storing(const struct consul_call *call, enum service_r
     } else if (call->consul->context->options->snapshot[0] == '\0') {
         consul_respond(call->request, "");
     } else {
-        registry_file_wait(call->consul->registry->file, respond_with_fate, call->request);
+        registry_file_wait(call->consul->registry->file, respond_with_outcome, call->request);
     }
 }
 
@@ -214,14 +214,14 @@ void consul_set_service_maintenance(const struct consul_call *call) {
         consul_fail(call->request, result, error.text);
         return;
     }
-    registry_file_wait_for_drains(call->consul->registry->file, respond_with_fate, call->request);
+    registry_file_wait_for_drains(call->consul->registry->file, respond_with_outcome, call->request);
 }
 
 void consul_set_node_maintenance(const struct consul_call *call) {
     struct error error;
     const char *reason = NULL;
     if (read_maintenance(call, &reason, &error) && call->consul->set_maintenance(call->consul->host, reason, &error)) {
-        registry_file_wait_for_snapshot(call->consul->registry->file, respond_with_fate, call->request);
+        registry_file_wait_for_snapshot(call->consul->registry->file, respond_with_outcome, call->request);
     } else {
         consul_fail(call->request, call->consul->context->is_leaving ? 503 : 400, error.text);
     }

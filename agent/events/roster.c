@@ -112,8 +112,8 @@ static struct endpoints list_endpoints(const struct catalog_member *member, stru
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&described, &cursor, &listed.instance.data);) {
         add_endpoint(&list, &listed);
     }
-    for (size_t i = 0; i < member->listed.count; i++) {
-        add_source(&list, member->listed.items[i]);
+    for (size_t i = 0; i < member->in_member_data.count; i++) {
+        add_source(&list, member->in_member_data.items[i]);
     }
     for (size_t i = 0; i < changed.count; i++) {
         const struct catalog_instance *instance = changed.items[i];

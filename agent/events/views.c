@@ -101,7 +101,7 @@ static json_t *describe_labels(const struct catalog *catalog, const struct catal
 }
 
 json_t *view_target(const struct catalog *catalog, const struct catalog_instance *instance) {
-    if (instance->is_withheld || instance->record.port == 0) {
+    if (instance->is_incomplete || instance->record.port == 0) {
         return NULL;
     }
     json_t *group = json_object(), *targets = json_array();

@@ -320,7 +320,7 @@ bool instance_spec_has_check(const struct instance_spec *spec) {
 
 /* Member data has no state "warning". */
 bool instance_spec_needs_record(const struct instance_spec *spec) {
-    return spec->details != NULL || spec->id.given[0] != '\0' || !instance_id_suits_node(&spec->id) ||
+    return spec->details != NULL || spec->id.given[0] != '\0' || !instance_id_suits_member_data(&spec->id) ||
            spec->is_strict_implied || spec->check_ttl_ms != 0 || spec->check_options.warning_statuses[0] != '\0';
 }
 

@@ -56,7 +56,7 @@ struct instance_id instance_id_endpoint(const struct instance_id *id);
 bool instance_id_is_name(const struct instance_id *id);
 
 /* Returns true if member data can hold the endpoint. */
-bool instance_id_suits_node(const struct instance_id *id);
+bool instance_id_suits_member_data(const struct instance_id *id);
 
 /* Returns the identity of an instance that the node has described. */
 struct instance_id instance_id_of(const struct selkie_node_instance *instance);

@@ -139,7 +139,7 @@ bool instance_id_is_name(const struct instance_id *id) {
     return selkie_inet_port(&id->address) == 0 && !id->has_no_port && id->given[0] == '\0';
 }
 
-bool instance_id_suits_node(const struct instance_id *id) {
+bool instance_id_suits_member_data(const struct instance_id *id) {
     return service_name_is_valid(id->service) && id->host[0] == '\0' && !id->has_no_port;
 }
 

@@ -142,16 +142,16 @@ void own_table_drain(struct own_table *table, struct own_instance *instance, con
 /* ---- Adding and removing ---- */
 
 void own_table_remove(struct own_table *table, struct own_instance *instance) {
-    SELKIE_ASSERT(instance->fate == OWN_KEPT);
-    own_index_set_fate(table, instance, OWN_REMOVED);
+    SELKIE_ASSERT(instance->lifecycle == OWN_CURRENT);
+    own_index_set_lifecycle(table, instance, OWN_REMOVED);
 }
 
-static void succeed_row(struct own_table *table, struct own_instance *row, struct own_instance *old) {
+static void inherit_from_row(struct own_table *table, struct own_instance *row, struct own_instance *old) {
     SELKIE_ASSERT(old->origin == row->origin && old->stream == NULL);
-    own_index_set_fate(table, old, OWN_REPLACED);
+    own_index_set_lifecycle(table, old, OWN_REPLACED);
     row->health = row->check_count > 0 ? old->health : SELKIE_HEALTH_PASSING;
     row->drain = old->drain != NULL ? memory_copy(old->drain) : NULL;
-    row->is_in_node = old->is_in_node && instance_id_same_endpoint(own_id(old), own_id(row));
+    row->is_in_member_data = old->is_in_member_data && instance_id_same_endpoint(own_id(old), own_id(row));
     row->has_record |= old->has_record;
     own_index_set_pending(table, row, old->is_pending);
     row->runner = old->runner;
@@ -163,7 +163,7 @@ static void succeed_row(struct own_table *table, struct own_instance *row, struc
     }
 }
 
-static void begin_row(struct own_table *table, struct own_instance *row) {
+static void init_row_state(struct own_table *table, struct own_instance *row) {
     if (!table->is_dry_run) {
         own_states_resume(table, row);
     }
@@ -186,21 +186,21 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
     row->has_record = request->needs_record || instance_spec_needs_record(spec);
     copy_checks(table, row, request->checks, request->check_count);
     if (old != NULL) {
-        succeed_row(table, row, old);
+        inherit_from_row(table, row, old);
     } else {
-        begin_row(table, row);
+        init_row_state(table, row);
     }
-    if (stored != NULL && stored->is_dormant) {
-        own_index_set_fate(table, stored, stored->origin == origin ? OWN_REPLACED : OWN_EVICTED);
+    if (stored != NULL && stored->is_inactive) {
+        own_index_set_lifecycle(table, stored, stored->origin == origin ? OWN_REPLACED : OWN_EVICTED);
     }
     return SERVICE_OK;
 }
 
-struct own_instance *own_table_put_dormant(struct own_table *table, const struct definition *definition) {
+struct own_instance *own_table_put_inactive(struct own_table *table, const struct definition *definition) {
     struct own_instance *row = own_table_find_registration(table, &definition->spec.id);
     if (row == NULL) {
         row = add_row(table, definition, origin_of(definition), NULL);
-        row->is_dormant = true;
+        row->is_inactive = true;
         if (own_table_find(table, own_id(row)) == NULL) {
             own_states_resume(table, row); /* its drain may be only in the snapshot */
         }
@@ -215,7 +215,7 @@ static bool is_stored(const struct own_instance *row) {
 }
 
 static bool is_dropped(const struct own_instance *row) {
-    return row->fate == OWN_REMOVED || row->fate == OWN_EVICTED;
+    return row->lifecycle == OWN_REMOVED || row->lifecycle == OWN_EVICTED;
 }
 
 static bool changes_file(const struct own_instance *row) {
@@ -232,23 +232,23 @@ static bool changes_file(const struct own_instance *row) {
 static void end_change(struct own_table *table) {
     bool has_freed_room = false;
     LIST_EACH_SAFE (row, &table->changed, struct own_instance, changed_link) {
-        SELKIE_ASSERT(!own_instance_is_offered(row) || row->is_in_node || row->has_record || row->is_pending);
-        SELKIE_ASSERT(!row->is_dormant || (!row->is_in_node && !row->has_record));
+        SELKIE_ASSERT(!own_instance_is_offered(row) || row->is_in_member_data || row->has_record || row->is_pending);
+        SELKIE_ASSERT(!row->is_inactive || (!row->is_in_member_data && !row->has_record));
         row->is_new = false;
         if (row->is_stale && own_instance_is_offered(row)) {
             SELKIE_ASSERT(table->has_backlog);
-        } else if (row->fate == OWN_KEPT) {
+        } else if (row->lifecycle == OWN_CURRENT) {
             row->is_stale = false;
             list_remove(&table->changed, &row->changed_link);
-        } else if (row->is_in_node || row->written != NULL) {
-            own_index_set_fate(table, row, OWN_GONE);
+        } else if (row->is_in_member_data || row->written != NULL) {
+            own_index_set_lifecycle(table, row, OWN_WITHDRAWING);
         } else {
             free_row(table, row);
             has_freed_room = true;
         }
     }
     if (has_freed_room) {
-        own_table_fill_node(table);
+        own_table_fill_member_data(table);
     }
 }
 
@@ -256,15 +256,15 @@ static void drop_changes(struct own_table *table, bool were_published) {
     struct error ignored; /* the rows are then pending */
     OWN_CHANGED_EACH (row, table) {
         if (row->is_new) {
-            own_index_set_fate(table, row, OWN_REMOVED);
-        } else if (row->fate != OWN_KEPT && row->fate != OWN_GONE) {
-            own_index_set_fate(table, row, OWN_KEPT);
+            own_index_set_lifecycle(table, row, OWN_REMOVED);
+        } else if (row->lifecycle != OWN_CURRENT && row->lifecycle != OWN_WITHDRAWING) {
+            own_index_set_lifecycle(table, row, OWN_CURRENT);
             row->is_stale = were_published;
         }
     }
     OWN_CHANGED_EACH (row, table) {
         if (row->is_new && own_table_find(table, own_id(row)) != NULL) {
-            own_index_set_fate(table, row, OWN_REPLACED);
+            own_index_set_lifecycle(table, row, OWN_REPLACED);
         }
     }
     (void)own_table_publish(table, &ignored);
@@ -294,7 +294,7 @@ static enum service_result commit_rows(struct own_table *table, size_t records_m
         if (!table->is_unsaved) {
             table->is_unsaved = changes_file(row);
         }
-        if (row->is_new && row->fate == OWN_KEPT) {
+        if (row->is_new && row->lifecycle == OWN_CURRENT) {
             own_states_release(table, row);
             own_states_update(table, row);
         } else if (is_dropped(row) && table->host.removed != NULL) {
@@ -342,7 +342,7 @@ static bool follow_tags(struct own_table *table) {
     if (needs_row) {
         struct definition definition = {.is_resumed = true};
         snprintf(definition.spec.id.service, sizeof definition.spec.id.service, "%s", service);
-        begin_row(table, add_tentative_row(table, &definition, ORIGIN_TAGS, NULL));
+        init_row_state(table, add_tentative_row(table, &definition, ORIGIN_TAGS, NULL));
     }
     return row != NULL || needs_row;
 }

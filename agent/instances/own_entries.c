@@ -12,8 +12,8 @@ bool own_entries_include(enum entry_scope scope, const struct own_instance *row)
     switch (scope) {
     case ENTRY_OF_ALL:
         return own_instance_is_offered(row);
-    case ENTRY_OF_CURRENT:
-        return own_instance_is_offered(row) && row->is_in_node;
+    case ENTRY_OF_PUBLISHED:
+        return own_instance_is_offered(row) && row->is_in_member_data;
     case ENTRY_OF_NONE:
         break;
     }
@@ -93,7 +93,7 @@ static bool follows_service(const struct own_instance *row, bool is_draining) {
 static bool changes_whole_service(const struct own_instance *row, bool is_draining) {
     size_t count = 0;
     OWN_PEERS_EACH (each, row, OWN_BY_SERVICE) {
-        if (!each->is_in_node && !each->has_record) {
+        if (!each->is_in_member_data && !each->has_record) {
             continue;
         }
         if (!follows_service(each, is_draining)) {
@@ -118,7 +118,7 @@ static bool is_same_entry(const struct selkie_node_instance *a, const struct sel
 
 static void mark_published(const struct own_instance *row, enum entry_scope scope) {
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
-        each->is_in_node = own_entries_include(scope, each);
+        each->is_in_member_data = own_entries_include(scope, each);
     }
 }
 
@@ -170,7 +170,7 @@ static int change_entry(const struct own_table *table, const struct own_instance
 /* The tags may show an entry that the table has not published. */
 static bool is_published(const struct own_instance *row) {
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
-        if (each->is_in_node) {
+        if (each->is_in_member_data) {
             return true;
         }
     }

@@ -5,11 +5,11 @@
 #include "agent/instances/own_table.h"
 
 /* Which of the instances at an endpoint its entry is to have. */
-enum entry_scope { ENTRY_OF_ALL, ENTRY_OF_CURRENT /* those that it has now */, ENTRY_OF_NONE };
+enum entry_scope { ENTRY_OF_ALL, ENTRY_OF_PUBLISHED /* those that it has now */, ENTRY_OF_NONE };
 
 bool own_entries_include(enum entry_scope scope, const struct own_instance *row);
 
-/* Adds, changes or removes the entry at the endpoint of this row, and sets `is_in_node` of all rows there. Otherwise it
+/* Adds, changes or removes the entry at the endpoint of this row, and sets `is_in_member_data` of all rows there. Otherwise it
  * returns an error of the node, and changes no row: SELKIE_NODE_E_TOO_LARGE if the entry does not fit. */
 int own_entries_update(const struct own_table *table, const struct own_instance *row, enum entry_scope scope);
 

@@ -75,7 +75,7 @@ static const char *key_of(enum own_index index, const struct instance_id *id, ch
     case OWN_BY_SERVICE:
         return id->service;
     case OWN_BY_LOCAL_SERVICE:
-        return selkie_inet_is_unspecified(&id->address) && instance_id_suits_node(id) ? id->service : NULL;
+        return selkie_inet_is_unspecified(&id->address) && instance_id_suits_member_data(id) ? id->service : NULL;
     case OWN_BY_CHECK:
         break;
     }
@@ -99,24 +99,24 @@ const struct own_link *own_index_first_peer(const struct own_instance *row, enum
 
 struct own_instance *own_index_replaced_by(const struct own_instance *row) {
     struct own_instance *before = LIST_BEFORE(row, struct own_instance, link);
-    return row->is_new && before != NULL && before->fate == OWN_REPLACED ? before : NULL;
+    return row->is_new && before != NULL && before->lifecycle == OWN_REPLACED ? before : NULL;
 }
 
 /* ---- The state of a row ---- */
 
 static bool is_removed_setting(const struct own_instance *row) {
-    return row->fate == OWN_REMOVED && row->origin < ORIGIN_REGISTRATION;
+    return row->lifecycle == OWN_REMOVED && row->origin < ORIGIN_REGISTRATION;
 }
 
 /* A removed row keeps its drain, so the counts need no other update. */
-static void assign_fate(struct own_instance *row, enum own_fate fate) {
+static void assign_lifecycle(struct own_instance *row, enum own_lifecycle lifecycle) {
     struct own_group *service = row->links[OWN_BY_SERVICE].group;
     const size_t drained = row->drain != NULL ? 1 : 0;
     if (is_removed_setting(row)) {
         service->removed_count--;
         service->removed_drained_count -= drained;
     }
-    row->fate = fate;
+    row->lifecycle = lifecycle;
     if (is_removed_setting(row)) {
         service->removed_count++;
         service->removed_drained_count += drained;
@@ -135,8 +135,8 @@ void own_index_mark_stale(struct own_table *table, struct own_instance *row) {
     }
 }
 
-void own_index_set_fate(struct own_table *table, struct own_instance *row, enum own_fate fate) {
-    assign_fate(row, fate);
+void own_index_set_lifecycle(struct own_table *table, struct own_instance *row, enum own_lifecycle lifecycle) {
+    assign_lifecycle(row, lifecycle);
     own_index_mark_stale(table, row);
 }
 
@@ -190,7 +190,7 @@ void own_index_add(struct own_table *table, struct own_instance *row, struct own
 }
 
 void own_index_remove(struct own_table *table, struct own_instance *row) {
-    assign_fate(row, OWN_GONE);
+    assign_lifecycle(row, OWN_WITHDRAWING);
     own_index_set_pending(table, row, false);
     own_index_remove_checks(table, row);
     for (enum own_index index = OWN_BY_ID; index < OWN_BY_CHECK; index++) {

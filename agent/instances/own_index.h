@@ -16,7 +16,7 @@ void own_index_add_checks(struct own_table *table, struct own_instance *row);
 void own_index_mark_stale(struct own_table *table, struct own_instance *row);
 
 /* Includes own_index_mark_stale. */
-void own_index_set_fate(struct own_table *table, struct own_instance *row, enum own_fate fate);
+void own_index_set_lifecycle(struct own_table *table, struct own_instance *row, enum own_lifecycle lifecycle);
 
 void own_index_set_pending(struct own_table *table, struct own_instance *row, bool is_pending);
 

@@ -20,12 +20,12 @@
 
 /* Asking the node takes as long as writing several records. So after this many entries of one operation have not
  * fitted, member data counts as full. */
-enum { MISFITS_MAX = 32 };
+enum { OVERFLOWS_MAX = 32 };
 
 /* One call of own_table_publish. */
 struct publication {
     struct own_table *table;
-    unsigned misfits;
+    unsigned overflows;
     size_t records_left; /* see is_in_this_step */
     int failed;          /* the latest error */
     struct error *error; /* its description */
@@ -34,7 +34,7 @@ struct publication {
 /* Call it once before publishing a stale row. Member data is never behind, and only the node can refuse a new row, so
  * neither waits for a later step. */
 static bool is_in_this_step(struct publication *publication, const struct own_instance *row) {
-    if (row->is_new || row->is_in_node || row->written == NULL) {
+    if (row->is_new || row->is_in_member_data || row->written == NULL) {
         return true;
     }
     if (publication->records_left == 0) {
@@ -71,13 +71,13 @@ static int publish_record(struct own_table *table, struct own_instance *instance
 /* ---- Entries that do not fit ---- */
 
 /* An election reads the health of its service from member data. */
-static bool must_be_in_node(const struct own_table *table, const struct own_instance *instance) {
+static bool needs_member_data(const struct own_table *table, const struct own_instance *instance) {
     return instance_id_is_name(own_id(instance)) || own_rules_has_election(table, own_id(instance)->service);
 }
 
-static bool may_be_left_out(const struct own_table *table, const struct own_instance *instance) {
-    const bool is_out_already = !instance->is_new && !instance->is_in_node && instance->has_record;
-    return is_out_already || !must_be_in_node(table, instance);
+static bool can_do_without_entry(const struct own_table *table, const struct own_instance *instance) {
+    const bool is_out_already = !instance->is_new && !instance->is_in_member_data && instance->has_record;
+    return is_out_already || !needs_member_data(table, instance);
 }
 
 /* Restricts the entry at the row's endpoint to a scope, and first gives a record to each instance outside it. Returns
@@ -88,7 +88,7 @@ static int restrict_entry(struct own_table *table, const struct own_instance *ro
         if (!own_instance_is_offered(each) || own_entries_include(scope, each)) {
             continue;
         }
-        if (!may_be_left_out(table, each)) {
+        if (!can_do_without_entry(table, each)) {
             return SELKIE_NODE_E_TOO_LARGE;
         }
         const int failed = each->has_record ? 0 : publish_record(table, each, error);
@@ -102,14 +102,14 @@ static int restrict_entry(struct own_table *table, const struct own_instance *ro
 /* Publishes the largest entry that fits: that of all instances at the endpoint, that of the current ones, or none. */
 static int fit_entry(struct publication *publication, const struct own_instance *row, struct error *error) {
     struct own_table *table = publication->table;
-    if (publication->misfits < MISFITS_MAX || must_be_in_node(table, row)) {
+    if (publication->overflows < OVERFLOWS_MAX || needs_member_data(table, row)) {
         const int failed = own_entries_update(table, row, ENTRY_OF_ALL);
         if (failed != SELKIE_NODE_E_TOO_LARGE) {
             return failed;
         }
-        publication->misfits++;
+        publication->overflows++;
     }
-    const int failed = restrict_entry(table, row, ENTRY_OF_CURRENT, error);
+    const int failed = restrict_entry(table, row, ENTRY_OF_PUBLISHED, error);
     if (failed != SELKIE_NODE_E_TOO_LARGE) {
         return failed;
     }
@@ -182,7 +182,7 @@ static void publish_entry(struct publication *publication, const struct own_inst
 static void publish_endpoint(struct publication *publication, const struct own_instance *row) {
     struct own_table *table = publication->table;
     publish_records(publication, row);
-    if (table->refused == NULL && instance_id_suits_node(own_id(row))) {
+    if (table->refused == NULL && instance_id_suits_member_data(own_id(row))) {
         publish_entry(publication, row);
     }
     if (table->refused != NULL) {
@@ -212,15 +212,15 @@ static bool must_withdraw(const struct own_table *table, const struct own_instan
     if (!row->is_stale) {
         return false;
     }
-    switch (row->fate) {
-    case OWN_KEPT:
+    switch (row->lifecycle) {
+    case OWN_CURRENT:
         return false;
     case OWN_REPLACED:
         return includes_replaced;
     case OWN_REMOVED:
         return !must_outlast_tag(table, row);
     case OWN_EVICTED:
-    case OWN_GONE:
+    case OWN_WITHDRAWING:
         break;
     }
     return true;
@@ -230,7 +230,7 @@ static bool must_withdraw(const struct own_table *table, const struct own_instan
  * be given up, it keeps its former state. */
 static int shrink_entry(struct own_table *table, const struct own_instance *row) {
     struct error ignored;
-    int failed = own_entries_update(table, row, ENTRY_OF_CURRENT);
+    int failed = own_entries_update(table, row, ENTRY_OF_PUBLISHED);
     if (failed == SELKIE_NODE_E_TOO_LARGE) {
         failed = restrict_entry(table, row, ENTRY_OF_NONE, &ignored);
     }
@@ -246,7 +246,7 @@ static void withdraw_endpoint(struct own_table *table, const struct own_instance
         }
         each->is_stale = false;
         if (failed == 0) {
-            each->is_in_node = false;
+            each->is_in_member_data = false;
             own_records_withdraw(table, each);
         }
     }
@@ -263,17 +263,17 @@ static void withdraw_rows(struct publication *publication, bool includes_replace
 
 /* ---- Room in member data ---- */
 
-static bool is_left_out(const struct own_instance *instance) {
-    return !instance->is_in_node && instance_id_suits_node(own_id(instance));
+static bool has_overflowed(const struct own_instance *instance) {
+    return !instance->is_in_member_data && instance_id_suits_member_data(own_id(instance));
 }
 
 /* Takes the latest endpoint out of member data. A client displaces no instance of the operator. */
-static bool leave_out_last(struct own_table *table, bool is_for_client) {
+static bool displace_last_entry(struct own_table *table, bool is_for_client) {
     const struct own_instance *last = NULL;
     struct error ignored;
     OWN_INSTANCES_EACH (each, table) {
         const bool may_be_displaced = !is_for_client || each->origin == ORIGIN_CLIENT;
-        if (each->is_in_node && may_be_displaced && !must_be_in_node(table, each)) {
+        if (each->is_in_member_data && may_be_displaced && !needs_member_data(table, each)) {
             last = each;
         }
     }
@@ -292,7 +292,7 @@ static bool only_clients_have_records(const struct own_table *table) {
 /* After any other error, own_table_retry tries again. */
 static void announce_records(struct own_table *table) {
     while (own_records_announce(table) == SELKIE_NODE_E_TOO_LARGE) {
-        if (!leave_out_last(table, only_clients_have_records(table))) {
+        if (!displace_last_entry(table, only_clients_have_records(table))) {
             return;
         }
     }
@@ -300,8 +300,8 @@ static void announce_records(struct own_table *table) {
 
 bool own_table_make_room(struct own_table *table) {
     OWN_INSTANCES_EACH (each, table) {
-        if (is_left_out(each) && each->origin != ORIGIN_CLIENT) {
-            const bool has_made_room = leave_out_last(table, false);
+        if (has_overflowed(each) && each->origin != ORIGIN_CLIENT) {
+            const bool has_made_room = displace_last_entry(table, false);
             (void)own_records_announce(table);
             return has_made_room;
         }
@@ -309,9 +309,9 @@ bool own_table_make_room(struct own_table *table) {
     return false;
 }
 
-void own_table_fill_node(struct own_table *table) {
+void own_table_fill_member_data(struct own_table *table) {
     OWN_INSTANCES_EACH (each, table) {
-        if (is_left_out(each) && own_entries_update(table, each, ENTRY_OF_ALL) != 0) {
+        if (has_overflowed(each) && own_entries_update(table, each, ENTRY_OF_ALL) != 0) {
             return;
         }
     }

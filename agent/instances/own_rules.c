@@ -21,7 +21,7 @@ static const char *service_tag(const struct own_table *table) {
 
 bool own_rules_covers_tags(const struct instance_id *id, const char *service) {
     return strcasecmp(id->service, service) == 0 && selkie_inet_is_unspecified(&id->address) &&
-           instance_id_suits_node(id);
+           instance_id_suits_member_data(id);
 }
 
 /* Returns an instance of the operator that hides this service of the tags, or NULL. Port 0 matches any port. */
@@ -101,7 +101,7 @@ static void evict_clients(struct own_table *table, const struct instance_id *win
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
         if (own_instance_is_offered(each) && own_id(each) != winner &&
             conflict_reason(table, own_id(each), winner) != NULL) {
-            own_index_set_fate(table, each, OWN_EVICTED);
+            own_index_set_lifecycle(table, each, OWN_EVICTED);
         }
     }
 }
@@ -141,7 +141,7 @@ static bool check_no_alias_at(const struct own_table *table, const struct instan
         const struct selkie_inet other_address = server_address(table, &other);
         const bool is_alias =
             selkie_inet_same_address(&other_address, &address) && !instance_id_same_endpoint(&other, id);
-        if (is_alias && (each->is_in_node || each->is_new)) {
+        if (is_alias && (each->is_in_member_data || each->is_new)) {
             return error_set(error, "the instance %s exists already as %s, at the address of this member",
                              instance_id_format(id, text), instance_id_format_endpoint(&other, other_text));
         }
@@ -152,7 +152,7 @@ static bool check_no_alias_at(const struct own_table *table, const struct instan
 /* NAME:PORT and NAME:ADDRESS:PORT with the member's address are one server, and a drain must not miss half of it.
  * Instances with IDs may share a server. */
 static bool check_no_alias(const struct own_table *table, const struct instance_id *id, struct error *error) {
-    if (id->given[0] != '\0' || !instance_id_suits_node(id)) {
+    if (id->given[0] != '\0' || !instance_id_suits_member_data(id)) {
         return true;
     }
     struct instance_id other_form = *id, name = *id;
@@ -172,7 +172,7 @@ static bool admit_setting(struct own_table *table, const struct instance_id *id,
     }
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_TAGS) {
         if (own_instance_is_offered(each) && own_rules_covers_tags(id, own_id(each)->service)) {
-            own_index_set_fate(table, each, OWN_REMOVED);
+            own_index_set_lifecycle(table, each, OWN_REMOVED);
         }
     }
     if (!instance_id_is_name(id)) {
@@ -226,7 +226,7 @@ static bool claim_check_ids(struct own_table *table, const struct own_request *r
             return error_set(error, "the instance %s has a check with the ID %s already",
                              instance_id_format(own_id(other), id), request->checks[i].id);
         }
-        own_index_set_fate(table, other, OWN_EVICTED);
+        own_index_set_lifecycle(table, other, OWN_EVICTED);
     }
     return true;
 }

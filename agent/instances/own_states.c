@@ -52,7 +52,7 @@ static void release_key(struct own_table *table, const char *key) {
 /* Returns a row at this endpoint that is in member data, or NULL. */
 static const struct own_instance *find_published(const struct own_table *table, const struct instance_id *endpoint) {
     OWN_ROWS_LIKE (each, table, OWN_BY_ENDPOINT, endpoint) {
-        if (each->is_in_node && instance_id_same_endpoint(own_id(each), endpoint)) {
+        if (each->is_in_member_data && instance_id_same_endpoint(own_id(each), endpoint)) {
             return each;
         }
     }
@@ -62,7 +62,7 @@ static const struct own_instance *find_published(const struct own_table *table, 
 /* The first instance at an endpoint has taken the drain from the snapshot, perhaps in the same change. */
 static bool has_drained_sharer(const struct own_table *table, const struct own_instance *instance) {
     OWN_ROWS_LIKE (each, table, OWN_BY_ENDPOINT, own_id(instance)) {
-        if (each != instance && (each->is_in_node || each->is_new)) {
+        if (each != instance && (each->is_in_member_data || each->is_new)) {
             return each->drain != NULL;
         }
     }
@@ -74,7 +74,8 @@ static bool has_drained_sharer(const struct own_table *table, const struct own_i
 static bool take_from_snapshot(const struct own_table *table, const struct instance_id *id) {
     struct instance_id name = instance_id_endpoint(id);
     selkie_inet_set_port(&name.address, 0);
-    if (!instance_id_suits_node(id) || find_published(table, id) != NULL || find_published(table, &name) != NULL) {
+    if (!instance_id_suits_member_data(id) || find_published(table, id) != NULL ||
+        find_published(table, &name) != NULL) {
         return false;
     }
     const bool had_instance = selkie_node_remove_instance(table->node, id->service, &id->address) == 0;
@@ -224,7 +225,7 @@ void own_states_expire(struct own_table *table) {
     json_t *kept = json_object();
     char key[KEY_SIZE];
     OWN_ROWS_EACH (each, table) {
-        json_t *state = each->is_dormant ? json_object_get(table->held_states, key_of(key, each)) : NULL;
+        json_t *state = each->is_inactive ? json_object_get(table->held_states, key_of(key, each)) : NULL;
         if (state != NULL) {
             json_put(kept, key, json_incref(state));
         }

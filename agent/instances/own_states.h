@@ -27,7 +27,7 @@ void own_states_restore(struct own_table *table, const json_t *contents);
  * before the first registration. */
 void own_states_drop_removed_settings(struct own_table *table);
 
-/* Call it OWN_STATES_HELD_MS after the start: containers reuse addresses. Dormant registrations keep their states. */
+/* Call it OWN_STATES_HELD_MS after the start: containers reuse addresses. Inactive registrations keep their states. */
 void own_states_expire(struct own_table *table);
 
 /* Returns the text of the three fields, which the caller frees. */

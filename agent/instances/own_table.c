@@ -70,7 +70,7 @@ struct own_instance *own_table_find_check(const struct own_table *table, const c
 struct own_instance *own_table_find_by_entry(const struct own_table *table, const struct selkie_node_instance *entry) {
     const struct instance_id endpoint = instance_id_of(entry);
     OWN_INSTANCES_LIKE (each, table, OWN_BY_ENDPOINT, &endpoint) {
-        if (each->is_in_node) {
+        if (each->is_in_member_data) {
             return each;
         }
     }

@@ -37,7 +37,7 @@ struct definition {
 enum instance_origin { ORIGIN_SETTINGS, ORIGIN_TAGS /* `selkie tags` */, ORIGIN_REGISTRATION, ORIGIN_CLIENT };
 
 /* What the next commit does with a row. After that, a row is GONE until the node no longer has anything of it. */
-enum own_fate { OWN_KEPT, OWN_REPLACED, OWN_REMOVED, OWN_EVICTED, OWN_GONE };
+enum own_lifecycle { OWN_CURRENT, OWN_REPLACED, OWN_REMOVED, OWN_EVICTED, OWN_WITHDRAWING };
 
 /* The keys by which rows are found. They ignore case. */
 enum own_index {
@@ -61,9 +61,9 @@ struct own_instance {
     struct own_link links[OWN_BY_CHECK], *check_links;
 
     enum instance_origin origin;
-    enum own_fate fate;
-    bool is_new;     /* not committed yet */
-    bool is_dormant; /* a registration that could not be restored: it is stored, but not published */
+    enum own_lifecycle lifecycle;
+    bool is_new;      /* not committed yet */
+    bool is_inactive; /* a registration that could not be restored: it is stored, but not published */
     enum selkie_health health;
     char *drain; /* the reason; NULL: not drained */
     struct record_check *checks;
@@ -72,7 +72,7 @@ struct own_instance {
     char *state_text;      /* its fields of the object in own_states.h */
 
     struct own_record *written; /* the record that it has written, unless another row has replaced that; or NULL */
-    bool is_in_node, has_record;
+    bool is_in_member_data, has_record;
     bool is_stale;   /* it has changed since it was published */
     bool is_pending; /* the node has not taken its latest change */
 
@@ -118,11 +118,11 @@ struct own_table {
 };
 
 static inline bool own_instance_is_offered(const struct own_instance *instance) {
-    return instance->fate == OWN_KEPT && !instance->is_dormant;
+    return instance->lifecycle == OWN_CURRENT && !instance->is_inactive;
 }
 
 static inline bool own_instance_is_registered(const struct own_instance *instance) {
-    return instance->fate == OWN_KEPT && instance->origin >= ORIGIN_REGISTRATION;
+    return instance->lifecycle == OWN_CURRENT && instance->origin >= ORIGIN_REGISTRATION;
 }
 
 static inline const struct instance_id *own_id(const struct own_instance *instance) {
@@ -179,7 +179,7 @@ struct own_instance *own_table_find(const struct own_table *table, const struct 
 /* The same by the exact text of the ID. */
 struct own_instance *own_table_look_up(const struct own_table *table, const char *id);
 
-/* Also finds a dormant registration. */
+/* Also finds an inactive registration. */
 struct own_instance *own_table_find_registration(const struct own_table *table, const struct instance_id *id);
 
 struct own_instance *own_table_find_check(const struct own_table *table, const char *check_id);
@@ -209,8 +209,8 @@ struct own_request {
  * client sockets that conflict with it (own_rules.h). Copies the request. After an error, call own_table_abort. */
 enum service_result own_table_put(struct own_table *table, const struct own_request *request, struct error *error);
 
-/* Adds a dormant registration, unless the ID is registered. Returns the registration. */
-struct own_instance *own_table_put_dormant(struct own_table *table, const struct definition *definition);
+/* Adds an inactive registration, unless the ID is registered. Returns the registration. */
+struct own_instance *own_table_put_inactive(struct own_table *table, const struct definition *definition);
 
 void own_table_remove(struct own_table *table, struct own_instance *instance);
 
@@ -268,6 +268,6 @@ bool own_table_make_room(struct own_table *table);
 enum service_result own_table_publish_up_to(struct own_table *table, size_t records_max, struct error *error);
 
 /* For own_table_commit: moves such instances into member data, as far as there is room. */
-void own_table_fill_node(struct own_table *table);
+void own_table_fill_member_data(struct own_table *table);
 
 #endif

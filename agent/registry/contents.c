@@ -113,7 +113,7 @@ enum { FRAME_SIZE = 200 /* bytes of the file outside its lists and objects */ };
 static char *put_entries(char *end, const struct own_table *table, bool are_basic) {
     end = stpcpy(end, are_basic ? " \"registrations\": [" : " \"definitions\": [");
     OWN_ROWS_EACH (each, table) {
-        if (each->fate == OWN_KEPT && each->file_entry != NULL &&
+        if (each->lifecycle == OWN_CURRENT && each->file_entry != NULL &&
             instance_spec_is_basic(&each->definition.spec) == are_basic) {
             end = stpcpy(stpcpy(end, end[-1] != '[' ? ENTRY_SEPARATOR : "\n  "), each->file_entry);
         }

@@ -29,7 +29,7 @@ struct registry_file {
     json_t *contents, *copy; /* until they are restored; may be NULL */
     struct writer *writer;   /* NULL: nothing is stored */
     struct error problem;    /* why, or what is damaged */
-    bool is_avoided;         /* it cannot be written, and the snapshot has sufficed so far */
+    bool skips_writes;       /* it cannot be written, and the snapshot has sufficed so far */
     uv_timer_t timer;        /* runs while a write is due */
 };
 
@@ -160,7 +160,7 @@ struct registry_file *registry_file_open(const struct agent_context *context, st
         file->path = path_with_suffix(context->options->snapshot, REGISTRY_FILE_SUFFIX);
         file->copy_path = path_with_suffix(context->options->snapshot, REGISTRY_COPY_SUFFIX);
         file->state = load_file(file->path, &file->contents, &file->problem);
-        file->is_avoided = file->contents == NULL && !is_writable(file->path);
+        file->skips_writes = file->contents == NULL && !is_writable(file->path);
         load_copy(file);
         own_states_restore(table, file->contents);
     }
@@ -272,8 +272,8 @@ static bool fits_snapshot(const struct own_table *table) {
 }
 
 void registry_file_follow(struct registry_file *file) {
-    file->is_avoided = file->is_avoided && fits_snapshot(file->table);
-    if (file->writer != NULL && file->table->is_unsaved && !file->is_avoided) {
+    file->skips_writes = file->skips_writes && fits_snapshot(file->table);
+    if (file->writer != NULL && file->table->is_unsaved && !file->skips_writes) {
         file->table->is_unsaved = false;
         (void)uv_timer_start(&file->timer, write_table, 0, 0);
     }

@@ -15,7 +15,7 @@ static struct own_table *table_of(const struct registry *registry) {
 const struct definition *registry_find(const struct registry *registry, const struct instance_id *id,
                                        bool *is_offered) {
     const struct own_instance *found = own_table_find_registration(table_of(registry), id);
-    *is_offered = found != NULL && !found->is_dormant;
+    *is_offered = found != NULL && !found->is_inactive;
     return found != NULL ? &found->definition : NULL;
 }
 
@@ -36,7 +36,7 @@ size_t registry_sum(const struct registry *registry, const char *client_socket,
 static void remove_registration(struct registry *registry, struct own_instance *instance, const char *loss,
                                 const char *why) {
     char id[INSTANCE_ID_SIZE];
-    if (loss != NULL && !instance->is_dormant && !registry->context->is_leaving) {
+    if (loss != NULL && !instance->is_inactive && !registry->context->is_leaving) {
         registry->host.lost(registry->host.context, instance, loss);
     }
     log_write(registry->context->log, SELKIE_LOG_INFO, "deregistered %s%s", instance_id_format(own_id(instance), id),
@@ -196,7 +196,7 @@ static void on_committed(void *context) {
 
 /* The last line tells the client not to register again. */
 static void on_removed(void *context, struct own_instance *instance) {
-    if (instance->fate == OWN_EVICTED) {
+    if (instance->lifecycle == OWN_EVICTED) {
         log_eviction(context, &instance->definition);
     }
     end_stream(instance, "{\"event\": \"deregistered\"}");
@@ -331,7 +331,7 @@ static void restore_entry(void *context, const struct definition *definition) {
         log_write(registry->context->log, SELKIE_LOG_ERROR,
                   "cannot restore the registration %s: %s. Each reload tries again, until `selkie deregister %s%s`",
                   text, error.text, own_selector_prefix(id), text);
-        (void)own_table_put_dormant(table_of(registry), definition);
+        (void)own_table_put_inactive(table_of(registry), definition);
     }
     (void)start_ttl(registry, id);
 }
@@ -345,14 +345,14 @@ void registry_restore(struct registry *registry) {
     schedule_expiry(registry, states_expire_ms(registry));
 }
 
-static void retry_dormant(struct registry *registry, const struct instance_id *id) {
-    const struct own_instance *dormant = own_table_find_registration(table_of(registry), id);
+static void retry_inactive(struct registry *registry, const struct instance_id *id) {
+    const struct own_instance *inactive = own_table_find_registration(table_of(registry), id);
     char text[INSTANCE_ID_SIZE];
     struct error ignored; /* it was logged at the start */
-    if (dormant == NULL || !dormant->is_dormant) {
+    if (inactive == NULL || !inactive->is_inactive) {
         return;
     }
-    const struct definition definition = dormant->definition;
+    const struct definition definition = inactive->definition;
     if (offer_stored(registry, &definition, &ignored)) {
         log_write(registry->context->log, SELKIE_LOG_INFO, "restored the registration %s",
                   instance_id_format(id, text));
@@ -360,18 +360,18 @@ static void retry_dormant(struct registry *registry, const struct instance_id *i
     }
 }
 
-/* A success frees the dormant row, and may evict others. So the IDs are copied first. */
+/* A success frees the inactive row, and may evict others. So the IDs are copied first. */
 void registry_retry(struct registry *registry) {
     struct instance_id *ids = NULL;
     size_t count = 0, capacity = 0;
     OWN_ROWS_EACH (each, table_of(registry)) {
-        if (each->is_dormant) {
+        if (each->is_inactive) {
             ids = memory_for_one_more(ids, count, &capacity, sizeof *ids);
             ids[count++] = *own_id(each);
         }
     }
     for (size_t i = 0; i < count; i++) {
-        retry_dormant(registry, &ids[i]);
+        retry_inactive(registry, &ids[i]);
     }
     free(ids);
 }

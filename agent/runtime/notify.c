@@ -60,15 +60,15 @@ static void on_catalog_changed(void *agent, const struct catalog_change *change)
     roster_follow(&roster, change);
 }
 
-static void on_catalog_settled(void *agent) {
+static void on_catalog_batch_ended(void *agent) {
     lost_delete_obsolete(&((struct agent *)agent)->lost);
 }
 
 void notify_start(struct agent *agent) {
     (void)catalog_update(agent->catalog);
     agent->notifier = memory_zeroed(1, sizeof *agent->notifier);
-    *agent->notifier =
-        (struct catalog_observer){.changed = on_catalog_changed, .settled = on_catalog_settled, .context = agent};
+    *agent->notifier = (struct catalog_observer){
+        .changed = on_catalog_changed, .batch_ended = on_catalog_batch_ended, .context = agent};
     catalog_observe(agent->catalog, agent->notifier);
 }
 

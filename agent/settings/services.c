@@ -210,7 +210,7 @@ static bool read_tags(const struct agent_options *options, struct instance_spec 
     HASH_TABLE_EACH_MATCH (each, by_service, hash_service(name), const struct service_setting, service_link) {
         const struct instance_id *id = &each->spec.id;
         if (strcasecmp(id->service, name) == 0 && selkie_inet_is_unspecified(&id->address) &&
-            instance_id_suits_node(id)) {
+            instance_id_suits_member_data(id)) {
             return false;
         }
     }

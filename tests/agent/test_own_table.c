@@ -145,14 +145,14 @@ static void a_renewal_writes_neither_the_record_nor_the_file(void **state) {
     assert_false(table.is_unsaved);
 }
 
-static void only_a_dormant_registration_keeps_its_drain_for_over_an_hour(void **state) {
+static void only_an_inactive_registration_keeps_its_drain_for_over_an_hour(void **state) {
     (void)state;
-    struct definition dormant = {.is_resumed = true};
+    struct definition inactive = {.is_resumed = true};
     json_t *contents = json_pack("{s{s{ss}s{ss}}}", "states", "operator a:1", "drain", "", "operator b:1", "drain", "");
     own_states_restore(&table, contents);
     json_decref(contents);
-    assert_true(instance_spec_read(&dormant.spec, "a:1", &error));
-    (void)own_table_put_dormant(&table, &dormant);
+    assert_true(instance_spec_read(&inactive.spec, "a:1", &error));
+    (void)own_table_put_inactive(&table, &inactive);
     own_states_expire(&table);
     put("a:1");
     put("b:1");
@@ -210,7 +210,7 @@ static void an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit(void **s
     snprintf(words, sizeof words, "web:80 id=b tag=a%059u tag=b%059u", 0U, 0U);
     put(words);
     assert_string_equal(entry_state(), "passing");
-    assert_false(own_table_look_up(&table, "b")->is_in_node);
+    assert_false(own_table_look_up(&table, "b")->is_in_member_data);
     own_table_drain(&table, own_table_look_up(&table, "b"), "");
     assert_string_equal(entry_state(), "draining");
     own_table_drain(&table, own_table_look_up(&table, "b"), NULL);
@@ -263,7 +263,7 @@ static void thousands_of_records_can_change_their_service_at_once(void **state) 
     assert_int_equal(table.records.count, NEARLY_ALL);
     assert_int_equal(list_length(&table.rows), NEARLY_ALL);
     assert_true(own_table_is_published(&table));
-    assert_true(own_table_look_up(&table, "i0")->is_in_node);
+    assert_true(own_table_look_up(&table, "i0")->is_in_member_data);
 }
 
 static unsigned commit_in_steps(void) {
@@ -341,7 +341,7 @@ int main(void) {
         TABLE_TEST(a_refused_instance_evicts_no_client),
         TABLE_TEST(a_full_reserved_space_takes_changes_of_status),
         TABLE_TEST(a_renewal_writes_neither_the_record_nor_the_file),
-        TABLE_TEST(only_a_dormant_registration_keeps_its_drain_for_over_an_hour),
+        TABLE_TEST(only_an_inactive_registration_keeps_its_drain_for_over_an_hour),
         TABLE_TEST(an_implied_strict_is_stored_outside_the_definition),
         TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit),
         TABLE_TEST(a_refusal_names_the_row_among_many),

@@ -18,7 +18,7 @@ static const char *listed(void) {
     text[0] = '\0';
     for (size_t i = 0, size = 0; i < own.count; i++) {
         assert_int_equal(own.items[i]->status, own.items[i]->record.checks[0].status);
-        if (!own.items[i]->is_withheld) {
+        if (!own.items[i]->is_incomplete) {
             size += (size_t)snprintf(text + size, sizeof text - size, "%s%s %s", i > 0 ? ", " : "",
                                      own.items[i]->record.id, record_status_name(own.items[i]->status));
         }
@@ -273,14 +273,14 @@ static void lose_key_early(void) {
     start_reader(NULL);
     assert_int_equal(selkie_node_set_credential(node_of(1), authority_line(0)), 0);
     PUBLISH(1, "pay", .id = "p");
-    RUN_UNTIL(service("pay") != NULL && !service("pay")->instances.items[0]->is_withheld, 20)
+    RUN_UNTIL(service("pay") != NULL && !service("pay")->instances.items[0]->is_incomplete, 20)
     assert_int_equal(selkie_node_remove_key(node_of(READER), key), 0);
 }
 
 static void expect_pay_for(unsigned duration_ms) {
     for (unsigned ms = 0; ms < duration_ms; ms += STEP_MS) {
         run_ms(STEP_MS);
-        assert_true(service("pay") != NULL && !service("pay")->instances.items[0]->is_withheld);
+        assert_true(service("pay") != NULL && !service("pay")->instances.items[0]->is_incomplete);
         assert_false(member_at(1)->is_failed);
     }
 }

@@ -33,7 +33,7 @@ static void expect_no_denial(const char *name, unsigned duration_s) {
     assert_int_equal(view->readiness, CATALOG_READY);
 }
 
-static void one_absent_member_is_awaited_in_full_beside_a_doubted_one(void **state) {
+static void one_absent_member_is_awaited_in_full_beside_a_partitioned_one(void **state) {
     (void)state;
     OFFER(7, "web");
     crash(2);
@@ -83,7 +83,7 @@ static void an_instance_without_its_record_does_not_replace_the_kept_ones(void *
     crash(3);
     assert_int_equal(selkie_node_set_record_digest(node_of(4), 1), 0);
     OFFER(4, "web", .has_record = true);
-    assert_int_equal(service("web")->withheld_count, 1);
+    assert_int_equal(service("web")->incomplete_count, 1);
     assert_true(is_kept("web"));
 }
 
@@ -140,7 +140,7 @@ static void saved_records_are_not_offered_if_their_member_has_announced_others(v
     start_reader(saved);
     free(saved);
     RUN_UNTIL(view->readiness == CATALOG_READY, 35)
-    assert_true(member_at(6)->is_doubted);
+    assert_true(member_at(6)->may_be_partitioned);
     assert_null(service("web"));
 }
 
@@ -163,7 +163,7 @@ static void a_drain_or_failure_that_only_a_record_shows_outdates_the_memory(void
         start_reader(saved);
         free(saved);
         RUN_UNTIL(view->readiness == CATALOG_READY, 35)
-        assert_true(member_at(6)->is_failed && member_at(7)->is_doubted);
+        assert_true(member_at(6)->is_failed && member_at(7)->may_be_partitioned);
         assert_false(is_kept("web"));
         (void)tear_down(state);
         (void)set_up(state);
@@ -207,7 +207,7 @@ static void members_that_restarted_in_an_earlier_cut_know_of_later_changes(void 
     start_reader(saved);
     free(saved);
     RUN_UNTIL(view->readiness == CATALOG_READY, 35)
-    assert_true(member_at(6)->is_doubted);
+    assert_true(member_at(6)->may_be_partitioned);
     assert_false(is_kept("web"));
 }
 
@@ -246,7 +246,7 @@ static void the_former_address_of_a_member_does_not_return_when_that_member_fail
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_doubted_one),
+        CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_partitioned_one),
         CLUSTER_TEST(a_kill_between_two_failures_keeps_the_second_member),
         CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
         CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones),

@@ -26,7 +26,7 @@ static unsigned slot_of(const struct instance_id *id) {
 
 struct own_instance *agent_find_row(const struct process *process, unsigned slot) {
     OWN_ROWS_EACH (row, &process->guest->table) {
-        if (row->fate == OWN_KEPT && slot_of(own_id(row)) == slot) {
+        if (row->lifecycle == OWN_CURRENT && slot_of(own_id(row)) == slot) {
             return row;
         }
     }
@@ -124,7 +124,7 @@ void agent_store_changes(struct process *process) {
 static void restore_registration(void *context, const struct definition *definition) {
     struct process *process = context;
     if (put_definition(process, definition) != SERVICE_OK) {
-        (void)own_table_put_dormant(&process->guest->table, definition);
+        (void)own_table_put_inactive(&process->guest->table, definition);
     }
 }
 
@@ -189,8 +189,8 @@ static void deliver_events(void *context, const struct catalog_change *change) {
     const struct roster roster = roster_of(process);
     if (member != NULL && member->is_failed) {
         trace(process->world, TOPIC_INSTANCES, process, "lists %s as failed%s, with %zu instances",
-              network_name(process->world, network_address(&member->address)), member->is_doubted ? " and doubted" : "",
-              member->instances.count);
+              network_name(process->world, network_address(&member->address)),
+              member->may_be_partitioned ? " and doubted" : "", member->instances.count);
     }
     truth_check_rotation(process);
     roster_follow(&roster, change);
@@ -210,8 +210,8 @@ static void start_catalog(struct process *process) {
         violate(world, NOTHING_UNDONE, NO_SUBJECTS, "%s cannot load its catalog: %s", process->name, problem);
     }
     dns_responder_init(&agent->responder, agent->catalog, process->node, &world->guest->dns, process->index + 1);
-    agent->observer =
-        (struct catalog_observer){.changed = deliver_events, .settled = watchers_on_settled, .context = process};
+    agent->observer = (struct catalog_observer){
+        .changed = deliver_events, .batch_ended = watchers_on_batch_ended, .context = process};
     catalog_observe(agent->catalog, &agent->observer);
 }
 

@@ -13,7 +13,7 @@ bool agent_on_entry(struct process *process, const struct selkie_kv_entry *entry
 /* Retries what is pending, and saves the catalog, if their time has come. */
 void agent_run_timers(struct process *process);
 
-/* Returns NULL if the table has no row for the slot. The row may be dormant. */
+/* Returns NULL if the table has no row for the slot. The row may be inactive. */
 struct own_instance *agent_find_row(const struct process *process, unsigned slot);
 
 /* These change the table and commit it. */

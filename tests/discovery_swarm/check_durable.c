@@ -33,7 +33,7 @@ static void check_row(struct process *process, unsigned slot) {
     if (intent->since_ack != bit(0) || intent->changed_us != 0) {
         count_check(world, NOTHING_UNDONE);
     }
-    intent->is_registered = row != NULL && !row->is_dormant;
+    intent->is_registered = row != NULL && !row->is_inactive;
     intent->is_drained = row != NULL && row->drain != NULL;
     intent->variant = row != NULL ? (unsigned)larger(row->definition.spec.weight, 1) - 1 : 0;
     if ((intent->since_ack & state_of(intent)) == 0) {

@@ -39,7 +39,7 @@ static uint64_t hash_definitions(const struct process *process) {
         for (size_t k = 0; k < members.items[i]->instances.count; k++) {
             const struct catalog_instance *instance = members.items[i]->instances.items[k];
             const uint64_t hash = hash_number(hash_number(1, instance->record.port), instance->record.weight);
-            sum += instance->is_withheld ? 0 : hash_bytes(hash, instance->address, strlen(instance->address));
+            sum += instance->is_incomplete ? 0 : hash_bytes(hash, instance->address, strlen(instance->address));
         }
     }
     return sum;
@@ -64,7 +64,7 @@ void watchers_init(struct process *process) {
     }
 }
 
-void watchers_on_settled(void *context) {
+void watchers_on_batch_ended(void *context) {
     struct process *process = context;
     struct watcher *watcher = &process->guest->watcher;
     const bool was_blocked = watcher->is_blocked;

@@ -19,7 +19,7 @@ struct watcher {
 void watchers_init(struct process *process);
 
 /* For the catalog's observer: does what the agent does with its blocked reads. */
-void watchers_on_settled(void *context);
+void watchers_on_batch_ended(void *context);
 
 void watchers_check(struct process *process);
 

@@ -101,7 +101,7 @@ struct guest_process {
     X(SAW_UNACKNOWLEDGED, "situation", "unacknowledged-change-lost", ALWAYS)                                           \
     X(SAW_OVERFLOW, "situation", "member-data-full", ALWAYS)                                                           \
     X(SAW_UNAVAILABLE, "situation", "catalog-unavailable", ALWAYS)                                                     \
-    X(SAW_WITHHELD, "situation", "record-missing", ALWAYS)                                                             \
+    X(SAW_INCOMPLETE, "situation", "record-missing", ALWAYS)                                                           \
     X(SAW_KEPT, "situation", "kept-in-gossip-cut", ALWAYS)                                                             \
     X(SAW_LEFT_OUT, "situation", "impaired-left-out", ALWAYS)                                                          \
     X(SAW_NEEDED, "situation", "impaired-needed", ALWAYS)                                                              \

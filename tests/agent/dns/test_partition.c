@@ -25,7 +25,7 @@ static void set(struct selkie_node_member *member, enum selkie_member_status sta
     report(member);
 }
 
-/* With a suspect member, the catalog doubts each further failure. */
+/* With a suspect member, each further failure may be a partition. */
 static void begin_cut(void) {
     set(add("suspect", "10.0.0.9:7946", ""), SELKIE_MEMBER_SUSPECT);
 }
@@ -58,7 +58,7 @@ static void all_instances_return_when_the_last_one_fails(void **state) {
     assert_int_equal(count_addresses(WEB), MANY);
 }
 
-static void a_single_failure_is_not_doubted_later(void **state) {
+static void a_single_failure_is_not_kept_later(void **state) {
     (void)state;
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
     begin_cut();
@@ -145,7 +145,7 @@ static void a_live_member_takes_over_the_name_of_a_kept_one(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(all_instances_return_when_the_last_one_fails),
-        TEST(a_single_failure_is_not_doubted_later),
+        TEST(a_single_failure_is_not_kept_later),
         TEST(only_instances_that_were_passing_are_kept),
         TEST(strict_services_and_leaders_are_not_kept),
         TEST(kept_instances_count_as_passing_so_nothing_falls_back),

@@ -15,22 +15,22 @@
 /* It exists while it counts an instance. Its hash stands for its service and its tag. */
 struct tag_group {
     struct hash_link link;
-    size_t impaired_count, spare_count;
+    size_t degraded_count, replacement_count;
     uint64_t visit; /* an instance can have a tag twice */
 };
 
-bool catalog_is_avoided(const struct catalog_member *member) {
+bool catalog_is_degraded(const struct catalog_member *member) {
     return member->is_impaired || member->is_unresponsive;
 }
 
-static bool is_impaired(const struct catalog_instance *instance) {
-    return instance->health == INSTANCE_PASSING && catalog_is_avoided(instance->member);
+static bool is_degraded(const struct catalog_instance *instance) {
+    return instance->health == INSTANCE_PASSING && catalog_is_degraded(instance->member);
 }
 
 /* A suspect member may have crashed, and some readers do not show an instance whose record is missing. */
-static bool is_spare(const struct catalog_instance *instance) {
+static bool is_replacement(const struct catalog_instance *instance) {
     const struct catalog_member *member = instance->member;
-    return instance->health == INSTANCE_PASSING && !instance->is_withheld && !member->is_impaired &&
+    return instance->health == INSTANCE_PASSING && !instance->is_incomplete && !member->is_impaired &&
            !member->is_suspect && !member->is_failed;
 }
 
@@ -57,36 +57,36 @@ static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct ca
         return;
     }
     group->visit = catalog->tag_visit;
-    count_if(&group->impaired_count, sign, is_impaired(instance));
-    count_if(&group->spare_count, sign, is_spare(instance));
-    if (group->impaired_count + group->spare_count == 0) {
+    count_if(&group->degraded_count, sign, is_degraded(instance));
+    count_if(&group->replacement_count, sign, is_replacement(instance));
+    if (group->degraded_count + group->replacement_count == 0) {
         hash_table_remove(&catalog->tag_groups, &group->link, NULL);
         free(group);
     }
 }
 
-void impaired_count(struct catalog *catalog, struct service_entry *entry, const struct catalog_instance *instance,
-                    int sign) {
-    if (!is_impaired(instance) && !is_spare(instance)) {
+void degraded_count_instance(struct catalog *catalog, struct service_entry *entry,
+                             const struct catalog_instance *instance, int sign) {
+    if (!is_degraded(instance) && !is_replacement(instance)) {
         return;
     }
-    count_if(&entry->service.impaired_count, sign, is_impaired(instance));
-    count_if(&entry->spare_count, sign, is_spare(instance));
+    count_if(&entry->service.degraded_count, sign, is_degraded(instance));
+    count_if(&entry->replacement_count, sign, is_replacement(instance));
     catalog->tag_visit++;
     for (size_t i = 0; i < instance->record.tag_count; i++) {
         count_in_tag(catalog, hash_tag(entry, instance->record.tags[i]), instance, sign);
     }
-    if (entry->service.impaired_count > 0) { /* a suspicion changes no version otherwise */
+    if (entry->service.degraded_count > 0) { /* a suspicion changes no version otherwise */
         entry->service.version = next_version(catalog);
     }
 }
 
-bool impaired_is_left_out(const struct catalog *catalog, const struct service_entry *entry,
+bool degraded_is_left_out(const struct catalog *catalog, const struct service_entry *entry,
                           const struct catalog_instance *instance) {
-    bool is_left_out = is_impaired(instance) && entry->service.impaired_count <= entry->spare_count;
+    bool is_left_out = is_degraded(instance) && entry->service.degraded_count <= entry->replacement_count;
     for (size_t i = 0; i < instance->record.tag_count && is_left_out; i++) {
         const struct tag_group *group = find_group(catalog, hash_tag(entry, instance->record.tags[i]));
-        is_left_out = group != NULL && group->impaired_count <= group->spare_count;
+        is_left_out = group != NULL && group->degraded_count <= group->replacement_count;
     }
     return is_left_out;
 }
@@ -94,18 +94,18 @@ bool impaired_is_left_out(const struct catalog *catalog, const struct service_en
 /* It stops early, so in a large service it visits few instances, unless few are selected. */
 bool catalog_can_leave_out(const struct catalog *catalog, const struct catalog_service *service,
                            catalog_selector *selects, const void *context) {
-    size_t left_out_count = 0, spare_count = 0;
-    for (size_t i = 0; i < service->instances.count && spare_count < service->impaired_count; i++) {
+    size_t left_out_count = 0, replacement_count = 0;
+    for (size_t i = 0; i < service->instances.count && replacement_count < service->degraded_count; i++) {
         const struct catalog_instance *instance = service->instances.items[i];
-        if ((is_spare(instance) || is_impaired(instance)) && selects(context, instance)) {
-            spare_count += is_spare(instance);
-            left_out_count += impaired_is_left_out(catalog, (const struct service_entry *)service, instance);
+        if ((is_replacement(instance) || is_degraded(instance)) && selects(context, instance)) {
+            replacement_count += is_replacement(instance);
+            left_out_count += degraded_is_left_out(catalog, (const struct service_entry *)service, instance);
         }
     }
-    return left_out_count <= spare_count;
+    return left_out_count <= replacement_count;
 }
 
-void impaired_free(struct catalog *catalog) {
+void degraded_free(struct catalog *catalog) {
     for (struct hash_link *link = hash_table_next(&catalog->tag_groups, NULL), *next; link != NULL; link = next) {
         next = hash_table_next(&catalog->tag_groups, link);
         free(CONTAINER_OF(link, struct tag_group, link));
