@@ -17,7 +17,7 @@ static const struct setting report_settings[] = {
 
 static int report(void *values, const struct arguments *arguments, struct error *error) {
     const struct report_options *options = values;
-    enum health_state state;
+    enum check_status state;
     if (!check_status_read(&state, arguments->words[1].text, error)) {
         return EXIT_USAGE;
     }

@@ -37,7 +37,7 @@ struct selkie_node_member catalog_describe_member(const struct catalog_member *m
 
 struct selkie_node_instance catalog_describe_instance(const struct catalog_instance *instance) {
     static const enum selkie_health healths[] = {
-        [RECORD_STARTING] = SELKIE_HEALTH_UNCHECKED, [RECORD_CRITICAL] = SELKIE_HEALTH_FAILING};
+        [STATUS_STARTING] = SELKIE_HEALTH_UNCHECKED, [STATUS_CRITICAL] = SELKIE_HEALTH_FAILING};
     static const enum selkie_service_state states[] = {SELKIE_SERVICE_PASSING, SELKIE_SERVICE_FAILING,
                                                        SELKIE_SERVICE_FAILING, SELKIE_SERVICE_DRAINING};
     struct selkie_node_instance described = {.struct_size = sizeof described,
@@ -69,7 +69,7 @@ static size_t size_of_default_check(const char *id) {
 }
 
 /* Moves the ID of the record into that of the check. Returns the end of what it has used of `space`. */
-static char *set_default_check(struct instance_record *record, void *space, enum record_status status) {
+static char *set_default_check(struct instance_record *record, void *space, enum check_status status) {
     struct record_check *check = space;
     char *id = (char *)(check + 1), *end = stpcpy(id, CHECK_PREFIX);
     *check = (struct record_check){.id = id, .name = id, .type = "", .status = status};
@@ -79,11 +79,11 @@ static char *set_default_check(struct instance_record *record, void *space, enum
     return end;
 }
 
-static enum record_status status_in_member_data(const struct selkie_node_instance *listed) {
+static enum check_status status_in_member_data(const struct selkie_node_instance *listed) {
     if (listed->health == SELKIE_HEALTH_PASSING) {
-        return RECORD_PASSING;
+        return STATUS_PASSING;
     }
-    return listed->health == SELKIE_HEALTH_UNCHECKED ? RECORD_STARTING : RECORD_CRITICAL;
+    return listed->health == SELKIE_HEALTH_UNCHECKED ? STATUS_STARTING : STATUS_CRITICAL;
 }
 
 static struct catalog_instance *from_member_data(const struct selkie_node_instance *listed,
@@ -131,9 +131,9 @@ static struct catalog_instance *from_record(struct known_record *known) {
     return instance;
 }
 
-static enum instance_health health_of(enum record_status status, bool is_draining) {
+static enum instance_health health_of(enum check_status status, bool is_draining) {
     static const enum instance_health healths[] = {
-        [RECORD_STARTING] = INSTANCE_STARTING, [RECORD_CRITICAL] = INSTANCE_FAILING};
+        [STATUS_STARTING] = INSTANCE_STARTING, [STATUS_CRITICAL] = INSTANCE_FAILING};
     return is_draining ? INSTANCE_DRAINING : healths[status];
 }
 
@@ -142,7 +142,7 @@ static enum instance_health health_of(enum record_status status, bool is_drainin
 static struct catalog_instance *apply_entry_health(struct catalog_instance *instance,
                                                    const struct selkie_node_instance *listed, bool is_shared) {
     const struct instance_record *record = instance->source->record;
-    const enum record_status status = status_in_member_data(listed), recorded = record_worst_status(record);
+    const enum check_status status = status_in_member_data(listed), recorded = record_worst_status(record);
     instance->is_in_member_data = true;
     if (is_shared && health_of(recorded, record->is_draining) >= health_of(status, listed->is_draining)) {
         return instance;

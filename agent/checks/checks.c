@@ -58,7 +58,7 @@ static bool is_reported(const struct check *check) {
 
 /* ---- Results ---- */
 
-static bool has_check_in(const struct checks *checks, enum health_state state) {
+static bool has_check_in(const struct checks *checks, enum check_status state) {
     LIST_EACH (check, &checks->list, const struct check, link) {
         if (check->health.state == state) {
             return true;
@@ -67,21 +67,21 @@ static bool has_check_in(const struct checks *checks, enum health_state state) {
     return false;
 }
 
-enum health_state checks_state(const struct checks *checks) {
-    if (has_check_in(checks, HEALTH_FAILING)) {
-        return HEALTH_FAILING;
+enum check_status checks_state(const struct checks *checks) {
+    if (has_check_in(checks, STATUS_CRITICAL)) {
+        return STATUS_CRITICAL;
     }
-    if (has_check_in(checks, HEALTH_UNKNOWN)) {
-        return HEALTH_UNKNOWN;
+    if (has_check_in(checks, STATUS_STARTING)) {
+        return STATUS_STARTING;
     }
-    return has_check_in(checks, HEALTH_WARNING) ? HEALTH_WARNING : HEALTH_PASSING;
+    return has_check_in(checks, STATUS_WARNING) ? STATUS_WARNING : STATUS_PASSING;
 }
 
 /* Returns NULL if no result explains the state. */
 static const char *find_reason(const struct checks *checks) {
-    enum health_state state = checks_state(checks);
+    enum check_status state = checks_state(checks);
     LIST_EACH (check, &checks->list, const struct check, link) {
-        if (check->health.state == state && state != HEALTH_PASSING && check->reason != NULL) {
+        if (check->health.state == state && state != STATUS_PASSING && check->reason != NULL) {
             return check->reason;
         }
     }
@@ -96,10 +96,10 @@ const char *checks_reason(const struct checks *checks) {
 /* A check that begins as critical has not failed yet, and a reason that was just logged is no news. */
 static void log_change(const struct check *check) {
     struct checks *checks = check->checks;
-    const bool is_cause = check->health.state == HEALTH_FAILING;
+    const bool is_cause = check->health.state == STATUS_CRITICAL;
     const char *reason = is_cause && check->reason != NULL ? check->reason : find_reason(checks);
     char label[INSTANCE_ID_SIZE];
-    if (checks_state(checks) != HEALTH_FAILING || reason == NULL) {
+    if (checks_state(checks) != STATUS_CRITICAL || reason == NULL) {
         checks->logged_reason = 0;
         return;
     }
@@ -119,7 +119,7 @@ static void note_change(struct check *check) {
 }
 
 /* Sets a state that no run has found. */
-static void set_state(struct check *check, enum health_state state) {
+static void set_state(struct check *check, enum check_status state) {
     if (check->health.state != state) {
         check->health = (struct health){.state = state};
         note_change(check);
@@ -155,7 +155,7 @@ static void set_reason(struct check *check, const char *failure) {
 }
 
 static bool is_in_grace_period(const struct check *check) {
-    return check->health.state == HEALTH_UNKNOWN &&
+    return check->health.state == STATUS_STARTING &&
            uv_now(check->checks->host->loop) - check->starting_ms < check->target.options.grace_ms;
 }
 
@@ -221,7 +221,7 @@ static uint64_t pause_ms(const struct check *check) {
 /* Returns when the check will have failed for too long, or UINT64_MAX. */
 static uint64_t removal_ms(const struct check *check) {
     uint64_t after_ms = check->target.options.remove_after_ms;
-    return check->health.state == HEALTH_FAILING && after_ms != 0 ? check->failing_ms + after_ms : UINT64_MAX;
+    return check->health.state == STATUS_CRITICAL && after_ms != 0 ? check->failing_ms + after_ms : UINT64_MAX;
 }
 
 /* A failure can come so late that the machine or this process must have been paused. */
@@ -298,7 +298,7 @@ static void record_timeout(struct check *check, enum health_result result) {
     enter_phase(check, CHECK_ABORTING, pause_ms(check));
 }
 
-static void start_ttl(struct check *check, enum health_state state, const char *reason, char *report) {
+static void start_ttl(struct check *check, enum check_status state, const char *reason, char *report) {
     free(check->report);
     check->report = report;
     check->began_ms = uv_now(check->checks->host->loop);
@@ -316,7 +316,7 @@ static void expire_ttl(struct check *check) {
         enter_phase(check, CHECK_WAITING, TARGET_TTL_MIN_MS);
         return;
     }
-    start_ttl(check, HEALTH_FAILING, "TTL expired", NULL);
+    start_ttl(check, STATUS_CRITICAL, "TTL expired", NULL);
     checks->host->checked(checks->context);
 }
 
@@ -370,7 +370,7 @@ void checks_restart(struct checks *checks, uint64_t delay_ms) {
             continue;
         }
         checks->version++;
-        check->health = (struct health){.state = HEALTH_UNKNOWN};
+        check->health = (struct health){.state = STATUS_STARTING};
         free(check->reason);
         check->reason = NULL;
         check->starting_ms = uv_now(checks->host->loop);
@@ -381,7 +381,7 @@ void checks_restart(struct checks *checks, uint64_t delay_ms) {
             enter_phase(check, CHECK_NEW, delay_ms);
         }
     }
-    if (checks_state(checks) != HEALTH_UNKNOWN) { /* only TTL checks can have a verdict now */
+    if (checks_state(checks) != STATUS_STARTING) { /* only TTL checks can have a verdict now */
         checks->host->checked(checks->context);
     }
 }
@@ -622,7 +622,7 @@ struct check *checks_find(const struct checks *checks, const char *id) {
 
 struct check_view check_describe(const struct check *check) {
     const char *name = json_text_of(check->object, "name");
-    const char *reason = check->health.state != HEALTH_PASSING && check->reason != NULL ? check->reason : "";
+    const char *reason = check->health.state != STATUS_PASSING && check->reason != NULL ? check->reason : "";
     return (struct check_view){.id = check->id,
                                .name = name[0] != '\0' ? name : check->id,
                                .notes = json_text_of(check->object, "notes"),
@@ -632,7 +632,7 @@ struct check_view check_describe(const struct check *check) {
 }
 
 /* The output stays out of the reason, which the log and other members see. */
-bool check_report(struct check *check, enum health_state state, const char *output, struct error *error) {
+bool check_report(struct check *check, enum check_status state, const char *output, struct error *error) {
     struct checks *checks = check->checks;
     if (!is_reported(check)) {
         return error_set(error, "\"%s\" is not a TTL check: the agent runs it itself", check->id);
@@ -643,14 +643,14 @@ bool check_report(struct check *check, enum health_state state, const char *outp
         length--;
     }
     check->health.was_late = false;
-    start_ttl(check, state, state == HEALTH_WARNING ? "reported a warning" : "reported a failure",
+    start_ttl(check, state, state == STATUS_WARNING ? "reported a warning" : "reported a failure",
               memory_copy_part(output, length));
     checks->host->checked(checks->context);
     return true;
 }
 
 void checks_restore(struct checks *checks, const json_t *saved) {
-    enum health_state state;
+    enum check_status state;
     struct error ignored;
     LIST_EACH (check, &checks->list, struct check, link) {
         if (is_reported(check) && check_status_read(&state, json_text_of(saved, check->id), &ignored)) {

@@ -58,8 +58,8 @@ bool checks_admit(const struct check_host *host, const struct checks *checks, co
  * their state, because the agent cannot ask for a report. */
 void checks_restart(struct checks *checks, uint64_t delay_ms);
 
-/* Returns the worst state of a check: FAILING, UNKNOWN, WARNING or PASSING. Without checks, an instance passes. */
-enum health_state checks_state(const struct checks *checks);
+/* Returns the worst state of a check: CRITICAL, STARTING, WARNING or PASSING. Without checks, an instance passes. */
+enum check_status checks_state(const struct checks *checks);
 
 /* Returns why the instance does not pass. The text may contain output of programs and services, and is valid until the
  * event loop continues. */
@@ -74,7 +74,7 @@ struct check_view {
     const char *id, *name, *notes;
     const char *type; /* see check_kind_name */
     const char *output;
-    enum health_state state;
+    enum check_status state;
 };
 
 /* Iterates over the checks. Pass NULL as `last` to start. Returns NULL at the end. */
@@ -88,9 +88,9 @@ struct check_view check_describe(const struct check *check);
 /* Describes the checks that a set would have, in their initial state. A view is valid during the call. */
 void checks_preview(const struct check_set *set, void (*visit)(void *context, struct check_view view), void *context);
 
-/* Sets the state of a TTL check, which is not UNKNOWN, and restarts its TTL. Keeps CHECK_OUTPUT_MAX bytes of `output`,
- * which may be NULL. Calls `checked`. Fails for other types of checks. */
-bool check_report(struct check *check, enum health_state state, const char *output, struct error *error);
+/* Sets the state of a TTL check, which is not STARTING, and restarts its TTL. Keeps CHECK_OUTPUT_MAX bytes of
+ * `output`, which may be NULL. Calls `checked`. Fails for other types of checks. */
+bool check_report(struct check *check, enum check_status state, const char *output, struct error *error);
 
 /* After a restart of the agent: gives TTL checks their saved states for one TTL. `saved` has them by ID, as in
  * {"service:web": "passing"}; anything else is ignored. Calls no callback. */

@@ -12,8 +12,8 @@ static bool counts_as_failure(struct health *health, enum health_result result) 
     return !is_excused;
 }
 
-static void add_success(struct health *health, enum health_state state, unsigned successes) {
-    bool is_in_rotation = health->state == HEALTH_PASSING || health->state == HEALTH_WARNING;
+static void add_success(struct health *health, enum check_status state, unsigned successes) {
+    bool is_in_rotation = health->state == STATUS_PASSING || health->state == STATUS_WARNING;
     *health = (struct health){.state = health->state, .successes = health->successes + 1};
     if (is_in_rotation || health->successes >= successes) {
         *health = (struct health){.state = state};
@@ -22,16 +22,16 @@ static void add_success(struct health *health, enum health_state state, unsigned
 
 static void add_failure(struct health *health, unsigned failures) {
     health->successes = 0;
-    if (health->state != HEALTH_FAILING && ++health->failures >= (failures != 0 ? failures : FAILURES_DEFAULT)) {
-        health->state = HEALTH_FAILING;
+    if (health->state != STATUS_CRITICAL && ++health->failures >= (failures != 0 ? failures : FAILURES_DEFAULT)) {
+        health->state = STATUS_CRITICAL;
     }
 }
 
 bool health_add(struct health *health, enum health_result result, unsigned failures, unsigned successes) {
-    enum health_state before = health->state;
+    enum check_status before = health->state;
     health->is_urgent = true;
     if (result == RESULT_PASSED || result == RESULT_WARNED) {
-        add_success(health, result == RESULT_PASSED ? HEALTH_PASSING : HEALTH_WARNING, successes);
+        add_success(health, result == RESULT_PASSED ? STATUS_PASSING : STATUS_WARNING, successes);
     } else if (result != RESULT_NONE && counts_as_failure(health, result)) {
         add_failure(health, failures);
     }

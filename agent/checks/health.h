@@ -2,9 +2,12 @@
 #ifndef SELKIE_AGENT_CHECKS_HEALTH_H
 #define SELKIE_AGENT_CHECKS_HEALTH_H
 
+#include "agent/instances/check_status.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The outcome of one run of a check. */
 enum health_result {
     RESULT_PASSED,
     RESULT_FAILED,
@@ -13,11 +16,9 @@ enum health_result {
     RESULT_WARNED
 };
 
-enum health_state { HEALTH_UNKNOWN, HEALTH_PASSING, HEALTH_FAILING, HEALTH_WARNING /* still in rotation */ };
-
-/* Starts zero-initialized. */
+/* Set `state`, usually to STATUS_STARTING, and zero the other fields. */
 struct health {
-    enum health_state state;
+    enum check_status state;
     unsigned failures, successes; /* consecutive. A warning is a success */
     bool was_late;
     bool is_urgent; /* the last result was not a pass */

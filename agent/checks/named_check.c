@@ -12,24 +12,24 @@ enum { URL_MAX = 2048, HEADERS_MAX = 8192, PERIOD_MIN_MS = 1000 };
 
 /* ---- Statuses ---- */
 
-bool check_status_read(enum health_state *state, const char *text, struct error *error) {
+bool check_status_read(enum check_status *state, const char *text, struct error *error) {
     if (strcmp(text, "passing") == 0) {
-        *state = HEALTH_PASSING;
+        *state = STATUS_PASSING;
     } else if (strcmp(text, "warning") == 0) {
-        *state = HEALTH_WARNING;
+        *state = STATUS_WARNING;
     } else if (strcmp(text, "critical") == 0 || strcmp(text, "failing") == 0) {
-        *state = HEALTH_FAILING;
+        *state = STATUS_CRITICAL;
     } else {
         return error_set(error, "the status passing, warning or critical is expected");
     }
     return true;
 }
 
-const char *check_status_name(enum health_state state) {
-    if (state == HEALTH_PASSING) {
+const char *check_status_name(enum check_status state) {
+    if (state == STATUS_PASSING) {
         return "passing";
     }
-    return state == HEALTH_WARNING ? "warning" : "critical";
+    return state == STATUS_WARNING ? "warning" : "critical";
 }
 
 /* ---- Values. Errors do not quote them, because URLs and headers often hold secrets ---- */
@@ -287,7 +287,7 @@ static bool check_shape(json_t *object, struct error *error) {
 }
 
 bool named_check_read(struct target *target, json_t *object, struct error *error) {
-    *target = (struct target){.path = ""};
+    *target = (struct target){.path = "", .initial_state = STATUS_STARTING};
     if (!check_shape(object, error)) {
         return false;
     }

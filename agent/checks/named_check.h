@@ -35,9 +35,9 @@ size_t named_checks_count_curl(const json_t *list);
 bool named_check_read(struct target *target, json_t *object, struct error *error);
 
 /* Parses "passing", "warning" or "critical", for which "failing" is another name. */
-bool check_status_read(enum health_state *state, const char *text, struct error *error);
+bool check_status_read(enum check_status *state, const char *text, struct error *error);
 
 /* Returns "passing", "warning", or else "critical". */
-const char *check_status_name(enum health_state state);
+const char *check_status_name(enum check_status state);
 
 #endif

@@ -253,7 +253,7 @@ static bool read_kind(struct target *target, const char *text, struct error *err
 }
 
 bool target_read(struct target *target, const char *text, struct error *error) {
-    *target = (struct target){.path = ""};
+    *target = (struct target){.path = "", .initial_state = STATUS_STARTING};
     while (begins_with_known_option(text)) {
         if (!read_option(&target->options, &text, error)) {
             return false;

@@ -22,7 +22,7 @@ struct target {
     const char *program; /* with its arguments; NULL for other kinds */
     const json_t *words; /* of a script check of Consul, instead of the text of `program`; otherwise NULL */
     uint64_t ttl_ms;     /* how long a report lasts */
-    enum health_state initial_state;
+    enum check_status initial_state;
     /* For TCP, HTTP and gRPC: */
     char host[TARGET_HOST_SIZE]; /* a name, or an address without brackets; "": that of the instance */
     uint16_t port;               /* 0: that of the instance */

@@ -21,7 +21,7 @@ static struct instance_state state_of(const struct catalog *catalog, const struc
                                    .port = instance->record.port,
                                    .tag_count = instance->record.tag_count,
                                    .has_record = instance->has_record,
-                                   .has_warning = instance->status == RECORD_WARNING,
+                                   .has_warning = instance->status == STATUS_WARNING,
                                    .is_left_out = catalog_is_left_out(catalog, instance)};
 }
 

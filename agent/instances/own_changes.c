@@ -102,8 +102,8 @@ static void copy_checks(struct own_table *table, struct own_instance *instance, 
 static void derive_health(struct own_instance *instance, enum selkie_health while_starting) {
     instance->health = SELKIE_HEALTH_PASSING;
     for (size_t i = 0; i < instance->check_count && instance->health != SELKIE_HEALTH_FAILING; i++) {
-        if (instance->checks[i].status >= RECORD_STARTING) {
-            instance->health = instance->checks[i].status == RECORD_STARTING ? while_starting : SELKIE_HEALTH_FAILING;
+        if (instance->checks[i].status >= STATUS_STARTING) {
+            instance->health = instance->checks[i].status == STATUS_STARTING ? while_starting : SELKIE_HEALTH_FAILING;
         }
     }
 }
@@ -120,7 +120,7 @@ void own_table_set_checks(struct own_table *table, struct own_instance *instance
 void own_table_recheck(struct own_table *table, struct own_instance *instance) {
     for (size_t i = 0; i < instance->check_count; i++) {
         if (strcmp(instance->checks[i].type, "ttl") != 0) {
-            instance->checks[i].status = RECORD_STARTING;
+            instance->checks[i].status = STATUS_STARTING;
         }
     }
     derive_health(instance, SELKIE_HEALTH_UNCHECKED);

@@ -95,7 +95,7 @@ bool instance_spec_fits_record(const struct instance_spec *spec) {
          record.check_count++) {
         const json_t *check = json_array_get(named, record.check_count);
         checks[record.check_count] = (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"),
-                                                           find_type(check), RECORD_PASSING};
+                                                           find_type(check), STATUS_PASSING};
     }
     encode_record(&encoded, spec, record);
     free(checks);

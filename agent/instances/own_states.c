@@ -168,7 +168,7 @@ void own_states_restore(struct own_table *table, const json_t *contents) {
 static void restore_checks(struct own_instance *instance, const json_t *saved) {
     for (size_t i = 0; i < instance->check_count; i++) {
         struct record_check *check = &instance->checks[i];
-        for (enum record_status status = RECORD_PASSING; status <= RECORD_CRITICAL; status++) {
+        for (enum check_status status = STATUS_PASSING; status <= STATUS_CRITICAL; status++) {
             if (strcmp(check->type, "ttl") == 0 &&
                 strcmp(json_text_of(saved, check->id), record_status_name(status)) == 0) {
                 check->status = status;
@@ -241,7 +241,7 @@ json_t *own_states_describe_checks(const struct own_instance *instance) {
     json_t *statuses = json_object();
     for (size_t i = 0; i < instance->check_count; i++) {
         const struct record_check *check = &instance->checks[i];
-        if (strcmp(check->type, "ttl") == 0 && check->status != RECORD_STARTING) {
+        if (strcmp(check->type, "ttl") == 0 && check->status != STATUS_STARTING) {
             json_put(statuses, check->id, json_text(record_status_name(check->status)));
         }
     }

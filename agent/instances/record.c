@@ -13,7 +13,7 @@
 enum { RECORD_VERSION = 1 };
 enum { IS_STRICT = 1, HAS_TAG_OVERRIDE = 2, IS_DRAINING = 4, IS_STRICT_IMPLIED = 8 };
 
-const char *record_status_name(enum record_status status) {
+const char *record_status_name(enum check_status status) {
     static const char *const names[] = {"passing", "warning", "starting", "critical"};
     return names[status];
 }
@@ -51,8 +51,8 @@ struct instance_id record_identity(const struct instance_record *record) {
     return id;
 }
 
-enum record_status record_worst_status(const struct instance_record *record) {
-    enum record_status worst = RECORD_PASSING;
+enum check_status record_worst_status(const struct instance_record *record) {
+    enum check_status worst = STATUS_PASSING;
     for (size_t i = 0; i < record->check_count; i++) {
         worst = record->checks[i].status > worst ? record->checks[i].status : worst;
     }
@@ -65,7 +65,7 @@ uint32_t record_key_digest(const char *key) {
 
 /* P31.57 */
 uint32_t record_state_digest(const struct instance_record *record) {
-    const bool is_failing = record_worst_status(record) > RECORD_WARNING;
+    const bool is_failing = record_worst_status(record) > STATUS_WARNING;
     const unsigned char numbers[] = {(uint8_t)(record->port >> 8), (uint8_t)record->port, record->is_draining,
                                      is_failing};
     uint64_t hash = fnv64_add(FNV64_INIT, numbers, sizeof numbers);
@@ -186,7 +186,7 @@ static void get_lists(struct selkie_reader *reader, struct instance_record *reco
         checks[i].name = get_text(reader);
         checks[i].type = get_text(reader);
         const uint8_t status = get_byte(reader);
-        checks[i].status = status < RECORD_CRITICAL ? (enum record_status)status : RECORD_CRITICAL;
+        checks[i].status = status < STATUS_CRITICAL ? (enum check_status)status : STATUS_CRITICAL;
     }
     record->tags = tags;
     record->meta = meta;

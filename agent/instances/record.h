@@ -7,6 +7,7 @@
 #ifndef SELKIE_AGENT_INSTANCES_RECORD_H
 #define SELKIE_AGENT_INSTANCES_RECORD_H
 
+#include "agent/instances/check_status.h"
 #include "agent/instances/instance.h"
 #include "cli/error.h"
 #include "cli/json.h"
@@ -23,13 +24,10 @@ enum {
     MEMBER_RECORD_BYTES_MAX = 2 << 20, /* of their record_cost */
 };
 
-/* From best to worst. A starting check has no result yet, and counts as critical. */
-enum record_status { RECORD_PASSING, RECORD_WARNING, RECORD_STARTING, RECORD_CRITICAL };
-
 struct record_check {
     const char *id, *name;
     const char *type; /* "tcp", "http", "grpc", "ttl" or "program"; "": not known */
-    enum record_status status;
+    enum check_status status;
 };
 
 struct record_meta {
@@ -61,7 +59,7 @@ struct instance_record {
 };
 
 /* Returns "passing", "warning", "starting" or "critical". */
-const char *record_status_name(enum record_status status);
+const char *record_status_name(enum check_status status);
 
 /* Writes the key of a record, and returns `key`. */
 const char *record_key(const char *service, const char *id, char key[RECORD_KEY_SIZE]);
@@ -85,7 +83,7 @@ size_t record_cost(const struct instance_record *record, size_t size);
 struct instance_id record_identity(const struct instance_record *record);
 
 /* Returns the worst status of the checks. */
-enum record_status record_worst_status(const struct instance_record *record);
+enum check_status record_worst_status(const struct instance_record *record);
 
 /* Returns what a key adds to the digest of its member's records (selkie_node_record_digest). */
 uint32_t record_key_digest(const char *key);

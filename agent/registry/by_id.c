@@ -194,7 +194,7 @@ enum service_result by_id_drain(struct registry *registry, const char *id, const
 
 enum service_result by_id_report(struct registry *registry, const char *check_id, const char *status,
                                  const char *output, bool *has_changed, struct error *error) {
-    enum health_state state;
+    enum check_status state;
     const enum service_result result = begin_change(registry, NULL, NULL, error);
     if (result != SERVICE_OK || !check_status_read(&state, status, error)) {
         return result != SERVICE_OK ? result : SERVICE_INVALID;

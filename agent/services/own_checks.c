@@ -94,15 +94,10 @@ struct check_rows {
 };
 
 static void add_check_row(void *context, struct check_view view) {
-    static const enum record_status statuses[] = {[HEALTH_UNKNOWN] = RECORD_STARTING,
-                                                  [HEALTH_PASSING] = RECORD_PASSING,
-                                                  [HEALTH_FAILING] = RECORD_CRITICAL,
-                                                  [HEALTH_WARNING] = RECORD_WARNING};
     struct check_rows *rows = context;
     const char *type = strcmp(view.type, "script") == 0 ? "program" : view.type;
     rows->items = memory_for_one_more(rows->items, rows->count, &rows->capacity, sizeof *rows->items);
-    rows->items[rows->count++] =
-        (struct record_check){memory_copy(view.id), memory_copy(view.name), type, statuses[view.state]};
+    rows->items[rows->count++] = (struct record_check){memory_copy(view.id), memory_copy(view.name), type, view.state};
 }
 
 static void free_check_rows(const struct check_rows *rows) {

@@ -244,7 +244,7 @@ enum service_result services_report_check(struct services *services, const struc
 
 static const char *reason_of(const struct own_instance *own) {
     const bool is_healthy =
-        own == NULL || (own->health == SELKIE_HEALTH_PASSING && checks_state(own_checks_of(own)) != HEALTH_WARNING);
+        own == NULL || (own->health == SELKIE_HEALTH_PASSING && checks_state(own_checks_of(own)) != STATUS_WARNING);
     return is_healthy ? NULL : checks_reason(own_checks_of(own));
 }
 

@@ -96,7 +96,7 @@ enum service_result services_drain_selected(struct services *services, const str
 
 struct check_report {
     const char *check_id; /* NULL: all TTL checks */
-    enum health_state state;
+    enum check_status state;
     const char *output; /* may be NULL */
 };
 

@@ -9,15 +9,15 @@
 /* Add results: p passed, f failed, l late, n none, w warned. Returns the states after each: u unknown, P passing,
  * F failing, W warning. */
 static const char *states_after(const char *results, unsigned failures, unsigned successes, char states[20]) {
-    struct health health = {.state = HEALTH_UNKNOWN};
+    struct health health = {.state = STATUS_STARTING};
     size_t i = 0;
     for (; results[i] != '\0'; i++) {
-        enum health_state before = health.state;
+        enum check_status before = health.state;
         const char *letters = "pflnw"; /* in the order of enum health_result */
         bool has_changed =
             health_add(&health, (enum health_result)(strchr(letters, results[i]) - letters), failures, successes);
         assert_int_equal(has_changed, health.state != before);
-        states[i] = "uPFW"[health.state];
+        states[i] = "PWuF"[health.state];
     }
     states[i] = '\0';
     return states;
@@ -67,7 +67,7 @@ static void after_a_failure_the_next_check_comes_soon(void **state) {
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct health health = {.state = HEALTH_UNKNOWN};
+        struct health health = {.state = STATUS_STARTING};
         (void)health_add(&health, cases[i].result, 0, 0);
         assert_int_equal(health_pause_ms(&health, cases[i].every_ms), cases[i].pause_ms);
     }

@@ -41,7 +41,7 @@ static void all_fields_are_read(void **state) {
     assert_true(named_check_read(&target, object, &error));
     assert_true(target.kind == CHECK_HTTP && target.uses_tls && target.port == 443);
     assert_true(options->every_ms == 1500 && options->timeout_ms == 9000 && options->remove_after_ms == 60000);
-    assert_true(options->failures == 3 && options->successes == 4 && target.initial_state == HEALTH_WARNING);
+    assert_true(options->failures == 3 && options->successes == 4 && target.initial_state == STATUS_WARNING);
     assert_true(check_options_accept(options, 302) && check_options_warn(options, 429));
     assert_string_equal(options->method, "HEAD");
     assert_string_equal(options->host, "x.example");

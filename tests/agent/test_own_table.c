@@ -85,7 +85,7 @@ static void fill_reserved_space(void) {
     } while (selkie_node_kv_set(table.node, &filler) == 0);
 }
 
-static void set_status(const char *id, enum record_status status) {
+static void set_status(const char *id, enum check_status status) {
     own_table_set_checks(&table, own_table_look_up(&table, id), &(struct record_check){"c", "", "tcp", status}, 1);
 }
 
@@ -122,10 +122,10 @@ static void a_full_reserved_space_takes_changes_of_status(void **state) {
     char reason[200] = "";
     memset(reason, 'r', sizeof reason - 1);
     put("web:80 id=a");
-    set_status("a", RECORD_PASSING);
+    set_status("a", STATUS_PASSING);
     commit();
     fill_reserved_space();
-    set_status("a", RECORD_CRITICAL);
+    set_status("a", STATUS_CRITICAL);
     own_table_drain(&table, own_table_look_up(&table, "a"), reason);
     commit();
     assert_string_equal(published(), "web:80 draining;[a 80 critical drained]");

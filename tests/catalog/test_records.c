@@ -3,7 +3,7 @@
 #include "common/authority.h"
 #include "reader.h"
 
-static void set_record(const char *id, enum record_status status) {
+static void set_record(const char *id, enum check_status status) {
     PUBLISH(READER, "web", .id = id, .checks = &(struct record_check){.id = "c", .status = status}, .check_count = 1);
 }
 
@@ -51,7 +51,7 @@ static void the_format_of_records_is_stable(void **state) {
                                            .tags = (const char *[]){"t"},
                                            .meta = &(struct record_meta){"k", "v"},
                                            .tagged_addresses = &(struct record_address){"lan", "x", 7},
-                                           .checks = &(struct record_check){"c", "n", "ttl", RECORD_WARNING},
+                                           .checks = &(struct record_check){"c", "n", "ttl", STATUS_WARNING},
                                            .tag_count = 1,
                                            .meta_count = 1,
                                            .tagged_address_count = 1,
@@ -72,7 +72,7 @@ static void a_marked_instance_is_hidden_until_its_record_arrives(void **state) {
     assert_string_equal(listed(), "web:80 passing");
     set_in_member_data(SELKIE_HEALTH_PASSING, true);
     assert_string_equal(listed(), "web:80 passing"); /* it was listed already */
-    set_record("a", RECORD_WARNING);
+    set_record("a", STATUS_WARNING);
     assert_string_equal(listed(), "a warning");
     lose_record("a");
     assert_string_equal(listed(), "");
@@ -80,22 +80,22 @@ static void a_marked_instance_is_hidden_until_its_record_arrives(void **state) {
 
 static void member_data_decides_the_health_of_an_instance_that_it_describes_alone(void **state) {
     (void)state;
-    set_record("a", RECORD_PASSING);
+    set_record("a", STATUS_PASSING);
     set_in_member_data(SELKIE_HEALTH_FAILING, true);
     assert_string_equal(listed(), "a critical");
-    set_record("a", RECORD_CRITICAL);
+    set_record("a", STATUS_CRITICAL);
     set_in_member_data(SELKIE_HEALTH_PASSING, true);
     assert_string_equal(listed(), "a passing");
-    set_record("b", RECORD_PASSING);
+    set_record("b", STATUS_PASSING);
     assert_string_equal(listed(), "a critical, b passing");
 }
 
 static void no_instance_is_healthier_than_member_data_says_of_its_endpoint(void **state) {
     (void)state;
-    set_record("a", RECORD_CRITICAL);
+    set_record("a", STATUS_CRITICAL);
     set_in_member_data(SELKIE_HEALTH_UNCHECKED, true);
     assert_string_equal(listed(), "a starting");
-    set_record("b", RECORD_PASSING);
+    set_record("b", STATUS_PASSING);
     assert_string_equal(listed(), "a critical, b starting");
     assert_int_equal(selkie_node_drain_service(node_of(READER), "web", true), 0);
     assert_int_equal(catalog_update(catalog)->self->instances.items[1]->health, INSTANCE_DRAINING);
@@ -116,7 +116,7 @@ static void only_the_invalid_record_is_ignored(void **state) {
     unsigned char bytes[SELKIE_KV_VALUE_MAX];
     char key[RECORD_KEY_SIZE];
     const struct instance_record record = {.id = "x", .service = "web", .drain_reason = "\xff"};
-    set_record("a", RECORD_PASSING);
+    set_record("a", STATUS_PASSING);
     write_raw(record_key("web", "x", key), bytes, record_encode(&record, bytes), true);
     assert_string_equal(listed(), "a passing");
     const size_t size = record_encode(&(struct instance_record){.id = "x", .service = "web"}, bytes);
@@ -170,7 +170,7 @@ static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) 
     char key[RECORD_KEY_SIZE];
     struct selkie_kv_entry entry = {
         .key = record_key("web", "0", key), .value = "\1\xff", .value_size = 2, .is_ephemeral = true};
-    set_record("0", RECORD_PASSING);
+    set_record("0", STATUS_PASSING);
     assert_string_equal(listed(), "0 passing");
     receive(2, 0, 1);
     receive(3, 0, 1);

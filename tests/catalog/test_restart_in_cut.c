@@ -147,7 +147,7 @@ static void saved_records_are_not_offered_if_their_member_has_announced_others(v
 /* The reader is killed before the change, or after it has stored its snapshot but not yet its catalog. */
 /* Rules: P31.57 */
 static void a_drain_or_failure_that_only_a_record_shows_outdates_the_memory(void **state) {
-    const struct record_check critical = {.id = "c", .name = "c", .type = "", .status = RECORD_CRITICAL};
+    const struct record_check critical = {.id = "c", .name = "c", .type = "", .status = STATUS_CRITICAL};
     for (unsigned round = 0; round < 4; round++) {
         const bool sees_change = round % 2 == 1, is_drain = round < 2;
         PUBLISH(6, "web", .id = "a");

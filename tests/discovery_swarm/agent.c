@@ -33,7 +33,7 @@ struct own_instance *agent_find_row(const struct process *process, unsigned slot
     return NULL;
 }
 
-static struct record_check describe_check(unsigned slot, enum record_status status) {
+static struct record_check describe_check(unsigned slot, enum check_status status) {
     return (struct record_check){service_names[slots[slot].service], "port", "tcp", status};
 }
 
@@ -49,7 +49,7 @@ static enum service_result commit_table(struct process *process) {
 
 static enum service_result put_definition(struct process *process, const struct definition *definition) {
     const unsigned slot = slot_of(&definition->spec.id);
-    const struct record_check check = describe_check(slot, RECORD_STARTING);
+    const struct record_check check = describe_check(slot, STATUS_STARTING);
     const struct own_request request = {.definition = definition,
                                         .is_setting = slots[slot].is_setting,
                                         .checks = &check,
@@ -82,7 +82,7 @@ enum service_result agent_drain(struct process *process, unsigned slot, bool is_
     return commit_table(process);
 }
 
-enum service_result agent_report_check(struct process *process, unsigned slot, enum record_status status) {
+enum service_result agent_report_check(struct process *process, unsigned slot, enum check_status status) {
     const struct record_check check = describe_check(slot, status);
     own_table_set_checks(&process->guest->table, agent_find_row(process, slot), &check, 1);
     return commit_table(process);

@@ -20,7 +20,7 @@ struct own_instance *agent_find_row(const struct process *process, unsigned slot
 enum service_result agent_register(struct process *process, unsigned slot, unsigned variant);
 enum service_result agent_deregister(struct process *process, unsigned slot);
 enum service_result agent_drain(struct process *process, unsigned slot, bool is_drained);
-enum service_result agent_report_check(struct process *process, unsigned slot, enum record_status status);
+enum service_result agent_report_check(struct process *process, unsigned slot, enum check_status status);
 
 /* Writes the registrations if the table asks for it, and then acknowledges the changes so far. */
 void agent_store_changes(struct process *process);

@@ -20,10 +20,10 @@ enum instance_health operator_expected_health(const struct site *site, unsigned 
     if (intent->is_drained || site->is_in_maintenance) {
         return INSTANCE_DRAINING;
     }
-    if (!slots[slot].has_check || intent->reported < RECORD_STARTING) {
+    if (!slots[slot].has_check || intent->reported < STATUS_STARTING) {
         return INSTANCE_PASSING;
     }
-    return intent->reported == RECORD_STARTING ? INSTANCE_STARTING : INSTANCE_FAILING;
+    return intent->reported == STATUS_STARTING ? INSTANCE_STARTING : INSTANCE_FAILING;
 }
 
 static void note_change(struct process *process, unsigned slot) {
@@ -68,7 +68,7 @@ static void register_slot(struct process *process, unsigned slot) {
     if (can_register(process, slot) &&
         check_accepted(process, slot, "is registered", agent_register(process, slot, variant))) {
         count(process->world, DID_REGISTER);
-        intent->reported = intent->is_registered ? intent->reported : RECORD_STARTING;
+        intent->reported = intent->is_registered ? intent->reported : STATUS_STARTING;
         intent->is_registered = true;
         intent->variant = variant;
         note_change(process, slot);
@@ -89,7 +89,7 @@ static void toggle_drain(struct process *process, unsigned slot) {
     struct intent *intent = &site_of(process)->intents[slot];
     count(process->world, DID_DRAIN);
     intent->is_drained = !intent->is_drained;
-    intent->reported = intent->is_drained ? intent->reported : RECORD_STARTING;
+    intent->reported = intent->is_drained ? intent->reported : STATUS_STARTING;
     (void)check_accepted(process, slot, intent->is_drained ? "is drained" : "is undrained",
                          agent_drain(process, slot, intent->is_drained));
     note_change(process, slot);
@@ -98,7 +98,7 @@ static void toggle_drain(struct process *process, unsigned slot) {
 static void change_server(struct process *process, unsigned slot) {
     struct intent *intent = &site_of(process)->intents[slot];
     const bool warns = slots[slot].id != NULL && draw_chance(&process->world->guest->draw, 30);
-    intent->server = intent->server != RECORD_PASSING ? RECORD_PASSING : warns ? RECORD_WARNING : RECORD_CRITICAL;
+    intent->server = intent->server != STATUS_PASSING ? STATUS_PASSING : warns ? STATUS_WARNING : STATUS_CRITICAL;
 }
 
 static void toggle_maintenance(struct process *process) {
@@ -139,7 +139,7 @@ void operator_on_start(struct process *process) {
     const struct selkie_node_member self = own_member(process->node);
     site->is_in_maintenance = selkie_node_maintenance(&self) != NULL;
     for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
-        site->intents[slot].reported = RECORD_STARTING;
+        site->intents[slot].reported = STATUS_STARTING;
         site->intents[slot].passing_since_us = NEVER;
         if (site->intents[slot].is_registered) {
             note_change(process, slot);

@@ -15,8 +15,8 @@
 struct intent {
     bool is_registered, is_drained;
     unsigned variant;
-    enum record_status server;   /* what the next run of its check finds */
-    enum record_status reported; /* what the last run found */
+    enum check_status server;   /* what the next run of its check finds */
+    enum check_status reported; /* what the last run found */
     uint64_t changed_us;
     uint64_t passing_since_us, in_data_since_us; /* NEVER: it is not */
     uint64_t withdrawn_since_us;                 /* drained or not registered; NEVER: it is neither */
