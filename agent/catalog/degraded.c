@@ -1,8 +1,8 @@
-/* Which instances of impaired members are left out; here, unresponsive members count as impaired too. A service is a
- * group of instances, and so are those of its instances that share a tag.
+/* Decides which passing instances of degraded (impaired or unresponsive) members are left out of rotation.
  *
- * An impaired instance is left out if in each of its groups at least as many others can take the
- * load. So no group shrinks by more than half, and a service whose machines are all impaired does not change.
+ * An instance belongs to several groups: its service, and for each of its tags, the instances of the service with that
+ * tag. A degraded instance is left out if each of its groups has at least as many replacements as degraded instances.
+ * So no group shrinks by more than half, and a service whose machines are all degraded does not change.
  *
  * Only the groups are counted. The verdict on an instance follows from them when it is read, so a change never visits
  * the instances of other members. */
@@ -12,11 +12,11 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-/* It exists while it counts an instance. Its hash stands for its service and its tag. */
+/* The counts for one tag of one service. The hash of both is its only key. It is freed when both counts are 0. */
 struct tag_group {
     struct hash_link link;
     size_t degraded_count, replacement_count;
-    uint64_t visit; /* an instance can have a tag twice */
+    uint64_t visit; /* catalog.tag_visit of the instance that was counted last */
 };
 
 bool catalog_is_degraded(const struct catalog_member *member) {
@@ -27,11 +27,17 @@ static bool is_degraded(const struct catalog_instance *instance) {
     return instance->health == INSTANCE_PASSING && catalog_is_degraded(instance->member);
 }
 
-/* A suspect member may have crashed, and some readers do not show an instance whose record is missing. */
+/* Returns true if the instance can take over the load of a degraded one. */
 static bool is_replacement(const struct catalog_instance *instance) {
     const struct catalog_member *member = instance->member;
-    return instance->health == INSTANCE_PASSING && !instance->is_incomplete && !member->is_impaired &&
-           !member->is_suspect && !member->is_failed;
+    if (instance->health != INSTANCE_PASSING) {
+        return false;
+    }
+    if (instance->is_incomplete) {
+        return false; /* some readers do not show it */
+    }
+    /* A suspect member may have crashed. */
+    return !member->is_impaired && !member->is_suspect && !member->is_failed;
 }
 
 static uint64_t hash_tag(const struct service_entry *entry, const char *tag) {
@@ -54,7 +60,7 @@ static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct ca
         hash_table_add(&catalog->tag_groups, &group->link, hash, NULL);
     }
     if (group == NULL || group->visit == catalog->tag_visit) {
-        return;
+        return; /* the instance has this tag twice, and the first has already been counted, or has freed the group */
     }
     group->visit = catalog->tag_visit;
     count_if(&group->degraded_count, sign, is_degraded(instance));
@@ -76,30 +82,46 @@ void degraded_count_instance(struct catalog *catalog, struct service_entry *entr
     for (size_t i = 0; i < instance->record.tag_count; i++) {
         count_in_tag(catalog, hash_tag(entry, instance->record.tags[i]), instance, sign);
     }
-    if (entry->service.degraded_count > 0) { /* a suspicion changes no version otherwise */
+    /* A suspicion does not otherwise change the version. But it removes a replacement, which can bring a degraded
+     * instance back into rotation. */
+    if (entry->service.degraded_count > 0) {
         entry->service.version = next_version(catalog);
     }
 }
 
 bool degraded_is_left_out(const struct catalog *catalog, const struct service_entry *entry,
                           const struct catalog_instance *instance) {
-    bool is_left_out = is_degraded(instance) && entry->service.degraded_count <= entry->replacement_count;
-    for (size_t i = 0; i < instance->record.tag_count && is_left_out; i++) {
-        const struct tag_group *group = find_group(catalog, hash_tag(entry, instance->record.tags[i]));
-        is_left_out = group != NULL && group->degraded_count <= group->replacement_count;
+    if (!is_degraded(instance)) {
+        return false;
     }
-    return is_left_out;
+    if (entry->service.degraded_count > entry->replacement_count) {
+        return false; /* the service needs the instance */
+    }
+    for (size_t i = 0; i < instance->record.tag_count; i++) {
+        const struct tag_group *group = find_group(catalog, hash_tag(entry, instance->record.tags[i]));
+        if (group == NULL || group->degraded_count > group->replacement_count) {
+            return false; /* this tag needs the instance */
+        }
+    }
+    return true;
 }
 
-/* It stops early, so in a large service it visits few instances, unless few are selected. */
 bool catalog_can_leave_out(const struct catalog *catalog, const struct catalog_service *service,
                            catalog_selector *selects, const void *context) {
+    const struct service_entry *entry = (const struct service_entry *)service;
     size_t left_out_count = 0, replacement_count = 0;
-    for (size_t i = 0; i < service->instances.count && replacement_count < service->degraded_count; i++) {
+    for (size_t i = 0; i < service->instances.count; i++) {
         const struct catalog_instance *instance = service->instances.items[i];
-        if ((is_replacement(instance) || is_degraded(instance)) && selects(context, instance)) {
-            replacement_count += is_replacement(instance);
-            left_out_count += degraded_is_left_out(catalog, (const struct service_entry *)service, instance);
+        if (replacement_count >= service->degraded_count) {
+            break; /* enough for all degraded instances, so a large service is rarely read to its end */
+        }
+        if (is_replacement(instance) && selects(context, instance)) {
+            replacement_count++;
+            continue;
+        }
+        const bool is_candidate = is_degraded(instance) && selects(context, instance);
+        if (is_candidate && degraded_is_left_out(catalog, entry, instance)) {
+            left_out_count++;
         }
     }
     return left_out_count <= replacement_count;

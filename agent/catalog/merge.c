@@ -1,5 +1,11 @@
 /* The instances of one member, merged from its member data and its records. Each is one allocation, which ends with
- * whatever its record does not supply. Only member data and the records that have changed are merged again. */
+ * whatever its record does not supply. Only member data and the records that have changed are merged again.
+ *
+ * merge_instances has three steps:
+ *
+ *     1. add_records lists an instance for each record.
+ *     2. add_entry applies each entry of member data to the instances at its endpoint, or makes an instance from it.
+ *     3. finish_instances completes the new instances, and keeps the previous ones where nothing differs. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 #include "base/minmax.h"
@@ -14,8 +20,11 @@
 const char *catalog_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]) {
     selkie_inet_format(address, text);
     *strrchr(text, ':') = '\0';
-    text[strcspn(text, "]")] = '\0';
-    return text[0] == '[' ? memmove(text, text + 1, strlen(text)) : text;
+    if (text[0] == '[') {
+        text[strcspn(text, "]")] = '\0';
+        memmove(text, text + 1, strlen(text));
+    }
+    return text;
 }
 
 const char *instance_health_name(enum instance_health health) {
@@ -23,23 +32,33 @@ const char *instance_health_name(enum instance_health health) {
     return names[health];
 }
 
+static enum selkie_member_status status_of_member(const struct catalog_member *member) {
+    if (member->is_failed) {
+        return SELKIE_MEMBER_FAILED;
+    }
+    return member->is_suspect ? SELKIE_MEMBER_SUSPECT : SELKIE_MEMBER_ALIVE;
+}
+
 struct selkie_node_member catalog_describe_member(const struct catalog_member *member) {
-    const enum selkie_member_status live = member->is_suspect ? SELKIE_MEMBER_SUSPECT : SELKIE_MEMBER_ALIVE;
     return (struct selkie_node_member){.struct_size = sizeof(struct selkie_node_member),
                                        .name = member->has_name ? member->name : "",
                                        .tags = member->tags,
                                        .services = member->services,
                                        .address = member->address,
-                                       .status = member->is_failed ? SELKIE_MEMBER_FAILED : live,
+                                       .status = status_of_member(member),
                                        .is_self = member->is_self,
                                        .is_impaired = member->is_impaired};
 }
 
 struct selkie_node_instance catalog_describe_instance(const struct catalog_instance *instance) {
-    static const enum selkie_health healths[] = {
-        [STATUS_STARTING] = SELKIE_HEALTH_UNCHECKED, [STATUS_CRITICAL] = SELKIE_HEALTH_FAILING};
-    static const enum selkie_service_state states[] = {SELKIE_SERVICE_PASSING, SELKIE_SERVICE_FAILING,
-                                                       SELKIE_SERVICE_FAILING, SELKIE_SERVICE_DRAINING};
+    static const enum selkie_health healths[] = {[STATUS_PASSING] = SELKIE_HEALTH_PASSING,
+                                                 [STATUS_WARNING] = SELKIE_HEALTH_PASSING,
+                                                 [STATUS_STARTING] = SELKIE_HEALTH_UNCHECKED,
+                                                 [STATUS_CRITICAL] = SELKIE_HEALTH_FAILING};
+    static const enum selkie_service_state states[] = {[INSTANCE_PASSING] = SELKIE_SERVICE_PASSING,
+                                                       [INSTANCE_STARTING] = SELKIE_SERVICE_FAILING,
+                                                       [INSTANCE_FAILING] = SELKIE_SERVICE_FAILING,
+                                                       [INSTANCE_DRAINING] = SELKIE_SERVICE_DRAINING};
     struct selkie_node_instance described = {.struct_size = sizeof described,
                                              .service = instance->record.service,
                                              .address = instance->endpoint,
@@ -58,6 +77,7 @@ struct selkie_node_instance catalog_describe_instance(const struct catalog_insta
 
 /* ---- One instance ---- */
 
+/* Copies the text to *end, moves *end behind its NUL, and returns the copy. */
 static char *append_text(char **end, const char *text) {
     char *copy = *end;
     *end = stpcpy(copy, text) + 1;
@@ -68,10 +88,12 @@ static size_t size_of_default_check(const char *id) {
     return sizeof(struct record_check) + sizeof CHECK_PREFIX + strlen(id);
 }
 
-/* Moves the ID of the record into that of the check. Returns the end of what it has used of `space`. */
+/* Gives the record the one check `service:ID`, which is built in `space`. record->id then points to the ID within that
+ * text, which saves a second copy. Returns the end of what it has used of `space`. */
 static char *set_default_check(struct instance_record *record, void *space, enum check_status status) {
     struct record_check *check = space;
-    char *id = (char *)(check + 1), *end = stpcpy(id, CHECK_PREFIX);
+    char *id = (char *)(check + 1);
+    char *end = stpcpy(id, CHECK_PREFIX);
     *check = (struct record_check){.id = id, .name = id, .type = "", .status = status};
     record->id = append_text(&end, record->id);
     record->checks = check;
@@ -86,14 +108,26 @@ static enum check_status status_in_member_data(const struct selkie_node_instance
     return listed->health == SELKIE_HEALTH_UNCHECKED ? STATUS_STARTING : STATUS_CRITICAL;
 }
 
+/* `tags` are separated by commas. */
+static size_t count_tags(const char *tags) {
+    if (tags[0] == '\0') {
+        return 0;
+    }
+    size_t count = 1;
+    for (const char *at = tags; *at != '\0'; at++) {
+        if (*at == ',') {
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Makes an instance without a record. Its allocation continues with the array of tags, the check, and the texts. */
 static struct catalog_instance *from_member_data(const struct selkie_node_instance *listed,
                                                  const struct selkie_inet *endpoint, const char *id) {
     char ip[SELKIE_INET_TEXT_SIZE];
     const char *host = listed->has_own_address ? catalog_format_ip(&listed->address, ip) : "";
-    size_t tag_count = listed->tags[0] != '\0';
-    for (const char *at = listed->tags; *at != '\0'; at++) {
-        tag_count += *at == ',';
-    }
+    const size_t tag_count = count_tags(listed->tags);
     const size_t texts_size = strlen(listed->service) + strlen(host) + strlen(listed->tags) + 3;
     struct catalog_instance *instance =
         memory_resize(NULL, sizeof *instance + tag_count * sizeof(char *) + size_of_default_check(id) + texts_size, 1);
@@ -109,11 +143,12 @@ static struct catalog_instance *from_member_data(const struct selkie_node_instan
                                           .endpoint = *endpoint,
                                           .is_in_member_data = true,
                                           .is_pending = listed->has_record};
-    char *end = set_default_check(&instance->record, tags + tag_count, status_in_member_data(listed)), *rest;
+    char *end = set_default_check(&instance->record, tags + tag_count, status_in_member_data(listed));
     instance->record.service = append_text(&end, listed->service);
     instance->record.host = append_text(&end, host);
-    for (char *tag = strtok_r(append_text(&end, listed->tags), ",", &rest); tag != NULL;
-         tag = strtok_r(NULL, ",", &rest)) {
+    char *tag_text = append_text(&end, listed->tags);
+    char *rest;
+    for (char *tag = strtok_r(tag_text, ",", &rest); tag != NULL; tag = strtok_r(NULL, ",", &rest)) {
         tags[instance->record.tag_count++] = tag;
     }
     instance->digest = records_hash(&instance->record);
@@ -132,26 +167,16 @@ static struct catalog_instance *from_record(struct known_record *known) {
 }
 
 static enum instance_health health_of(enum check_status status, bool is_draining) {
-    static const enum instance_health healths[] = {
-        [STATUS_STARTING] = INSTANCE_STARTING, [STATUS_CRITICAL] = INSTANCE_FAILING};
+    static const enum instance_health healths[] = {[STATUS_PASSING] = INSTANCE_PASSING,
+                                                   [STATUS_WARNING] = INSTANCE_PASSING,
+                                                   [STATUS_STARTING] = INSTANCE_STARTING,
+                                                   [STATUS_CRITICAL] = INSTANCE_FAILING};
     return is_draining ? INSTANCE_DRAINING : healths[status];
 }
 
-/* Member data does not say which check has changed, so all get its verdict until the record agrees. Of instances that
- * share an endpoint it describes the best, so it can only make them worse. */
-static struct catalog_instance *apply_entry_health(struct catalog_instance *instance,
-                                                   const struct selkie_node_instance *listed, bool is_shared) {
+/* Gives the instance its own copy of the record's checks, all with this status. Returns the reallocated instance. */
+static struct catalog_instance *override_checks(struct catalog_instance *instance, enum check_status status) {
     const struct instance_record *record = instance->source->record;
-    const enum check_status status = status_in_member_data(listed), recorded = record_worst_status(record);
-    instance->is_in_member_data = true;
-    if (is_shared && health_of(recorded, record->is_draining) >= health_of(status, listed->is_draining)) {
-        return instance;
-    }
-    instance->record = *record;
-    instance->record.is_draining = listed->is_draining;
-    if (health_of(recorded, false) == health_of(status, false) || (is_shared && listed->is_draining)) {
-        return instance;
-    }
     if (record->check_count == 0) {
         instance = memory_resize(instance, sizeof *instance + size_of_default_check(record->id), 1);
         (void)set_default_check(&instance->record, instance + 1, status);
@@ -167,6 +192,34 @@ static struct catalog_instance *apply_entry_health(struct catalog_instance *inst
     return instance;
 }
 
+/* Member data decides the health of an instance, because it also arrives while the store lags behind. `is_shared`: the
+ * entry stands for several instances. Returns the instance, which may have been reallocated. */
+static struct catalog_instance *apply_entry_health(struct catalog_instance *instance,
+                                                   const struct selkie_node_instance *listed, bool is_shared) {
+    const struct instance_record *record = instance->source->record;
+    const enum check_status entry_status = status_in_member_data(listed);
+    const enum check_status record_status = record_worst_status(record);
+    instance->is_in_member_data = true;
+
+    /* A shared entry describes the best of its instances, so it can only make this one worse. */
+    const bool is_entry_worse =
+        health_of(entry_status, listed->is_draining) > health_of(record_status, record->is_draining);
+    if (is_shared && !is_entry_worse) {
+        return instance;
+    }
+    instance->record = *record; /* undoes an earlier call, if faulty member data repeats the endpoint */
+    instance->record.is_draining = listed->is_draining;
+    if (is_shared && listed->is_draining) {
+        return instance; /* the drain applies to all instances, but the checks may be those of another one */
+    }
+    if (health_of(record_status, false) == health_of(entry_status, false)) {
+        return instance; /* the record agrees, and has more detail */
+    }
+
+    /* The entry does not say which check has changed, so all get its status until the record agrees. */
+    return override_checks(instance, entry_status);
+}
+
 static void derive_fields(struct catalog_instance *instance, const struct catalog_member *member) {
     const bool is_draining = instance->record.is_draining || member->maintenance != NULL;
     instance->status = record_worst_status(&instance->record);
@@ -176,9 +229,14 @@ static void derive_fields(struct catalog_instance *instance, const struct catalo
 }
 
 static bool is_unchanged(const struct catalog_instance *a, const struct catalog_instance *b) {
-    return a->source == b->source && a->digest == b->digest && a->health == b->health && a->status == b->status &&
-           a->record.is_draining == b->record.is_draining && a->is_in_member_data == b->is_in_member_data &&
-           a->is_pending == b->is_pending && a->is_incomplete == b->is_incomplete;
+    if (a->source != b->source || a->digest != b->digest) {
+        return false;
+    }
+    if (a->health != b->health || a->status != b->status || a->record.is_draining != b->record.is_draining) {
+        return false;
+    }
+    return a->is_in_member_data == b->is_in_member_data && a->is_pending == b->is_pending &&
+           a->is_incomplete == b->is_incomplete;
 }
 
 static void free_instance(const struct catalog_instance *instance) {
@@ -190,7 +248,7 @@ static void free_instance(const struct catalog_instance *instance) {
 
 /* ---- The instances of a member ---- */
 
-/* A record can have the default ID of another instance. */
+/* By service and ID. A record can have the default ID of an instance without a record, and then sorts after it. */
 static int order_in_member(const void *a, const void *b) {
     const struct catalog_instance *one = a, *other = b;
     const int order = records_order(&one->record, &other->record);
@@ -213,10 +271,10 @@ const struct catalog_instance *merge_seek(struct catalog_instances *rest, const 
     return NULL;
 }
 
-/* Like merge_seek, for the instance that was made from this very record. */
+/* Like merge_seek, but returns NULL if the instance with this ID was made from another version of the record. */
 static const struct catalog_instance *seek_by_record(struct catalog_instances *rest, const struct known_record *known) {
     if (rest->count > 0 && rest->items[0]->source == known) {
-        return merge_seek(rest, rest->items[0]);
+        return merge_seek(rest, rest->items[0]); /* the usual case, which compares no texts */
     }
     const struct catalog_instance like = {.record = *known->record, .has_record = true};
     const struct catalog_instance *found = merge_seek(rest, &like);
@@ -226,7 +284,8 @@ static const struct catalog_instance *seek_by_record(struct catalog_instances *r
 /* One call of merge_instances. */
 struct merge {
     const struct catalog *catalog;
-    const struct catalog_member *owner, *next;
+    const struct catalog_member *owner; /* the member in the catalog, which still has its previous state */
+    const struct catalog_member *next;  /* its next state */
     bool are_all_incomplete;
     struct member_records *records; /* may be NULL */
     struct sorted list;             /* instances of the owner that stay, and new ones, which have no member yet */
@@ -238,13 +297,19 @@ static bool is_new(const struct catalog_instance *instance) {
     return instance->member == NULL;
 }
 
-/* Whether the instances that only a record describes stay as they are, if their records do. */
-static bool can_stay(const struct merge *merge) {
+/* Returns true if nothing of the member has changed that its instances depend on. An instance that only a record
+ * describes can then be reused, as long as that record is the same. */
+static bool can_reuse_instances(const struct merge *merge) {
     const struct catalog_member *owner = merge->owner, *next = merge->next;
-    return merge->records->merged.were_all_incomplete == merge->are_all_incomplete && owner->ip == next->ip &&
-           (owner->maintenance == NULL) == (next->maintenance == NULL);
+    const bool was_in_maintenance = owner->maintenance != NULL;
+    const bool is_in_maintenance = next->maintenance != NULL;
+    if (was_in_maintenance != is_in_maintenance || owner->ip != next->ip) {
+        return false;
+    }
+    return merge->records->merged.were_all_incomplete == merge->are_all_incomplete;
 }
 
+/* records_is_allowed, which runs only once for each record and credential. */
 static bool is_allowed(struct known_record *known, const struct selkie_credential_info *credential) {
     const bool was_checked = credential->serial != 0 && known->allowed_serial == credential->serial;
     if (!was_checked && !records_is_allowed(known, credential)) {
@@ -266,15 +331,28 @@ static void append_all(struct sorted *list, struct catalog_instances instances) 
     }
 }
 
-/* Adds instances of the owner whose records have not changed. It reads only those that member data has described. */
+/* Returns the index of the instance in the list, which is not empty, or list.count if it is not there. */
+static size_t find_index(struct catalog_instances list, const struct catalog_instance *instance) {
+    if (list.items[0] == instance) {
+        return 0;
+    }
+    const size_t index = sorted_search(list.items, list.count, order_in_member, instance, SORTED_AT);
+    if (index == list.count || list.items[index] != instance) {
+        return list.count;
+    }
+    return index;
+}
+
+/* Adds a range of the previous instances whose records have not changed. Most are copied as pointers, in blocks. The
+ * exceptions are the few that member data has described, because member data may have changed: one with a record is
+ * built again from that record, and one without is dropped. add_entry then applies the current member data. */
 static void add_unchanged(struct merge *merge, struct catalog_instances rest) {
-    const struct catalog_instances listed = merge->owner->in_member_data;
-    for (size_t i = 0; i < listed.count && rest.count > 0; i++) {
-        const struct catalog_instance *old = listed.items[i];
-        const size_t index =
-            rest.items[0] == old ? 0 : sorted_search(rest.items, rest.count, order_in_member, old, SORTED_AT);
-        if (index == rest.count || rest.items[index] != old) {
-            continue;
+    const struct catalog_instances exceptions = merge->owner->in_member_data;
+    for (size_t i = 0; i < exceptions.count && rest.count > 0; i++) {
+        const struct catalog_instance *old = exceptions.items[i];
+        const size_t index = find_index(rest, old);
+        if (index == rest.count) {
+            continue; /* it is outside this range */
         }
         append_all(&merge->list, slice(rest, 0, index));
         if (old->source != NULL) {
@@ -285,60 +363,107 @@ static void add_unchanged(struct merge *merge, struct catalog_instances rest) {
     append_all(&merge->list, rest);
 }
 
-/* Returns the place of a record's instance among those of the owner. */
+/* Returns the index of a record's instance among the previous instances, or with SORTED_AFTER the index after it. */
 static size_t find_previous(const struct merge *merge, const struct known_record *known, enum sorted_side side) {
     const struct catalog_instances previous = merge->owner->instances;
     const struct catalog_instance like = {.record = *known->record, .has_record = true};
     return sorted_search(previous.items, previous.count, order_in_member, &like, side);
 }
 
+/* Adds the instances of the records from index `first` up to `end` of by_id, any of which may have changed. `reusable`
+ * are previous instances. `credential` is NULL if the member has no certificate. */
+static void add_changed(struct merge *merge, size_t first, size_t end, struct catalog_instances reusable,
+                        const struct selkie_credential_info *credential) {
+    for (size_t i = first; i < end; i++) {
+        struct known_record *known = merge->records->by_id.items[i];
+        if (credential != NULL && !is_allowed(known, credential)) {
+            continue;
+        }
+        const struct catalog_instance *old = reusable.count > 0 ? seek_by_record(&reusable, known) : NULL;
+        if (old != NULL && !old->is_in_member_data) {
+            merge->list.items[merge->list.count++] = (void *)old;
+        } else {
+            merge->list.items[merge->list.count++] = from_record(known);
+        }
+    }
+}
+
+/* `credential` is NULL if the member has no certificate. */
+static bool has_same_rights(const struct merged_records *merged, const struct selkie_credential_info *credential) {
+    if (credential == NULL) {
+        return merged->serial == 0;
+    }
+    return credential->serial != 0 && credential->serial == merged->serial; /* a serial of 0 identifies nothing */
+}
+
+/* Lists an instance for each record that the member may have. by_id has an unchanged head, a middle with all changes,
+ * and an unchanged tail. Only the middle is visited record by record. */
 static void add_records(struct merge *merge) {
     const struct sorted *by_id = &merge->records->by_id;
     const struct catalog_instances previous = merge->owner->instances;
     struct merged_records *merged = &merge->records->merged;
-    struct selkie_credential_info credential;
-    const bool is_certified =
-        selkie_node_find_credential(merge->catalog->options.node, &merge->next->address, &credential) &&
-        credential.name[0] != '\0';
-    const uint64_t serial = is_certified ? credential.serial : 0;
-    const bool has_same_rights = serial == merged->serial && (serial != 0 || !is_certified);
-    const bool may_stay = can_stay(merge);
-    const size_t head = may_stay && has_same_rights ? merged->head : 0;
-    const size_t tail = may_stay && has_same_rights ? min_size(merged->tail, by_id->count - head) : 0;
-    const size_t first = head > 0 ? find_previous(merge, by_id->items[head - 1], SORTED_AFTER) : 0;
-    const size_t end = tail > 0 ? find_previous(merge, by_id->items[by_id->count - tail], SORTED_AT) : previous.count;
+    struct selkie_credential_info found;
+    const bool has_credential =
+        selkie_node_find_credential(merge->catalog->options.node, &merge->next->address, &found);
+    const bool is_certified = has_credential && found.name[0] != '\0';
+    const struct selkie_credential_info *credential = is_certified ? &found : NULL;
+    const bool can_reuse = can_reuse_instances(merge);
 
-    struct catalog_instances rest = slice(previous, first, end);
+    /* After a change of the member or its rights, all records belong to the middle. */
+    size_t head = 0, tail = 0;
+    if (can_reuse && has_same_rights(merged, credential)) {
+        head = merged->head;
+        tail = min_size(merged->tail, by_id->count - head); /* without any change, both cover all records */
+    }
+
+    /* The same middle among the previous instances. */
+    size_t first = 0, end = previous.count;
+    if (head > 0) {
+        first = find_previous(merge, by_id->items[head - 1], SORTED_AFTER);
+    }
+    if (tail > 0) {
+        end = find_previous(merge, by_id->items[by_id->count - tail], SORTED_AT);
+    }
+    const struct catalog_instances reusable = can_reuse ? slice(previous, first, end) : (struct catalog_instances){0};
+
     sorted_reserve(&merge->list, by_id->count);
     add_unchanged(merge, slice(previous, 0, first));
-    for (size_t i = head; i < by_id->count - tail; i++) {
-        struct known_record *known = by_id->items[i];
-        if (is_certified && !is_allowed(known, &credential)) {
-            continue;
-        }
-        const struct catalog_instance *old = may_stay ? seek_by_record(&rest, known) : NULL;
-        const bool stays = old != NULL && !old->is_in_member_data;
-        merge->list.items[merge->list.count++] = stays ? (void *)old : from_record(known);
-    }
+    add_changed(merge, head, by_id->count - tail, reusable, credential);
     add_unchanged(merge, slice(previous, end, previous.count));
-    *merged = (struct merged_records){by_id->count, by_id->count, serial, merge->are_all_incomplete};
+    *merged = (struct merged_records){.head = by_id->count,
+                                      .tail = by_id->count,
+                                      .serial = is_certified ? found.serial : 0,
+                                      .were_all_incomplete = merge->are_all_incomplete};
 }
 
-/* Returns the place of the record's instance in the list. It is NULL if the member may not have that instance, or if
- * this entry at the record's endpoint does not stand for it. */
-static void **find_listed(const struct merge *merge, const struct known_record *known,
-                          const struct selkie_node_instance *listed, const char *default_id) {
-    const struct sorted *list = &merge->list;
+/* Returns true if an entry of member data describes the instance of this record, which sorts at the same endpoint. */
+static bool entry_describes(const struct selkie_node_instance *listed, const char *default_id,
+                            const struct known_record *known) {
     const bool has_host_name = known->record->host[0] != '\0' && selkie_inet_is_unspecified(&known->endpoint);
-    if (has_host_name || known->record->port != selkie_inet_port(&listed->address)) {
+    if (has_host_name) {
+        return false; /* it only sorts like an instance at the member's address */
+    }
+    if (known->record->port != selkie_inet_port(&listed->address)) {
+        return false;
+    }
+    /* The first record of an instance can arrive before its entry has `has_record`. Then only the ID connects them. */
+    return listed->has_record || strcmp(known->record->id, default_id) == 0;
+}
+
+/* Returns the slot of the record's instance in merge->list. Returns NULL if the entry does not describe that instance,
+ * or if the member's credential does not allow it. */
+static void **find_slot(const struct merge *merge, const struct known_record *known,
+                        const struct selkie_node_instance *listed, const char *default_id) {
+    if (!entry_describes(listed, default_id, known)) {
         return NULL;
     }
-    if (!listed->has_record && strcmp(known->record->id, default_id) != 0) { /* a record can arrive before the mark */
-        return NULL;
-    }
+    const struct sorted *list = &merge->list;
     const struct catalog_instance like = {.record = *known->record, .has_record = true};
     const size_t index = sorted_search(list->items, list->count, order_in_member, &like, SORTED_AT);
-    return index < list->count && order_in_member(list->items[index], &like) == 0 ? &list->items[index] : NULL;
+    if (index == list->count || order_in_member(list->items[index], &like) != 0) {
+        return NULL;
+    }
+    return &list->items[index];
 }
 
 /* Applies an entry to the instances of its records. Returns false if there are none. */
@@ -347,30 +472,36 @@ static bool apply_entry_to_records(struct merge *merge, const struct selkie_node
     const struct sorted *all = &merge->records->by_endpoint;
     const size_t first = sorted_search(all->items, all->count, records_order_by_endpoint, id, SORTED_AT);
     size_t end = first, count = 0;
+
+    /* The first pass only counts, because a shared entry applies differently. */
     for (; end < all->count && records_order_by_endpoint(all->items[end], id) == 0; end++) {
-        if (find_listed(merge, all->items[end], listed, default_id) != NULL) {
+        if (find_slot(merge, all->items[end], listed, default_id) != NULL) {
             count++;
         }
     }
     for (size_t i = first; i < end; i++) {
-        void **place = find_listed(merge, all->items[i], listed, default_id);
-        if (place != NULL) {
-            *place = apply_entry_health(is_new(*place) ? *place : from_record(all->items[i]), listed, count > 1);
+        void **slot = find_slot(merge, all->items[i], listed, default_id);
+        if (slot == NULL) {
+            continue;
         }
+        if (!is_new(*slot)) {
+            *slot = from_record(all->items[i]); /* the previous state shares this instance, so it must not change */
+        }
+        *slot = apply_entry_health(*slot, listed, count > 1);
     }
     merge->listed_count += count;
     return count > 0;
 }
 
-/* An endpoint that faulty member data repeats counts once. */
-static void add_listed(struct merge *merge, const struct selkie_node_instance *listed) {
+/* Applies an entry of member data to the instances of its records. Without such records, the entry becomes an instance. */
+static void add_entry(struct merge *merge, const struct selkie_node_instance *listed) {
     const struct instance_id id = instance_id_of(listed);
     char text[INSTANCE_ID_SIZE];
     const struct catalog_instance plain = {.record = {.service = listed->service, .id = instance_id_format(&id, text)}};
     if (merge->records != NULL && apply_entry_to_records(merge, listed, &id, text)) {
         return;
     }
-    if (sorted_find(&merge->plain, order_in_member, &plain) == NULL) {
+    if (sorted_find(&merge->plain, order_in_member, &plain) == NULL) { /* faulty member data can repeat an endpoint */
         sorted_insert(&merge->plain, order_in_member, &plain, from_member_data(listed, &id.address, text));
         merge->listed_count++;
     }
@@ -381,31 +512,40 @@ static const struct catalog_instance *finish_instance(const struct merge *merge,
                                                       const struct catalog_instance *old) {
     /* An instance that gets its first record keeps its plain description until that record arrives. */
     const bool was_shown = old != NULL && !old->is_incomplete;
-    instance->is_incomplete =
-        merge->are_all_incomplete || (instance->is_pending && merge->catalog->has_store && !was_shown);
+    const bool awaits_record = instance->is_pending && merge->catalog->has_store && !was_shown;
+    instance->is_incomplete = merge->are_all_incomplete || awaits_record;
     instance->member = merge->owner;
     derive_fields(instance, merge->next);
-    if (old != NULL && merge->owner->ip == merge->next->ip && is_unchanged(old, instance)) {
+    const bool has_same_ip = merge->owner->ip == merge->next->ip; /* old->address can point to that text */
+    if (old != NULL && has_same_ip && is_unchanged(old, instance)) {
         free_instance(instance);
         return old;
     }
     return instance;
 }
 
-/* The list of those in member data shares the allocation of all instances. */
+/* Sets next->instances and next->in_member_data, which share one allocation. */
 static void finish_instances(const struct merge *merge, struct catalog_member *next) {
+    /* Without records, all instances are in member data, so one list serves as both. */
+    const bool has_second_list = merge->records != NULL;
     const size_t count = merge->list.count;
-    const size_t listed_max = merge->records != NULL ? merge->listed_count : 0;
-    const struct catalog_instance **items = memory_resize(NULL, count + listed_max + 1, sizeof(void *));
-    const struct catalog_instance **listed = merge->records != NULL ? items + count : items;
+    const size_t second_max = has_second_list ? merge->listed_count : 0;
+    const struct catalog_instance **items = memory_resize(NULL, count + second_max + 1, sizeof(void *));
+    const struct catalog_instance **listed = has_second_list ? items + count : items;
     struct catalog_instances previous = merge->owner->instances;
     size_t listed_count = 0;
     for (size_t i = 0; i < count; i++) {
         struct catalog_instance *instance = merge->list.items[i];
-        const bool is_shared = previous.count > 0 && previous.items[0] == instance; /* saves reading the instance */
+        const bool is_next_of_previous = previous.count > 0 && previous.items[0] == instance;
         const struct catalog_instance *old = merge_seek(&previous, instance);
-        items[i] = !is_shared && is_new(instance) ? finish_instance(merge, instance, old) : instance;
-        if (!is_shared && items[i]->is_in_member_data) {
+        items[i] = instance;
+        if (is_next_of_previous) {
+            continue; /* reused, and so not in member data. Not reading thousands of these saves cache misses */
+        }
+        if (is_new(instance)) {
+            items[i] = finish_instance(merge, instance, old);
+        }
+        if (items[i]->is_in_member_data) {
             listed[listed_count++] = items[i];
         }
     }
@@ -423,10 +563,11 @@ void merge_instances(const struct catalog *catalog, const struct catalog_member 
         merge.records = records;
         add_records(&merge);
     } else if (records != NULL) {
+        /* The records have arrived before the data of their live member. They wait for it, and are then all merged. */
         records->merged = (struct merged_records){0};
     }
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&data, &cursor, &listed);) {
-        add_listed(&merge, &listed);
+        add_entry(&merge, &listed);
     }
     sorted_insert_all(&merge.list, order_in_member, merge.plain.items, merge.plain.count);
     finish_instances(&merge, next);
@@ -446,13 +587,14 @@ static void merge_trim(struct catalog_instances *a, struct catalog_instances *b)
         a->count -= BLOCK;
         b->count -= BLOCK;
     }
-    for (; a->count > 0 && b->count > 0; a->count--, b->count--) {
-        if (a->items[0] == b->items[0]) {
-            a->items++;
-            b->items++;
-        } else if (a->items[a->count - 1] != b->items[b->count - 1]) {
-            return;
-        }
+    /* The rest goes one by one. */
+    while (a->count > 0 && b->count > 0 && a->items[0] == b->items[0]) {
+        *a = (struct catalog_instances){a->items + 1, a->count - 1};
+        *b = (struct catalog_instances){b->items + 1, b->count - 1};
+    }
+    while (a->count > 0 && b->count > 0 && a->items[a->count - 1] == b->items[b->count - 1]) {
+        a->count--;
+        b->count--;
     }
 }
 

@@ -28,7 +28,7 @@ bool own_probes_follow(struct catalog *catalog) {
     selkie_get_stats(selkie_node_engine(catalog->options.node), &stats);
     const uint64_t answer_count = stats.probes_acked + stats.probes_forwarded;
     const bool has_nobody_to_probe = catalog->counts.live + catalog->counts.failed == 0;
-    if (answer_count != probes->answer_count || has_nobody_to_probe) {
+    if (answer_count != probes->answer_count || has_nobody_to_probe) { /* an agent that is alone misses no answer */
         probes->answer_count = answer_count;
         probes->answered_ms = catalog->now_ms;
         return false;
@@ -37,6 +37,7 @@ bool own_probes_follow(struct catalog *catalog) {
     if (unanswered_ms < UNANSWERED_PERIODS * read_config(catalog).probe_period_us / 1000) {
         return false;
     }
+    /* This agent may be cut off, so its suspicions prove nothing until the members have had time to refute them. */
     probes->reliable_from_ms = catalog->now_ms + RETURN_MS;
 
     /* A few probes in a row can also go to dead members. But a cut makes no member fail in less than failed-after. */
@@ -45,7 +46,7 @@ bool own_probes_follow(struct catalog *catalog) {
 
 bool own_probes_confirm_suspicion(const struct catalog *catalog, uint64_t suspected_ms) {
     if (catalog->probes.answered_ms <= suspected_ms) {
-        return false; /* this agent may be the one that is cut off */
+        return false; /* no probe was answered since then, so this agent may be the one that is cut off */
     }
     if (suspected_ms < catalog->probes.reliable_from_ms) {
         return false; /* it was cut off, and the suspicion may be left from that time */

@@ -1,7 +1,8 @@
 /* The decoded records of each member, including this one.
  *
  * The store hides the records of a member that fails or restarts. They are kept here until the member leaves or is
- * forgotten, until the records in the store match the digest in its member data again, or until it loses the right. */
+ * forgotten, until the records in the store match the digest in its member data again, or until it loses the right.
+ * A record that is here but not in the store is called stale. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 #include "base/minmax.h"
@@ -17,6 +18,7 @@ enum {
 
 /* ---- One record ---- */
 
+/* Adds a text and a 16-bit number to the hash. In a list, the number is a letter that tells the lists apart. */
 static uint64_t hash_item(uint64_t hash, const char *text, size_t number) {
     const unsigned char end[] = {0, (unsigned char)number, (unsigned char)(number >> 8)};
     return fnv64_add(fnv64_add(hash, text, strlen(text)), end, sizeof end);
@@ -31,15 +33,18 @@ uint64_t records_hash(const struct instance_record *record) {
         hash = hash_item(hash, record->tags[i], 't');
     }
     for (size_t i = 0; i < record->meta_count; i++) {
-        hash = hash_item(hash_item(hash, record->meta[i].key, 'm'), record->meta[i].value, 0);
+        hash = hash_item(hash, record->meta[i].key, 'm');
+        hash = hash_item(hash, record->meta[i].value, 0);
     }
     for (size_t i = 0; i < record->tagged_address_count; i++) {
         const struct record_address *address = &record->tagged_addresses[i];
-        hash = hash_item(hash_item(hash, address->tag, 'a'), address->host, address->port);
+        hash = hash_item(hash, address->tag, 'a');
+        hash = hash_item(hash, address->host, address->port);
     }
     return hash;
 }
 
+/* An invalid entry also gets a known_record, because its key counts in the member's digest. */
 static struct known_record *decode_entry(const selkie_node *node, const struct selkie_kv_entry *entry) {
     const size_t key_size = strlen(entry->key) + 1;
     struct known_record *known = memory_zeroed(1, sizeof *known + key_size);
@@ -108,6 +113,7 @@ static int order_by_endpoint_and_id(const void *a, const void *b) {
     return order != 0 ? order : strcmp(one->record->id, other->record->id);
 }
 
+/* The record stays in the arrays, but no longer counts as being in the store. */
 static void mark_vanished(struct member_records *records, struct known_record *known, uint64_t now_ms) {
     if (known->state == RECORD_STORED) {
         known->state = RECORD_VANISHED;
@@ -117,7 +123,8 @@ static void mark_vanished(struct member_records *records, struct known_record *k
     }
 }
 
-/* The record is in by_id: it was just added, or is about to be removed or replaced. Returns its index there. */
+/* Shortens the unchanged head and tail of by_id so that they exclude this record, and the next merge visits it. Call it
+ * while the record is in by_id: after adding it, or before removing or replacing it. Returns its index there. */
 static size_t mark_unmerged(struct member_records *records, const struct known_record *known) {
     const struct sorted *all = &records->by_id;
     const size_t index = sorted_search(all->items, all->count, order_by_id, known->record, SORTED_AT);
@@ -133,7 +140,7 @@ static void count_as_stored(struct member_records *records, const struct known_r
 }
 
 static void remove_record(struct member_records *records, struct known_record *known) {
-    mark_vanished(records, known, 0);
+    mark_vanished(records, known, 0); /* takes it out of stored_count and the digest */
     records->cost -= known->cost;
     sorted_remove(&records->by_key, order_by_key, known->key, known);
     if (known->record != NULL) {
@@ -162,7 +169,8 @@ static bool has_capacity(const struct member_records *records, const struct know
     return records->by_key.count < MEMBER_RECORDS_MAX && records->cost + known->cost <= MEMBER_RECORD_BYTES_MAX;
 }
 
-/* Both have the same key, and so the same service and ID. */
+/* Returns true if the new record sorts like the previous one in all three arrays, and fits. Both have the same key, and
+ * so the same service and ID, which leaves the endpoint. */
 static bool can_replace_in_place(const struct member_records *records, const struct known_record *previous,
                                  const struct known_record *known) {
     if (previous->record == NULL || known->record == NULL || order_by_endpoint_and_id(previous, known) != 0) {
@@ -196,7 +204,7 @@ static bool put_record(struct member_records *records, struct known_record *know
         remove_record(records, previous);
     }
     if (!has_capacity(records, known)) {
-        remove_stale(records);
+        remove_stale(records); /* current records come first */
     }
     if (!has_capacity(records, known)) {
         records_release(known);
@@ -214,6 +222,7 @@ static bool put_record(struct member_records *records, struct known_record *know
 
 /* ---- Records that are not in the store ---- */
 
+/* A member that announces no digest has nothing that could be missing. */
 static bool matches_digest(uint32_t digest, const struct selkie_node_member *member) {
     const uint32_t announced = selkie_node_record_digest(member);
     return announced == 0 || announced == digest;
@@ -224,22 +233,31 @@ static bool is_written_by(const struct known_record *known, const struct selkie_
     return memcmp(&member->address, &known->owner, sizeof known->owner) == 0;
 }
 
-/* The digest may lag behind for as long as a member keeps registering, so a withdrawal must not wait for it. `member`
- * is NULL if the node does not list it. */
+/* Returns true if the store hides the record although nobody has withdrawn it: its writer has failed or restarted. */
+static bool has_lost_writer(const struct known_record *known, const struct selkie_node_member *member) {
+    return member->status == SELKIE_MEMBER_FAILED || !is_written_by(known, member);
+}
+
+/* Decides for each stale record whether it is kept or was withdrawn. The digest may lag behind for as long as a member
+ * keeps registering, so a withdrawal must not wait for it. `member` is NULL if the node does not list the owner, and
+ * then nothing is kept. */
 static void review_vanished(struct member_records *records, const struct selkie_node_member *member, uint64_t now_ms) {
     for (size_t i = records->by_key.count; i > 0; i--) {
         struct known_record *known = records->by_key.items[i - 1];
-        if (known->state == RECORD_STORED || (known->state == RECORD_KEPT && member != NULL)) {
+        if (known->state == RECORD_STORED) {
             continue;
         }
-        if (member != NULL && (member->status == SELKIE_MEMBER_FAILED || !is_written_by(known, member))) {
+        if (member != NULL && has_lost_writer(known, member)) {
             known->state = RECORD_KEPT;
-        } else if (now_ms - known->vanished_ms >= VANISHED_MS) {
+        }
+        const bool is_kept = member != NULL && known->state == RECORD_KEPT;
+        if (!is_kept && now_ms - known->vanished_ms >= VANISHED_MS) {
             remove_record(records, known);
         }
     }
 }
 
+/* Returns the serial below which the credentials of this name are revoked, or 0 if none is. */
 static uint64_t lowest_valid_serial(const selkie_node *node, const struct selkie_credential_info *credential) {
     struct selkie_revocation revocation;
     for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(node, &cursor, &revocation);) {
@@ -251,7 +269,9 @@ static uint64_t lowest_valid_serial(const selkie_node *node, const struct selkie
     return 0;
 }
 
-/* The store checks only what it holds, and a member that has returned decides itself whether its digest ever matches.
+/* Drops the kept records that were signed with a revoked credential, or that the member's current credential does not
+ * allow. The store cannot do that, because it no longer holds them. Nor can this wait for the digest to match: the
+ * member chooses its digest, and could keep the records forever.
  * `member` is NULL if the node does not list it. */
 static void review_rights(const selkie_node *node, struct member_records *records,
                           const struct selkie_node_member *member) {
@@ -269,8 +289,11 @@ static void review_rights(const selkie_node *node, struct member_records *record
         if (member != NULL && is_written_by(known, member)) {
             known->serial = credential.serial;
         }
-        lowest = lowest != UINT64_MAX ? lowest : lowest_valid_serial(node, &credential);
-        if ((known->serial != 0 && known->serial < lowest) || !records_is_allowed(known, &credential)) {
+        if (lowest == UINT64_MAX) {
+            lowest = lowest_valid_serial(node, &credential);
+        }
+        const bool is_revoked = known->serial != 0 && known->serial < lowest;
+        if (is_revoked || !records_is_allowed(known, &credential)) {
             remove_record(records, known);
         }
     }
@@ -279,23 +302,45 @@ static void review_rights(const selkie_node *node, struct member_records *record
 bool records_is_owner_hidden(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_node_member listed;
     struct selkie_member member;
-    return !selkie_node_find(node, address, &listed) && selkie_find(selkie_node_engine(node), address, &member) &&
-           member.state != SELKIE_DOWN;
+    if (selkie_node_find(node, address, &listed)) {
+        return false;
+    }
+    return selkie_find(selkie_node_engine(node), address, &member) && member.state != SELKIE_DOWN;
 }
 
-/* Returns true if it has dropped a record. */
-static bool review_stale(const struct catalog *catalog, struct member_records *records, bool is_thorough) {
-    const selkie_node *node = catalog->options.node;
-    struct selkie_node_member member;
-    const size_t count = records->by_key.count;
-    const bool is_known = selkie_node_find(node, &records->address, &member);
-    const bool has_data = is_known && member.status != SELKIE_MEMBER_FAILED && member.name[0] != '\0';
-    const bool has_left = is_known && member.status == SELKIE_MEMBER_LEFT && !catalog->readiness.is_leaving;
-    if (has_left || (has_data && matches_digest(records->digest, &member))) {
+/* Drops all stale records of a member that has left, or whose records in the store are complete without them. `member`
+ * is NULL if the node does not list it. */
+static void remove_stale_if_obsolete(const struct catalog *catalog, struct member_records *records,
+                                     const struct selkie_node_member *member) {
+    if (member == NULL) {
+        return;
+    }
+    const bool has_left = member->status == SELKIE_MEMBER_LEFT && !catalog->readiness.is_leaving;
+    const bool has_data = member->status != SELKIE_MEMBER_FAILED && member->name[0] != '\0';
+    const bool is_complete = has_data && matches_digest(records->digest, member);
+    if (has_left || is_complete) {
         remove_stale(records);
-    } else if (is_thorough && has_stale(records) && !records_is_owner_hidden(node, &records->address)) {
-        review_vanished(records, is_known ? &member : NULL, catalog->now_ms);
-        review_rights(node, records, is_known ? &member : NULL);
+    }
+}
+
+/* Fills in and returns `member`, or returns NULL if the node does not list the owner of the records. */
+static const struct selkie_node_member *find_owner(const struct catalog *catalog, const struct member_records *records,
+                                                   struct selkie_node_member *member) {
+    return selkie_node_find(catalog->options.node, &records->address, member) ? member : NULL;
+}
+
+/* Drops the stale records that are no longer needed. Returns true if there were any. */
+static bool review_stale(const struct catalog *catalog, struct member_records *records) {
+    const selkie_node *node = catalog->options.node;
+    struct selkie_node_member found;
+    const struct selkie_node_member *member = find_owner(catalog, records, &found);
+    const size_t count = records->by_key.count;
+    remove_stale_if_obsolete(catalog, records, member);
+
+    /* A hidden member may be back immediately, so its records wait for it. */
+    if (has_stale(records) && !records_is_owner_hidden(node, &records->address)) {
+        review_vanished(records, member, catalog->now_ms);
+        review_rights(node, records, member);
     }
     return records->by_key.count != count;
 }
@@ -317,7 +362,8 @@ bool catalog_shares_endpoint(const struct catalog *catalog, const struct catalog
     size_t index = sorted_search(all->items, all->count, order_by_endpoint, &like, SORTED_AT);
     for (; index < all->count && order_by_endpoint(all->items[index], &like) == 0; index++) {
         const struct known_record *known = all->items[index];
-        if (!instance->has_record || strcmp(known->record->id, instance->record.id) != 0) {
+        const bool is_its_own = instance->has_record && strcmp(known->record->id, instance->record.id) == 0;
+        if (!is_its_own) {
             return true;
         }
     }
@@ -345,7 +391,7 @@ static struct member_records *begin_change(struct catalog *catalog, const struct
     return records;
 }
 
-/* Frees `records` if none are left. */
+/* Makes the next update merge the member's instances again. Frees `records` if none are left. */
 static void finish_change(struct catalog *catalog, struct member_records *records) {
     struct member_entry *entry = find_entry(catalog, &records->address);
     if (entry != NULL) {
@@ -361,12 +407,14 @@ static void finish_change(struct catalog *catalog, struct member_records *record
 void records_review(struct catalog *catalog) {
     size_t cost = 0;
     LIST_EACH_SAFE (records, &catalog->stale, struct member_records, stale_link) {
-        cost += records->cost;
-        if (cost > STALE_COST_MAX) {
-            cost -= records->cost;
+        if (cost + records->cost >
+            STALE_COST_MAX) { /* the members that have had stale records for longest keep theirs */
             remove_stale(records);
             finish_change(catalog, records);
-        } else if (review_stale(catalog, records, true)) {
+            continue;
+        }
+        cost += records->cost;
+        if (review_stale(catalog, records)) {
             finish_change(catalog, records);
         }
     }
@@ -374,11 +422,12 @@ void records_review(struct catalog *catalog) {
 
 void records_review_member(struct catalog *catalog, const struct selkie_inet *address) {
     struct member_records *records = records_find(catalog, address);
-    if (records != NULL && review_stale(catalog, records, true)) {
+    if (records != NULL && review_stale(catalog, records)) {
         finish_change(catalog, records);
     }
 }
 
+/* Adds a record from the saved file, as if the store had shown it and then hidden it. */
 void records_keep(struct catalog *catalog, const struct selkie_kv_entry *entry) {
     struct member_records *records = begin_change(catalog, &entry->member);
     struct known_record *known = decode_entry(catalog->options.node, entry);
@@ -395,11 +444,14 @@ void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry 
         (void)put_record(records, decode_entry(catalog->options.node, entry));
     } else {
         struct known_record *known = sorted_find(&records->by_key, order_by_key, entry->key);
+        /* The removal of a former generation's entry must not remove the record of the current generation. */
         if (known != NULL && memcmp(&known->owner, &entry->member, sizeof known->owner) == 0) {
             mark_vanished(records, known, catalog->now_ms);
         }
     }
-    (void)review_stale(catalog, records, false);
+    /* The rest of review_stale visits all records of the member, which would be too slow for each entry of a burst. */
+    struct selkie_node_member found;
+    remove_stale_if_obsolete(catalog, records, find_owner(catalog, records, &found));
     finish_change(catalog, records);
 }
 

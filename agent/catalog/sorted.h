@@ -17,13 +17,15 @@ typedef int sorted_order(const void *item, const void *key);
 
 enum sorted_side { SORTED_AT, SORTED_AFTER };
 
-/* Returns the index of the first item that is at or after the key, or after it. `items` is any array of pointers. */
+/* Returns the index of the first item that is at or after the key (SORTED_AT), or after it (SORTED_AFTER). `items` is
+ * any array of pointers. */
 static inline size_t sorted_search(const void *items, size_t count, sorted_order *order, const void *key,
                                    enum sorted_side side) {
+    const int lowest_order = side == SORTED_AT ? 0 : 1;
     size_t low = 0, high = count;
     while (low < high) {
         const size_t middle = low + (high - low) / 2;
-        if (order(((void *const *)items)[middle], key) < (int)side) {
+        if (order(((void *const *)items)[middle], key) < lowest_order) {
             low = middle + 1;
         } else {
             high = middle;
@@ -34,14 +36,18 @@ static inline size_t sorted_search(const void *items, size_t count, sorted_order
 
 static inline void *sorted_find(const struct sorted *array, sorted_order *order, const void *key) {
     const size_t index = sorted_search(array->items, array->count, order, key, SORTED_AT);
-    return index < array->count && order(array->items[index], key) == 0 ? array->items[index] : NULL;
+    if (index == array->count || order(array->items[index], key) != 0) {
+        return NULL;
+    }
+    return array->items[index];
 }
 
 static inline void sorted_insert(struct sorted *array, sorted_order *order, const void *key, const void *item) {
     const size_t index = sorted_search(array->items, array->count, order, key, SORTED_AFTER);
     array->items = memory_for_one_more(array->items, array->count, &array->capacity, sizeof item);
-    memmove(array->items + index + 1, array->items + index, (array->count++ - index) * sizeof item);
+    memmove(array->items + index + 1, array->items + index, (array->count - index) * sizeof item);
     array->items[index] = (void *)item;
+    array->count++;
 }
 
 /* Returns the index of an item that is in the array. Several items may have the key. */
@@ -58,10 +64,11 @@ static inline size_t sorted_index_of(const struct sorted *array, sorted_order *o
 
 static inline void sorted_remove(struct sorted *array, sorted_order *order, const void *key, const void *item) {
     const size_t index = sorted_index_of(array, order, key, item);
-    memmove(array->items + index, array->items + index + 1, (--array->count - index) * sizeof item);
+    array->count--;
+    memmove(array->items + index, array->items + index + 1, (array->count - index) * sizeof item);
 }
 
-/* Both items have the key. */
+/* Puts `successor` in the slot of `item`. Both have the key. */
 static inline void sorted_exchange(struct sorted *array, sorted_order *order, const void *key, const void *item,
                                    void *successor) {
     array->items[sorted_index_of(array, order, key, item)] = successor;
@@ -89,7 +96,8 @@ static inline void sorted_replace(struct sorted *array, sorted_order *order, con
     array->count = first + count + later_count;
 }
 
-/* These move each item of the array at most once. `items` is sorted, and each item is its own key. */
+/* Inserts sorted items, each of which is its own key. It begins with the last, so that each item of the array moves at
+ * most once: by the number of new items that come before it. */
 static inline void sorted_insert_all(struct sorted *array, sorted_order *order, void *const *items, size_t count) {
     size_t end = array->count; /* of the items that have not moved */
     sorted_reserve(array, array->count + count);
@@ -102,7 +110,8 @@ static inline void sorted_insert_all(struct sorted *array, sorted_order *order, 
     }
 }
 
-/* No two items may be equal in the order. */
+/* Removes sorted items, each of which is its own key. No two may be equal in the order. Each run of items between two
+ * removed ones moves once: by the number of removed items before it. */
 static inline void sorted_remove_all(struct sorted *array, sorted_order *order, void *const *items, size_t count) {
     size_t first = 0; /* of the items that have not moved */
     for (size_t done = 0; done <= count; done++) {
