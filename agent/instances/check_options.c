@@ -22,7 +22,10 @@ struct status_range {
 
 static bool read_status(const char **rest, unsigned *status) {
     size_t length = strspn(*rest, DIGITS);
-    *status = length == 3 ? (unsigned)strtoul(*rest, NULL, 10) : 0;
+    if (length != 3) {
+        return false;
+    }
+    *status = (unsigned)strtoul(*rest, NULL, 10);
     *rest += length;
     return *status >= STATUS_MIN && *status <= STATUS_MAX;
 }
@@ -40,7 +43,10 @@ static bool read_range(const char **rest, struct status_range *range) {
             return false;
         }
     }
-    *rest = text + (text[0] == ',' && text[1] != '\0');
+    if (text[0] == ',' && text[1] != '\0') { /* a trailing comma stays, so that set_statuses refuses it */
+        text++;
+    }
+    *rest = text;
     return true;
 }
 
@@ -77,8 +83,10 @@ static bool set_duration(uint64_t *ms, const char *value, uint64_t min_ms, struc
         return false;
     }
     *ms = us / 1000;
-    return *ms >= min_ms ||
-           error_set(error, "%s is too short: at least %s is expected", value, format_duration(min, min_ms * 1000));
+    if (*ms < min_ms) {
+        return error_set(error, "%s is too short: at least %s is expected", value, format_duration(min, min_ms * 1000));
+    }
+    return true;
 }
 
 static bool set_runs(unsigned *runs, const char *value, struct error *error) {
@@ -114,7 +122,9 @@ static bool set_host(struct check_options *options, const char *value, struct er
 
 static bool set_statuses(char statuses[CHECK_STATUSES_SIZE], const char *value, struct error *error) {
     const char *rest = value;
-    for (struct status_range range; read_range(&rest, &range);) {
+    struct status_range ignored;
+    while (read_range(&rest, &ignored)) {
+        /* `rest` moves to the first invalid character, or to the end. */
     }
     if (rest == value || *rest != '\0') {
         return error_set(error, "\"%s\" is not a list of statuses from %d to %d, such as 200-299,404", value,
@@ -124,15 +134,18 @@ static bool set_statuses(char statuses[CHECK_STATUSES_SIZE], const char *value, 
 }
 
 static bool set_method(struct check_options *options, const char *value, struct error *error) {
-    return strcmp(value, "GET") == 0 || strcmp(value, "HEAD") == 0
-               ? set_text(options->method, sizeof options->method, value, error)
-               : error_set(error, "GET or HEAD is expected");
+    if (strcmp(value, "GET") != 0 && strcmp(value, "HEAD") != 0) {
+        return error_set(error, "GET or HEAD is expected");
+    }
+    return set_text(options->method, sizeof options->method, value, error);
 }
 
 static bool set_verify_tls(struct check_options *options, const char *value, struct error *error) {
     bool verifies;
-    return parse_yes_or_no(value, &verifies, error) &&
-           set_text(options->verify_tls, sizeof options->verify_tls, verifies ? "yes" : "no", error);
+    if (!parse_yes_or_no(value, &verifies, error)) {
+        return false;
+    }
+    return set_text(options->verify_tls, sizeof options->verify_tls, verifies ? "yes" : "no", error);
 }
 
 bool check_options_set(struct check_options *options, const char *name, const char *value, struct error *error) {
@@ -172,8 +185,10 @@ bool check_options_set(struct check_options *options, const char *name, const ch
 /* A client chooses the port to which the agent sends the name, so the name must not be a command of another
  * protocol. */
 bool check_validate_grpc_service(const char *name, size_t length, struct error *error) {
-    return (length <= GRPC_SERVICE_MAX && strspn(name, DIGITS LETTERS "._-/") >= length) ||
-           error_set(error, "a gRPC service name of at most %d letters, digits and the characters ._-/ is expected",
+    if (length <= GRPC_SERVICE_MAX && strspn(name, DIGITS LETTERS "._-/") >= length) {
+        return true;
+    }
+    return error_set(error, "a gRPC service name of at most %d letters, digits and the characters ._-/ is expected",
                      GRPC_SERVICE_MAX);
 }
 
@@ -203,5 +218,8 @@ bool check_options_suit(const struct check_options *options, enum check_kind kin
     const bool needs_request = options->host[0] != '\0' || options->verify_tls[0] != '\0';
     const bool needs_status =
         options->statuses[0] != '\0' || options->warning_statuses[0] != '\0' || options->method[0] != '\0';
-    return (!needs_request || check_kind_sends_request(kind)) && (!needs_status || check_kind_judges_status(kind));
+    if (needs_request && !check_kind_sends_request(kind)) {
+        return false;
+    }
+    return !needs_status || check_kind_judges_status(kind);
 }

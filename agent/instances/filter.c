@@ -13,15 +13,14 @@ static const char *const state_names[FILTER_STATE_COUNT + 1] = {"passing",  "fai
                                                                 "starting", "lost",    NULL};
 
 bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error) {
-    size_t i = 0;
-    while (i < FILTER_STATE_COUNT && strcmp(state_names[i], state) != 0) {
-        i++;
+    for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
+        if (strcmp(state_names[i], state) == 0) {
+            filter->has_state[i] = true;
+            filter->has_any_state = true;
+            return true;
+        }
     }
-    if (i == FILTER_STATE_COUNT) {
-        return suggestion_refuse("state", state, state_names, error);
-    }
-    filter->has_state[i] = filter->has_any_state = true;
-    return true;
+    return suggestion_refuse("state", state, state_names, error);
 }
 
 bool service_filter_wants_only_lost(const struct service_filter *filter) {
@@ -35,18 +34,28 @@ bool service_filter_wants_only_lost(const struct service_filter *filter) {
 
 const char *service_shown_state(const json_t *service) {
     const char *state = json_text_of(service, "state");
-    return strcmp(state, "failing") == 0 && strcmp(json_text_of(service, "health"), "starting") == 0 ? "starting"
-                                                                                                     : state;
+    /* "state" has only the values of version 0.2, for which a starting instance is failing. */
+    if (strcmp(state, "failing") == 0 && strcmp(json_text_of(service, "health"), "starting") == 0) {
+        return "starting";
+    }
+    return state;
 }
 
 static bool has_state(const struct service_filter *filter, const json_t *service) {
+    if (!filter->has_any_state) {
+        return true;
+    }
+    const char *state = json_text_of(service, "state");
+    const char *shown_state = service_shown_state(service);
     for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
-        if (filter->has_state[i] && (strcmp(json_text_of(service, "state"), state_names[i]) == 0 ||
-                                     strcmp(service_shown_state(service), state_names[i]) == 0)) {
+        if (!filter->has_state[i]) {
+            continue;
+        }
+        if (strcmp(state, state_names[i]) == 0 || strcmp(shown_state, state_names[i]) == 0) {
             return true;
         }
     }
-    return !filter->has_any_state;
+    return false;
 }
 
 bool service_filter_matches_name(const struct service_filter *filter, const char *service) {
@@ -70,21 +79,29 @@ static bool has_id(const json_t *service, const struct instance_id *selector) {
     if (selector->given[0] != '\0') {
         return strcmp(json_text_of(service, "id"), selector->given) == 0;
     }
-    return !instance_id_is_name(selector) && instance_id_read(&id, json_text_of(service, "id"), &ignored) &&
-           instance_id_equal(&id, selector);
+    if (instance_id_is_name(selector)) {
+        return false; /* a name selects a whole service, and is no ID */
+    }
+    return instance_id_read(&id, json_text_of(service, "id"), &ignored) && instance_id_equal(&id, selector);
 }
 
 /* Compares with the address that clients use, so that NAME:ADDRESS:PORT also works with the member's address. */
 static bool has_name_and_address(const json_t *service, const struct instance_id *selector) {
+    const char *name = json_text_of(service, "name");
+    if (selector->given[0] != '\0') {
+        return false;
+    }
+    if (instance_id_is_name(selector)) {
+        return strcasecmp(selector->service, name) == 0;
+    }
     struct instance_id id = {.service = ""};
     struct error ignored;
-    const char *name = json_text_of(service, "name"), *address = json_text_of(service, "address");
-    const char *endpoint = json_text_of(service, "endpoint");
     snprintf(id.service, sizeof id.service, "%s", name);
-    const bool has_port = selkie_inet_parse(&id.address, address) || instance_id_read(&id, endpoint, &ignored);
-    return selector->given[0] == '\0' &&
-           (instance_id_is_name(selector) ? strcasecmp(selector->service, name) == 0
-                                          : has_port && instance_id_selects(selector, &id));
+    if (selkie_inet_parse(&id.address, json_text_of(service, "address"))) {
+        return instance_id_selects(selector, &id);
+    }
+    /* The instance has a host name, or no port. */
+    return instance_id_read(&id, json_text_of(service, "endpoint"), &ignored) && instance_id_selects(selector, &id);
 }
 
 json_t *service_select(const json_t *services, const struct instance_id *selector) {
@@ -92,7 +109,7 @@ json_t *service_select(const json_t *services, const struct instance_id *selecto
     size_t i;
     json_array_foreach(services, i, service) {
         if (has_id(service, selector)) {
-            (void)json_array_clear(selected);
+            (void)json_array_clear(selected); /* an exact ID selects only this instance */
             json_append(selected, json_incref(service));
             break;
         }

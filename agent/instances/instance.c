@@ -24,6 +24,11 @@ void instance_spec_put_detail(struct instance_spec *spec, const char *field, jso
     json_put(spec->details, field, value);
 }
 
+/* Returns the rest of a list of tags after its first tag, which has this length, and after the comma. */
+static const char *skip_tag(const char *tags, size_t length) {
+    return tags[length] == ',' ? tags + length + 1 : tags + length;
+}
+
 json_t *instance_spec_tags(const struct instance_spec *spec) {
     json_t *list = json_object_get(spec->details, "tags");
     if (list != NULL) {
@@ -31,31 +36,36 @@ json_t *instance_spec_tags(const struct instance_spec *spec) {
     }
     const char *tags = spec->tags;
     list = json_array();
-    for (size_t length; *tags != '\0'; tags += length + (tags[length] == ',')) {
-        length = strcspn(tags, ",");
+    while (*tags != '\0') {
+        const size_t length = strcspn(tags, ",");
         json_append(list, json_bytes(tags, length));
+        tags = skip_tag(tags, length);
     }
     return list;
 }
 
 static bool has_tag(const char *tags, const char *tag, size_t length) {
-    for (size_t other; *tags != '\0'; tags += other + (tags[other] == ',')) {
-        other = strcspn(tags, ",");
-        if (other == length && strncasecmp(tags, tag, length) == 0) {
+    while (*tags != '\0') {
+        const size_t other_length = strcspn(tags, ",");
+        if (other_length == length && strncasecmp(tags, tag, length) == 0) {
             return true;
         }
+        tags = skip_tag(tags, other_length);
     }
     return false;
 }
 
-/* Returns false if member data cannot hold the tag. */
+/* Appends the tag to those for member data. Returns false if it is no DNS label, is a duplicate, or does not fit. */
 static bool add_label(struct instance_spec *spec, const char *tag) {
     const size_t used = strlen(spec->tags), length = strlen(tag);
-    if (!service_name_is_valid(tag) || has_tag(spec->tags, tag, length) ||
-        used + (used > 0) + length >= sizeof spec->tags) {
+    const char *comma = used > 0 ? "," : "";
+    if (!service_name_is_valid(tag) || has_tag(spec->tags, tag, length)) {
         return false;
     }
-    snprintf(spec->tags + used, sizeof spec->tags - used, "%s%s", used > 0 ? "," : "", tag);
+    if (used + strlen(comma) + length >= sizeof spec->tags) {
+        return false;
+    }
+    snprintf(spec->tags + used, sizeof spec->tags - used, "%s%s", comma, tag);
     return true;
 }
 
@@ -63,6 +73,8 @@ bool instance_spec_add_tag(struct instance_spec *spec, const char *tag, struct e
     if (!instance_text_is_valid(tag)) {
         return error_set(error, "a tag must be UTF-8 without control characters");
     }
+    /* The details get the list of all tags once member data cannot hold one of them. If they have that list already,
+     * `all` is the same object. */
     json_t *all = instance_spec_tags(spec);
     json_append(all, json_text(tag));
     if (add_label(spec, tag)) {
@@ -73,22 +85,36 @@ bool instance_spec_add_tag(struct instance_spec *spec, const char *tag, struct e
     return true;
 }
 
+static bool add_tag_of_list(struct instance_spec *spec, const char *tag, struct error *error) {
+    if (!service_name_is_valid(tag)) {
+        return error_set(error, "\"%s\" is not a tag: a DNS label of up to 63 letters, digits and hyphens is expected",
+                         tag);
+    }
+    if (has_tag(spec->tags, tag, strlen(tag))) {
+        return true;
+    }
+    return instance_spec_add_tag(spec, tag, error);
+}
+
+/* A text of only labels and commas is a list of tags. Any other text is one tag, including its commas. */
 static bool add_tags(struct instance_spec *spec, const char *tags, struct error *error) {
     const bool is_list = tags[label_span(tags, ",")] == '\0';
-    bool good = is_list || instance_spec_add_tag(spec, tags, error);
-    for (bool has_more = is_list; good && has_more;) {
+    if (!is_list) {
+        return instance_spec_add_tag(spec, tags, error);
+    }
+    for (;;) {
         const size_t length = strcspn(tags, ",");
         char *tag = memory_copy_part(tags, length);
-        good = service_name_is_valid(tag)
-                   ? has_tag(spec->tags, tag, length) || instance_spec_add_tag(spec, tag, error)
-                   : error_set(error,
-                               "\"%s\" is not a tag: a DNS label of up to 63 letters, digits and hyphens is expected",
-                               tag);
+        const bool is_added = add_tag_of_list(spec, tag, error);
         free(tag);
-        has_more = tags[length] == ',';
+        if (!is_added) {
+            return false;
+        }
+        if (tags[length] == '\0') {
+            return true;
+        }
         tags += length + 1;
     }
-    return good;
 }
 
 /* The value is not quoted in an error: it may be long, or a secret. */
@@ -112,9 +138,11 @@ bool instance_spec_add_meta(struct instance_spec *spec, const char *key, const c
 
 static bool add_meta(struct instance_spec *spec, const char *pair, struct error *error) {
     const size_t length = strcspn(pair, "=");
+    if (pair[length] != '=') {
+        return error_set(error, "KEY=VALUE is expected");
+    }
     char *key = memory_copy_part(pair, length);
-    const bool good = pair[length] == '=' ? instance_spec_add_meta(spec, key, pair + length + 1, error)
-                                          : error_set(error, "KEY=VALUE is expected");
+    const bool good = instance_spec_add_meta(spec, key, pair + length + 1, error);
     free(key);
     return good;
 }
@@ -170,14 +198,16 @@ static bool set_check(struct instance_spec *spec, const char *value, struct erro
     }
     if (strncasecmp(value, "grpc/", strlen("grpc/")) == 0) {
         const char *name = value + strlen("grpc/");
-        return check_validate_grpc_service(name, strlen(name), error) &&
-               set_check_word(spec, CHECK_GRPC, value + strlen("grpc"), error);
+        if (!check_validate_grpc_service(name, strlen(name), error)) {
+            return false;
+        }
+        return set_check_word(spec, CHECK_GRPC, value + strlen("grpc"), error);
     }
     return error_set(error, "check=tcp is expected, or check=grpc[/SERVICE], or check-path=/PATH for HTTP. Only the "
                             "agent's setting `check` can run a program");
 }
 
-/* Nor is this value: its query may be a secret. */
+/* The value is not quoted in an error: its query may be a secret. */
 static bool set_check_path(struct instance_spec *spec, const char *value, struct error *error) {
     size_t length = strlen(value);
     if (spec->check_path[0] != '\0') {
@@ -207,7 +237,10 @@ static bool set_duration(uint64_t *ms, const char *value, struct error *error) {
         return false;
     }
     *ms = us / 1000;
-    return us >= DURATION_MIN_US || error_set(error, "%s is too short: at least 1s is expected", value);
+    if (us < DURATION_MIN_US) {
+        return error_set(error, "%s is too short: at least 1s is expected", value);
+    }
+    return true;
 }
 
 static bool set_value(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
@@ -215,7 +248,10 @@ static bool set_value(struct instance_spec *spec, const char *key, const char *v
         return add_tags(spec, value, error);
     }
     if (strcmp(key, "id") == 0) {
-        return spec->id.given[0] == '\0' ? instance_id_give(&spec->id, value, error) : refuse_repetition(error);
+        if (spec->id.given[0] != '\0') {
+            return refuse_repetition(error);
+        }
+        return instance_id_give(&spec->id, value, error);
     }
     if (strcmp(key, "meta") == 0) {
         return add_meta(spec, value, error);
@@ -242,9 +278,12 @@ static bool set_value(struct instance_spec *spec, const char *key, const char *v
         return set_check_path(spec, value, error);
     }
     if (strcmp(key, "check-port") == 0) {
-        return spec->check_port == 0 ? address_text_read_port(value, &spec->check_port, error)
-                                     : refuse_repetition(error);
+        if (spec->check_port != 0) {
+            return refuse_repetition(error);
+        }
+        return address_text_read_port(value, &spec->check_port, error);
     }
+    /* check_key has passed, and all its other keys are "check-" and an option of a check. */
     return check_options_set(&spec->check_options, key + strlen(CHECK_PREFIX), value, error);
 }
 
@@ -285,7 +324,8 @@ bool instance_spec_set(struct instance_spec *spec, const char *key, const char *
     if (!check_key(key, error)) {
         return false;
     }
-    if (value == NULL && strcmp(key, "strict") != 0 && strcmp(key, "check-https") != 0) {
+    const bool is_switch = strcmp(key, "strict") == 0 || strcmp(key, "check-https") == 0;
+    if (value == NULL && !is_switch) {
         return error_set(error, "%s needs a value: %s=VALUE is expected", key, key);
     }
     if (!set_value(spec, key, value != NULL ? value : "yes", error)) {
@@ -318,10 +358,16 @@ bool instance_spec_has_check(const struct instance_spec *spec) {
     return spec->has_own_check || spec->check_ttl_ms != 0 || json_object_get(spec->details, "checks") != NULL;
 }
 
-/* Member data has no state "warning". */
 bool instance_spec_needs_record(const struct instance_spec *spec) {
-    return spec->details != NULL || spec->id.given[0] != '\0' || !instance_id_suits_member_data(&spec->id) ||
-           spec->is_strict_implied || spec->check_ttl_ms != 0 || spec->check_options.warning_statuses[0] != '\0';
+    if (spec->id.given[0] != '\0' || !instance_id_suits_member_data(&spec->id)) {
+        return true;
+    }
+    if (spec->details != NULL || spec->is_strict_implied) {
+        return true;
+    }
+    /* Member data has no status "warning". */
+    const bool can_warn = spec->check_ttl_ms != 0 || spec->check_options.warning_statuses[0] != '\0';
+    return can_warn;
 }
 
 bool instance_spec_is_basic(const struct instance_spec *spec) {
@@ -334,29 +380,49 @@ static bool validate_request_options(const struct instance_spec *spec, struct fu
                                      struct error *error) {
     const struct check_options *options = &spec->check_options;
     const bool sends_request = spec->has_own_check && check_kind_sends_request(spec->own_check);
-    if (!check_options_suit(options, sends_request ? spec->own_check : CHECK_TCP) && !further.take_options) {
+    const enum check_kind kind = sends_request ? spec->own_check : CHECK_TCP; /* TCP takes no option of a request */
+    if (!check_options_suit(options, kind) && !further.take_options) {
         return error_set(error, "options of a request or its status, such as check-host and check-status, need an HTTP "
                                 "check: add check-path=/PATH");
     }
-    if (spec->uses_https ? !sends_request : options->verify_tls[0] != '\0' && !further.has_request) {
+    const bool has_unused_https = spec->uses_https && !sends_request;
+    const bool has_unused_verify_tls = options->verify_tls[0] != '\0' && !spec->uses_https && !further.has_request;
+    if (has_unused_https || has_unused_verify_tls) {
         return error_set(error, "an HTTPS check needs both check-https and check-path=/PATH, or check=grpc");
     }
     return true;
 }
 
+static bool has_timing_option(const struct check_options *options) {
+    return options->every_ms != 0 || options->timeout_ms != 0 || options->failures != 0 || options->grace_ms != 0 ||
+           options->successes != 0;
+}
+
+/* Returns true if an option is given, but no check that it could apply to. */
+static bool has_option_without_check(const struct instance_spec *spec, struct further_checks further) {
+    if (spec->has_own_check) {
+        return false;
+    }
+    if (spec->check_port != 0) {
+        return true; /* only the instance's own check uses that port */
+    }
+    if (further.has_any || json_object_get(spec->details, "checks") != NULL) {
+        return false;
+    }
+    if (has_timing_option(&spec->check_options)) {
+        return true; /* at most a TTL check is left, which the agent does not run */
+    }
+    return spec->check_options.remove_after_ms != 0 && spec->check_ttl_ms == 0;
+}
+
 bool instance_spec_validate_with(const struct instance_spec *spec, struct further_checks further, struct error *error) {
-    const struct check_options *options = &spec->check_options;
-    bool has_timing = options->every_ms != 0 || options->timeout_ms != 0 || options->failures != 0 ||
-                      options->grace_ms != 0 || options->successes != 0;
     if (!validate_request_options(spec, further, error)) {
         return false;
     }
     if (spec->has_own_check && spec->id.has_no_port && spec->check_port == 0) {
         return error_set(error, "the instance has no port to check: add check-port=PORT");
     }
-    const bool has_check = further.has_any || json_object_get(spec->details, "checks") != NULL;
-    if ((!spec->has_own_check && (spec->check_port != 0 || (has_timing && !has_check))) ||
-        (options->remove_after_ms != 0 && !has_check && !instance_spec_has_check(spec))) {
+    if (has_option_without_check(spec, further)) {
         return error_set(error, "there are options for a check, but no check: add check=tcp or check-path=/PATH");
     }
     return true;

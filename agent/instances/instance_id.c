@@ -29,6 +29,7 @@ size_t label_span(const char *text, const char *others) {
     return length;
 }
 
+/* Returns true if the first `length` characters are a name of a service or a host that fits into `size` bytes. */
 static bool is_name(const char *text, size_t length, size_t size) {
     if (length == 0 || length >= size || label_span(text, "_.") < length) {
         return false;
@@ -48,28 +49,41 @@ const char *service_name_lower(const char *name, char lower[SERVICE_NAME_SIZE]) 
     return lower;
 }
 
+/* The C0 controls, DEL, and the C1 controls U+0080 to U+009F. `at` points into valid UTF-8. */
+static bool is_control_character(const unsigned char *at) {
+    const bool is_c1 = at[0] == 0xc2 && at[1] < 0xa0;
+    return at[0] < ' ' || at[0] == 0x7f || is_c1;
+}
+
 bool instance_text_is_valid(const char *text) {
-    json_t *string = json_string(text);
-    bool is_valid = string != NULL;
-    json_decref(string);
-    for (const unsigned char *c = (const unsigned char *)text; is_valid && *c != '\0'; c++) {
-        is_valid = *c >= ' ' && *c != 0x7f && !(c[0] == 0xc2 && c[1] < 0xa0);
+    json_t *string = json_string(text); /* fails for invalid UTF-8 */
+    if (string == NULL) {
+        return false;
     }
-    return is_valid;
+    json_decref(string);
+    for (const unsigned char *at = (const unsigned char *)text; *at != '\0'; at++) {
+        if (is_control_character(at)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* ---- Parsing ---- */
 
-/* Digits and dots alone are a mistyped IP address. */
+/* Parses an IP address into id->address, or a host name into id->host. The caller sets the port afterwards. */
 static bool read_host(struct instance_id *id, const char *text, size_t length, struct error *error) {
     char with_port[INSTANCE_ID_SIZE];
     snprintf(with_port, sizeof with_port, "%.*s:1", (int)length, text);
     if (selkie_inet_parse(&id->address, with_port)) {
-        return selkie_inet_member_validate(&id->address) == NULL ||
-               error_set(error, "clients cannot connect to %.*s: leave the address out to use that of the member",
-                         (int)length, text);
+        if (selkie_inet_member_validate(&id->address) != NULL) {
+            return error_set(error, "clients cannot connect to %.*s: leave the address out to use that of the member",
+                             (int)length, text);
+        }
+        return true;
     }
-    if (!is_name(text, length, sizeof id->host) || strspn(text, "0123456789.") >= length) {
+    const bool is_mistyped_ip = strspn(text, "0123456789.") >= length;
+    if (is_mistyped_ip || !is_name(text, length, sizeof id->host)) {
         return error_set(error, "\"%.*s\" is not a host name or an IP address, such as 172.17.0.2 or [2001:db8::5]",
                          (int)length, text);
     }
@@ -80,13 +94,18 @@ static bool read_host(struct instance_id *id, const char *text, size_t length, s
 
 /* Parses PORT or HOST:PORT. */
 static bool read_address(struct instance_id *id, const char *text, struct error *error) {
-    const char *colon = strrchr(text, ':'), *port_text = colon != NULL ? colon + 1 : text;
+    const char *colon = strrchr(text, ':');
+    const char *port_text = colon != NULL ? colon + 1 : text;
     uint16_t port = 0;
     id->has_no_port = strcmp(port_text, NO_PORT) == 0;
-    const bool good = (id->has_no_port || address_text_read_port(port_text, &port, error)) &&
-                      (colon == NULL || read_host(id, text, (size_t)(colon - text), error));
+    if (!id->has_no_port && !address_text_read_port(port_text, &port, error)) {
+        return false;
+    }
+    if (colon != NULL && !read_host(id, text, (size_t)(colon - text), error)) {
+        return false;
+    }
     selkie_inet_set_port(&id->address, port);
-    return good;
+    return true;
 }
 
 bool instance_id_read(struct instance_id *id, const char *text, struct error *error) {
@@ -99,7 +118,10 @@ bool instance_id_read(struct instance_id *id, const char *text, struct error *er
                          (int)length, text);
     }
     memcpy(id->service, text, length);
-    return text[length] == '\0' || read_address(id, text + length + 1, error);
+    if (text[length] == '\0') {
+        return true; /* a name alone */
+    }
+    return read_address(id, text + length + 1, error);
 }
 
 bool instance_id_give(struct instance_id *id, const char *given, struct error *error) {
@@ -113,8 +135,10 @@ bool instance_id_give(struct instance_id *id, const char *given, struct error *e
 
 bool instance_id_read_selector(struct instance_id *id, const char *text, struct error *error) {
     *id = (struct instance_id){.service = ""};
-    return strncmp(text, "id=", strlen("id=")) == 0 ? instance_id_give(id, text + strlen("id="), error)
-                                                    : instance_id_read(id, text, error);
+    if (strncmp(text, "id=", strlen("id=")) == 0) {
+        return instance_id_give(id, text + strlen("id="), error);
+    }
+    return instance_id_read(id, text, error);
 }
 
 /* ---- Using ---- */
@@ -146,20 +170,20 @@ bool instance_id_suits_member_data(const struct instance_id *id) {
 /* Each operation formats an ID several times. With printf, that took a quarter of its time. These functions return the
  * end of the text. */
 static char *put_number(char *end, unsigned number) {
+    size_t digits = 1;
     for (unsigned rest = number / 10; rest > 0; rest /= 10) {
-        end++;
+        digits++;
     }
-    char *digit = ++end;
-    do {
-        *--digit = (char)('0' + number % 10);
+    for (size_t i = digits; i > 0; i--) {
+        end[i - 1] = (char)('0' + number % 10);
         number /= 10;
-    } while (number > 0);
-    *end = '\0';
-    return end;
+    }
+    end[digits] = '\0';
+    return end + digits;
 }
 
 static char *put_ipv4(char *end, const struct selkie_inet *address) {
-    end = put_number(end, address->ip[12]);
+    end = put_number(end, address->ip[12]); /* an IPv4 address is the last 4 of the 16 bytes */
     for (size_t i = 13; i < sizeof address->ip; i++) {
         *end++ = '.';
         end = put_number(end, address->ip[i]);
@@ -167,11 +191,15 @@ static char *put_ipv4(char *end, const struct selkie_inet *address) {
     return end;
 }
 
-/* With the colon before it, if there is one. */
+/* Writes ":HOST", or nothing for an instance at the member's address. */
 static char *put_host(char *end, const struct instance_id *id) {
     char ip[SELKIE_INET_TEXT_SIZE];
     if (selkie_inet_is_unspecified(&id->address)) {
-        return id->host[0] != '\0' ? stpcpy(stpcpy(end, ":"), id->host) : end;
+        if (id->host[0] == '\0') {
+            return end;
+        }
+        end = stpcpy(end, ":");
+        return stpcpy(end, id->host);
     }
     if (selkie_inet_is_v4(&id->address)) {
         return put_ipv4(stpcpy(end, ":"), &id->address);
@@ -225,6 +253,7 @@ bool instance_id_equal(const struct instance_id *a, const struct instance_id *b)
     if (a->given[0] != '\0' && b->given[0] != '\0') { /* saves time in long lists */
         return strcmp(a->given, b->given) == 0;
     }
+    /* A given ID can be the same text as the default ID of the other instance. */
     return strcmp(instance_id_format(a, a_text), instance_id_format(b, b_text)) == 0;
 }
 
@@ -245,7 +274,11 @@ bool instance_id_selects(const struct instance_id *selector, const struct instan
     if (!selkie_inet_is_unspecified(&selector->address) || selector->host[0] != '\0') {
         return instance_id_same_endpoint(selector, instance);
     }
-    return strcasecmp(selector->service, instance->service) == 0 &&
-           (instance_id_is_name(selector) ||
-            selkie_inet_port(&selector->address) == selkie_inet_port(&instance->address));
+    if (strcasecmp(selector->service, instance->service) != 0) {
+        return false;
+    }
+    if (instance_id_is_name(selector)) {
+        return true;
+    }
+    return selkie_inet_port(&selector->address) == selkie_inet_port(&instance->address); /* NAME:PORT, at any host */
 }

@@ -46,18 +46,29 @@ static bool takes_text(const char *word) {
     return plain_begins(word, "id=") || plain_begins(word, "tag=") || plain_begins(word, "meta=");
 }
 
+/* If `at` is the opening quote of a free-form value in this word, returns the closing quote. Otherwise returns NULL. */
+static const char *find_closing_quote(const char *word, const char *at) {
+    const bool is_quote = *at == '"' || *at == '\'';
+    if (!is_quote || !takes_text(word) || at[-1] != '=') {
+        return NULL;
+    }
+    return strchr(at + 1, *at);
+}
+
 char *instance_words_normalize(const char *line) {
-    char *escaped = memory_zeroed(strlen(line) + 1, ESCAPED_SIZE), *to = escaped;
-    const char *word = line;
+    char *escaped = memory_zeroed(strlen(line) + 1, ESCAPED_SIZE);
+    char *to = escaped;
+    const char *word = line; /* the beginning of the current word */
     for (const char *at = line; *at != '\0'; at++) {
-        const bool opens = (*at == '"' || *at == '\'') && takes_text(word) && at[-1] == '=';
-        const char *end = opens ? strchr(at + 1, *at) : NULL;
+        const char *end = find_closing_quote(word, at);
         if (end != NULL) {
             to = escape(to, at + 1, (size_t)(end - at - 1));
             at = end;
-        } else {
-            *to++ = *at;
-            word = strchr(BLANKS, *at) != NULL ? at + 1 : word;
+            continue;
+        }
+        *to++ = *at;
+        if (strchr(BLANKS, *at) != NULL) {
+            word = at + 1;
         }
     }
     char *normal = plain_value(escaped);
@@ -69,20 +80,26 @@ char *instance_words_normalize(const char *line) {
 
 /* Splits `text` in place. */
 static bool read_words(struct instance_spec *spec, char *text, struct error *error) {
-    char *rest, *word = strtok_r(text, BLANKS, &rest);
-    bool good = instance_spec_init(spec, word != NULL ? word : "", error);
-    while (good && (word = strtok_r(NULL, BLANKS, &rest)) != NULL) {
+    char *rest;
+    char *word = strtok_r(text, BLANKS, &rest);
+    if (!instance_spec_init(spec, word != NULL ? word : "", error)) {
+        return false;
+    }
+    while ((word = strtok_r(NULL, BLANKS, &rest)) != NULL) {
         char *value = strchr(word, '=');
         if (value != NULL) {
             *value++ = '\0';
             unescape(value);
         }
-        good = instance_spec_set(spec, word, value, error);
+        if (!instance_spec_set(spec, word, value, error)) {
+            return false;
+        }
     }
-    return good;
+    return true;
 }
 
 bool instance_spec_read_setting(struct instance_spec *spec, const char *words, struct error *error) {
+    /* The `check` lines are not known here, so this assumes that they use every option. */
     const struct further_checks any = {.has_any = true, .has_request = true, .take_options = true};
     char *text = memory_copy(words);
     bool good = read_words(spec, text, error) && instance_spec_validate_with(spec, any, error);
@@ -105,11 +122,13 @@ bool instance_spec_read(struct instance_spec *spec, const char *words, struct er
 
 /* Appends " key=value" to an allocated text, unless the value is empty. */
 static void append_text(char **words, const char *key, const char *value) {
-    size_t length = strlen(*words), more = strlen(key) + strlen(value) + sizeof " =";
-    if (value[0] != '\0') {
-        *words = memory_resize(*words, length + more, 1);
-        snprintf(*words + length, more, " %s=%s", key, value);
+    if (value[0] == '\0') {
+        return;
     }
+    const size_t length = strlen(*words);
+    const size_t more = strlen(key) + strlen(value) + sizeof " =";
+    *words = memory_resize(*words, length + more, 1);
+    snprintf(*words + length, more, " %s=%s", key, value);
 }
 
 static void append_count(char **words, const char *key, unsigned count) {
@@ -123,7 +142,7 @@ static void append_duration(char **words, const char *key, uint64_t ms) {
     append_text(words, key, ms != 0 ? format_duration(text, ms * 1000) : "");
 }
 
-/* `name` is NULL, or precedes the text with a = between them. */
+/* Appends " key=text", or " key=name=text" if `name` is not NULL. The value is escaped. */
 static void append_escaped(char **words, const char *key, const char *name, const char *text) {
     char *whole = name != NULL ? plain_join_pair(name, text) : memory_copy(text);
     char *escaped = memory_zeroed(strlen(whole) + 1, ESCAPED_SIZE);
@@ -138,7 +157,9 @@ static void append_details(char **words, const struct instance_spec *spec) {
     const char *key;
     size_t i;
     append_escaped(words, "id", NULL, spec->id.given);
-    append_text(words, "tag", tags == NULL ? spec->tags : "");
+    if (tags == NULL) { /* otherwise the details have all tags, including these */
+        append_text(words, "tag", spec->tags);
+    }
     json_array_foreach(tags, i, value) {
         append_escaped(words, "tag", NULL, json_string_value(value));
     }
@@ -149,7 +170,8 @@ static void append_details(char **words, const struct instance_spec *spec) {
 
 char *instance_spec_format(const struct instance_spec *spec) {
     const struct check_options *options = &spec->check_options;
-    char id[INSTANCE_ID_SIZE], *words = memory_copy(instance_id_format_endpoint(&spec->id, id));
+    char id[INSTANCE_ID_SIZE];
+    char *words = memory_copy(instance_id_format_endpoint(&spec->id, id));
     append_details(&words, spec);
     append_count(&words, "weight", spec->weight);
     append_text(&words, "strict", spec->is_strict ? "yes" : "");

@@ -59,15 +59,27 @@ void own_table_free(struct own_table *table) {
     table->held_states = NULL;
 }
 
-bool definition_equal(const struct definition *a, const struct definition *b) {
-    char *a_words = instance_spec_format(&a->spec), *b_words = instance_spec_format(&b->spec);
-    const bool is_equal = strcmp(a_words, b_words) == 0 && a->spec.is_strict_implied == b->spec.is_strict_implied &&
-                          (a->spec.details == b->spec.details || json_equal(a->spec.details, b->spec.details)) &&
-                          a->ttl_us == b->ttl_us && a->is_attached == b->is_attached &&
-                          strcmp(a->client_socket, b->client_socket) == 0;
+static bool has_same_words(const struct instance_spec *a, const struct instance_spec *b) {
+    char *a_words = instance_spec_format(a);
+    char *b_words = instance_spec_format(b);
+    const bool is_same = strcmp(a_words, b_words) == 0;
     free(a_words);
     free(b_words);
-    return is_equal;
+    return is_same;
+}
+
+static bool has_same_spec(const struct instance_spec *a, const struct instance_spec *b) {
+    if (!has_same_words(a, b) || a->is_strict_implied != b->is_strict_implied) {
+        return false;
+    }
+    return a->details == b->details || json_equal(a->details, b->details); /* to json_equal, two NULLs differ */
+}
+
+bool definition_equal(const struct definition *a, const struct definition *b) {
+    if (a->ttl_us != b->ttl_us || a->is_attached != b->is_attached) {
+        return false;
+    }
+    return strcmp(a->client_socket, b->client_socket) == 0 && has_same_spec(&a->spec, &b->spec);
 }
 
 /* ---- Checks and drains ---- */
@@ -78,6 +90,7 @@ static const char *append_text(char **end, const char *text) {
     return copy;
 }
 
+/* Replaces the checks of the instance. The array and its texts are one allocation. */
 static void copy_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,
                         size_t count) {
     size_t size = count * sizeof *checks + 1;
@@ -99,20 +112,25 @@ static void copy_checks(struct own_table *table, struct own_instance *instance, 
     own_index_add_checks(table, instance);
 }
 
-static void derive_health(struct own_instance *instance, enum selkie_health while_starting) {
-    instance->health = SELKIE_HEALTH_PASSING;
-    for (size_t i = 0; i < instance->check_count && instance->health != SELKIE_HEALTH_FAILING; i++) {
-        if (instance->checks[i].status >= STATUS_STARTING) {
-            instance->health = instance->checks[i].status == STATUS_STARTING ? while_starting : SELKIE_HEALTH_FAILING;
+/* Returns the health that the checks give, or `while_starting` if none is critical but one has no result yet. */
+static enum selkie_health health_of_checks(const struct own_instance *instance, enum selkie_health while_starting) {
+    enum selkie_health health = SELKIE_HEALTH_PASSING;
+    for (size_t i = 0; i < instance->check_count; i++) {
+        if (instance->checks[i].status == STATUS_CRITICAL) {
+            return SELKIE_HEALTH_FAILING;
+        }
+        if (instance->checks[i].status == STATUS_STARTING) {
+            health = while_starting;
         }
     }
+    return health;
 }
 
 void own_table_set_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,
                           size_t count) {
     SELKIE_ASSERT(own_instance_is_offered(instance));
     copy_checks(table, instance, checks, count);
-    derive_health(instance, instance->health);
+    instance->health = health_of_checks(instance, instance->health);
     own_index_mark_stale(table, instance);
     own_states_update(table, instance);
 }
@@ -123,14 +141,14 @@ void own_table_recheck(struct own_table *table, struct own_instance *instance) {
             instance->checks[i].status = STATUS_STARTING;
         }
     }
-    derive_health(instance, SELKIE_HEALTH_UNCHECKED);
+    instance->health = health_of_checks(instance, SELKIE_HEALTH_UNCHECKED);
     own_index_mark_stale(table, instance);
 }
 
 void own_table_drain(struct own_table *table, struct own_instance *instance, const char *reason) {
     SELKIE_ASSERT(own_instance_is_offered(instance));
     char *before = instance->drain;
-    if (before != NULL && reason == NULL) {
+    if (before != NULL && reason == NULL) { /* the drain ends, and the server has probably been restarted meanwhile */
         own_table_recheck(table, instance);
     }
     instance->drain = reason != NULL ? memory_copy(reason) : NULL;
@@ -146,13 +164,16 @@ void own_table_remove(struct own_table *table, struct own_instance *instance) {
     own_index_set_lifecycle(table, instance, OWN_REMOVED);
 }
 
+/* A new definition of an instance keeps its health, drain and check results, so it stays in or out of rotation. */
 static void inherit_from_row(struct own_table *table, struct own_instance *row, struct own_instance *old) {
     SELKIE_ASSERT(old->origin == row->origin && old->stream == NULL);
     own_index_set_lifecycle(table, old, OWN_REPLACED);
     row->health = row->check_count > 0 ? old->health : SELKIE_HEALTH_PASSING;
     row->drain = old->drain != NULL ? memory_copy(old->drain) : NULL;
     row->is_in_member_data = old->is_in_member_data && instance_id_same_endpoint(own_id(old), own_id(row));
-    row->has_record |= old->has_record;
+    if (old->has_record) {
+        row->has_record = true; /* an instance keeps its record until it is removed: see own_table.h */
+    }
     own_index_set_pending(table, row, old->is_pending);
     row->runner = old->runner;
     for (size_t i = 0; i < row->check_count; i++) {
@@ -163,6 +184,7 @@ static void inherit_from_row(struct own_table *table, struct own_instance *row, 
     }
 }
 
+/* For a row that replaces no offered instance. */
 static void init_row_state(struct own_table *table, struct own_instance *row) {
     if (!table->is_dry_run) {
         own_states_resume(table, row);
@@ -170,7 +192,7 @@ static void init_row_state(struct own_table *table, struct own_instance *row) {
     if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_removes_drained(row)) {
         row->drain = memory_copy(""); /* a new port must not put a drained service back into rotation */
     }
-    derive_health(row, SELKIE_HEALTH_UNCHECKED);
+    row->health = health_of_checks(row, SELKIE_HEALTH_UNCHECKED);
 }
 
 enum service_result own_table_put(struct own_table *table, const struct own_request *request, struct error *error) {
@@ -180,6 +202,7 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
     if (result != SERVICE_OK) {
         return result;
     }
+    /* `old` is the offered instance with this ID. `stored` is the same row, or else an inactive registration. */
     struct own_instance *old = own_table_find(table, &spec->id);
     struct own_instance *stored = request->is_setting ? NULL : own_table_find_registration(table, &spec->id);
     struct own_instance *row = add_tentative_row(table, request->definition, origin, old != NULL ? old : stored);
@@ -191,6 +214,7 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
         init_row_state(table, row);
     }
     if (stored != NULL && stored->is_inactive) {
+        /* Nothing passes from one kind of socket to the other, so the operator evicts the registration of a client. */
         own_index_set_lifecycle(table, stored, stored->origin == origin ? OWN_REPLACED : OWN_EVICTED);
     }
     return SERVICE_OK;
@@ -198,12 +222,15 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
 
 struct own_instance *own_table_put_inactive(struct own_table *table, const struct definition *definition) {
     struct own_instance *row = own_table_find_registration(table, &definition->spec.id);
-    if (row == NULL) {
-        row = add_row(table, definition, origin_of(definition), NULL);
-        row->is_inactive = true;
-        if (own_table_find(table, own_id(row)) == NULL) {
-            own_states_resume(table, row); /* its drain may be only in the snapshot */
-        }
+    if (row != NULL) {
+        return row;
+    }
+    row = add_row(table, definition, origin_of(definition), NULL);
+    row->is_inactive = true;
+
+    /* Its drain may be only in the snapshot. But if a setting now has this ID, that drain is the setting's. */
+    if (own_table_find(table, own_id(row)) == NULL) {
+        own_states_resume(table, row);
     }
     return row;
 }
@@ -218,6 +245,8 @@ static bool is_dropped(const struct own_instance *row) {
     return row->lifecycle == OWN_REMOVED || row->lifecycle == OWN_EVICTED;
 }
 
+/* Returns true if committing this row adds, changes or removes something in the file of registrations. A changed state
+ * of a row that stays is left to own_states_update. */
 static bool changes_file(const struct own_instance *row) {
     if (is_dropped(row)) {
         return is_stored(row) || row->state_text[0] != '\0';
@@ -229,6 +258,7 @@ static bool changes_file(const struct own_instance *row) {
     return old == NULL || !definition_equal(&old->definition, &row->definition);
 }
 
+/* Ends a commit or an abort: no row is new any more, and the rows that have ended are freed. */
 static void end_change(struct own_table *table) {
     bool has_freed_room = false;
     LIST_EACH_SAFE (row, &table->changed, struct own_instance, changed_link) {
@@ -236,12 +266,12 @@ static void end_change(struct own_table *table) {
         SELKIE_ASSERT(!row->is_inactive || (!row->is_in_member_data && !row->has_record));
         row->is_new = false;
         if (row->is_stale && own_instance_is_offered(row)) {
-            SELKIE_ASSERT(table->has_backlog);
+            SELKIE_ASSERT(table->has_backlog); /* it stays in the list, for the next step */
         } else if (row->lifecycle == OWN_CURRENT) {
             row->is_stale = false;
             list_remove(&table->changed, &row->changed_link);
         } else if (row->is_in_member_data || row->written != NULL) {
-            own_index_set_lifecycle(table, row, OWN_WITHDRAWING);
+            own_index_set_lifecycle(table, row, OWN_WITHDRAWING); /* the next commit tries to withdraw it again */
         } else {
             free_row(table, row);
             has_freed_room = true;
@@ -252,6 +282,8 @@ static void end_change(struct own_table *table) {
     }
 }
 
+/* Undoes the tentative changes: the new rows go, and the rows that they were to end return. If the node has seen the
+ * changes (`were_published`), the returning rows must be published again. */
 static void drop_changes(struct own_table *table, bool were_published) {
     struct error ignored; /* the rows are then pending */
     OWN_CHANGED_EACH (row, table) {
@@ -262,6 +294,7 @@ static void drop_changes(struct own_table *table, bool were_published) {
             row->is_stale = were_published;
         }
     }
+    /* The publisher withdraws replaced rows last, so an instance whose previous row returns is never missing. */
     OWN_CHANGED_EACH (row, table) {
         if (row->is_new && own_table_find(table, own_id(row)) != NULL) {
             own_index_set_lifecycle(table, row, OWN_REPLACED);
@@ -291,8 +324,8 @@ static enum service_result commit_rows(struct own_table *table, size_t records_m
         return result;
     }
     OWN_CHANGED_EACH (row, table) {
-        if (!table->is_unsaved) {
-            table->is_unsaved = changes_file(row);
+        if (!table->is_unsaved && changes_file(row)) {
+            table->is_unsaved = true;
         }
         if (row->is_new && row->lifecycle == OWN_CURRENT) {
             own_states_release(table, row);
@@ -314,7 +347,7 @@ static struct own_instance *find_row_of_tags(const struct own_table *table) {
     return NULL;
 }
 
-/* `service` is the value of the tag, or NULL. */
+/* Returns true if the tags name a service that no other row describes or hides. `service` is the tag, or NULL. */
 static bool is_only_in_tags(const struct own_table *table, const char *service) {
     if (service == NULL || !service_name_is_valid(service)) {
         return false;
@@ -334,7 +367,7 @@ static bool follow_tags(struct own_table *table) {
     const bool needs_row = is_only_in_tags(table, service);
     struct own_instance *row = find_row_of_tags(table);
     if (row != NULL && needs_row && strcasecmp(own_id(row)->service, service) == 0) {
-        return false;
+        return false; /* the row is up to date */
     }
     if (row != NULL) {
         own_table_remove(table, row);
@@ -342,7 +375,8 @@ static bool follow_tags(struct own_table *table) {
     if (needs_row) {
         struct definition definition = {.is_resumed = true};
         snprintf(definition.spec.id.service, sizeof definition.spec.id.service, "%s", service);
-        init_row_state(table, add_tentative_row(table, &definition, ORIGIN_TAGS, NULL));
+        struct own_instance *added = add_tentative_row(table, &definition, ORIGIN_TAGS, NULL);
+        init_row_state(table, added);
     }
     return row != NULL || needs_row;
 }
@@ -350,6 +384,7 @@ static bool follow_tags(struct own_table *table) {
 static enum service_result commit_up_to(struct own_table *table, size_t records_max, struct error *error) {
     struct error ignored; /* the next commit tries again */
     const enum service_result result = commit_rows(table, records_max, error);
+    /* Whether the service in the tags needs a row depends on the rows that have just been committed. */
     if (follow_tags(table)) {
         (void)commit_rows(table, records_max, &ignored);
     }

@@ -20,13 +20,16 @@ bool own_entries_include(enum entry_scope scope, const struct own_instance *row)
     return false;
 }
 
+/* Higher is better. Any instance that is not drained ranks above all drained ones, and then the health decides. */
 static unsigned rank_in_entry(const struct own_instance *instance) {
+    enum { NOT_DRAINED = 3 };
     static const unsigned ranks[] = {
         [SELKIE_HEALTH_FAILING] = 0, [SELKIE_HEALTH_UNCHECKED] = 1, [SELKIE_HEALTH_PASSING] = 2};
-    return ranks[instance->health] + (instance->drain == NULL ? 3 : 0);
+    return ranks[instance->health] + (instance->drain == NULL ? NOT_DRAINED : 0);
 }
 
-/* A shared entry has the tags of all its instances. Returns false if there is none. The entry points into `merged`. */
+/* Sets the service, address, tags and has_record of the entry at the row's endpoint. It gets the tags of all instances
+ * in the scope, which `merged` collects and holds. Returns false if the scope has no instance. */
 static bool describe_instances(const struct own_instance *row, enum entry_scope scope, struct instance_spec *merged,
                                struct selkie_node_instance *entry) {
     struct error ignored; /* only instances with records share an entry, and the records have all tags */
@@ -47,18 +50,20 @@ static bool describe_instances(const struct own_instance *row, enum entry_scope 
             (void)instance_spec_set(merged, "tag", spec->tags, &ignored);
         }
     }
-    instance_spec_free(merged);
+    instance_spec_free(merged); /* only the tags that did not fit: merged->tags stays valid */
     return entry->service != NULL;
 }
 
-/* An entry has the state and weight of its best instance. Readers show no record at an endpoint as better than a marked
- * entry, so such an entry also stands for the instances whose tags do not fit into it. */
+/* Gives the entry the health, drain and weight of its best instance. It is strict if any instance is.
+ *
+ * If the entry has `has_record`, readers apply its health to all records at the endpoint, also to those outside the
+ * scope, whose tags did not fit. So these count too: otherwise a failing entry would make a passing record fail. */
 static void describe_state(const struct own_instance *row, enum entry_scope scope, struct selkie_node_instance *entry) {
     const struct own_instance *best = NULL;
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         const struct instance_spec *spec = &each->definition.spec;
-        const bool is_behind_mark = entry->has_record && each->has_record && own_instance_is_offered(each);
-        if (!is_behind_mark && !own_entries_include(scope, each)) {
+        const bool is_affected = entry->has_record && each->has_record && own_instance_is_offered(each);
+        if (!is_affected && !own_entries_include(scope, each)) {
             continue;
         }
         if (spec->is_strict) {
@@ -79,24 +84,27 @@ static int ignore_unknown(int failed) {
     return failed == SELKIE_NODE_E_UNKNOWN_SERVICE ? 0 : failed;
 }
 
-/* An instance with checks must start again before its drain ends, so its entry needs a step of its own. */
-static bool follows_service(const struct own_instance *row, bool is_draining) {
+/* Returns true if this change begins (`is_draining`) or ends the drain of an existing row, and a call for the whole
+ * service can do that. */
+static bool can_change_with_service(const struct own_instance *row, bool is_draining) {
     if (!own_instance_is_offered(row) || !row->is_stale || row->is_new) {
         return false;
     }
     if (is_draining) {
         return row->drain != NULL;
     }
+    /* An instance with checks must be set to "starting" before its drain ends, so its entry needs a call of its own. */
     return row->drain == NULL && row->check_count == 0;
 }
 
+/* Returns true if the row's service has several published instances, and the drain of all of them begins or ends. */
 static bool changes_whole_service(const struct own_instance *row, bool is_draining) {
     size_t count = 0;
     OWN_PEERS_EACH (each, row, OWN_BY_SERVICE) {
         if (!each->is_in_member_data && !each->has_record) {
             continue;
         }
-        if (!follows_service(each, is_draining)) {
+        if (!can_change_with_service(each, is_draining)) {
             return false;
         }
         count++;
@@ -104,16 +112,20 @@ static bool changes_whole_service(const struct own_instance *row, bool is_draini
     return count > 1;
 }
 
-/* Each change of member data takes time that grows with the cluster, so a whole service is drained in one. */
+/* Each change of member data takes time that grows with the cluster, so one call drains a whole service. */
 static int drain_entry(const struct own_table *table, const struct own_instance *row, bool is_draining) {
     const struct instance_id *id = own_id(row);
     const struct selkie_inet *address = changes_whole_service(row, is_draining) ? NULL : &id->address;
     return ignore_unknown(selkie_node_drain_instance(table->node, id->service, address, is_draining));
 }
 
+/* Ignores the drain, which the node sets in a separate call. */
 static bool is_same_entry(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
-    return strcmp(a->service, b->service) == 0 && strcmp(a->tags, b->tags) == 0 && a->weight == b->weight &&
-           a->is_strict == b->is_strict && a->health == b->health && a->has_record == b->has_record;
+    if (strcmp(a->service, b->service) != 0 || strcmp(a->tags, b->tags) != 0) {
+        return false;
+    }
+    return a->weight == b->weight && a->is_strict == b->is_strict && a->health == b->health &&
+           a->has_record == b->has_record;
 }
 
 static void mark_published(const struct own_instance *row, enum entry_scope scope) {
@@ -134,10 +146,14 @@ static int add_entry(const struct own_table *table, const struct own_instance *r
     mark_published(row, scope); /* if a later step fails, the entry must still be withdrawn */
     if (wanted->is_draining) {
         failed = drain_entry(table, row, true);
-        return failed != 0 ? failed : selkie_node_set_instance(table->node, wanted);
+        if (failed != 0) {
+            return failed;
+        }
+        return selkie_node_set_instance(table->node, wanted); /* now with its real health */
     }
 
-    /* The node may have applied a drain of the previous run. It shows none for a tag that is not set yet. */
+    /* The node may have applied a drain of the previous run from its snapshot, which has to end. For a service in the
+     * tags whose tag is not set yet, the node shows no entry, so the drain is ended in any case. */
     struct selkie_node_instance actual;
     if (own_table_find_entry(table, own_id(row), &actual) && !actual.is_draining) {
         return 0;
@@ -167,7 +183,8 @@ static int change_entry(const struct own_table *table, const struct own_instance
     return 0;
 }
 
-/* The tags may show an entry that the table has not published. */
+/* Returns true if the table has published an entry at the row's endpoint. The node cannot answer that: it also shows an
+ * entry for the service in the tags. */
 static bool is_published(const struct own_instance *row) {
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         if (each->is_in_member_data) {

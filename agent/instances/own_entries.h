@@ -5,7 +5,11 @@
 #include "agent/instances/own_table.h"
 
 /* Which of the instances at an endpoint its entry is to have. */
-enum entry_scope { ENTRY_OF_ALL, ENTRY_OF_PUBLISHED /* those that it has now */, ENTRY_OF_NONE };
+enum entry_scope {
+    ENTRY_OF_ALL,       /* all offered instances */
+    ENTRY_OF_PUBLISHED, /* those that it already stands for */
+    ENTRY_OF_NONE       /* there is no entry */
+};
 
 bool own_entries_include(enum entry_scope scope, const struct own_instance *row);
 

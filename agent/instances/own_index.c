@@ -15,7 +15,8 @@ struct own_group {
     struct hash_link link;
     struct list links; /* struct own_link */
     enum own_index index;
-    size_t removed_count, removed_drained_count; /* of a service: see own_index_removes_drained */
+    /* Only for a service: its rows for which is_removed_setting holds, and the drained ones among them. */
+    size_t removed_count, removed_drained_count;
     char key[];
 };
 
@@ -75,7 +76,10 @@ static const char *key_of(enum own_index index, const struct instance_id *id, ch
     case OWN_BY_SERVICE:
         return id->service;
     case OWN_BY_LOCAL_SERVICE:
-        return selkie_inet_is_unspecified(&id->address) && instance_id_suits_member_data(id) ? id->service : NULL;
+        if (selkie_inet_is_unspecified(&id->address) && instance_id_suits_member_data(id)) {
+            return id->service;
+        }
+        break;
     case OWN_BY_CHECK:
         break;
     }
@@ -83,7 +87,10 @@ static const char *key_of(enum own_index index, const struct instance_id *id, ch
 }
 
 const struct own_link *own_table_first_with_key(const struct own_table *table, enum own_index index, const char *key) {
-    const struct own_group *group = key != NULL ? find_group(table, index, key) : NULL;
+    if (key == NULL) {
+        return NULL;
+    }
+    const struct own_group *group = find_group(table, index, key);
     return group != NULL ? LIST_FRONT(&group->links, struct own_link, link) : NULL;
 }
 
@@ -98,17 +105,26 @@ const struct own_link *own_index_first_peer(const struct own_instance *row, enum
 }
 
 struct own_instance *own_index_replaced_by(const struct own_instance *row) {
+    if (!row->is_new) {
+        return NULL;
+    }
+    /* own_index_add puts a row directly after the row that it replaces. */
     struct own_instance *before = LIST_BEFORE(row, struct own_instance, link);
-    return row->is_new && before != NULL && before->lifecycle == OWN_REPLACED ? before : NULL;
+    if (before == NULL || before->lifecycle != OWN_REPLACED) {
+        return NULL;
+    }
+    return before;
 }
 
 /* ---- The state of a row ---- */
 
 static bool is_removed_setting(const struct own_instance *row) {
-    return row->lifecycle == OWN_REMOVED && row->origin < ORIGIN_REGISTRATION;
+    const bool is_configured = row->origin == ORIGIN_SETTINGS || row->origin == ORIGIN_TAGS;
+    return is_configured && row->lifecycle == OWN_REMOVED;
 }
 
-/* A removed row keeps its drain, so the counts need no other update. */
+/* Also updates the counts of removed rows in the row's service. The drain of a removed row does not change, so nothing
+ * else has to update them. */
 static void assign_lifecycle(struct own_instance *row, enum own_lifecycle lifecycle) {
     struct own_group *service = row->links[OWN_BY_SERVICE].group;
     const size_t drained = row->drain != NULL ? 1 : 0;
@@ -141,9 +157,14 @@ void own_index_set_lifecycle(struct own_table *table, struct own_instance *row, 
 }
 
 void own_index_set_pending(struct own_table *table, struct own_instance *row, bool is_pending) {
-    if (row->is_pending != is_pending) {
-        row->is_pending = is_pending;
-        table->pending_count = is_pending ? table->pending_count + 1 : table->pending_count - 1;
+    if (row->is_pending == is_pending) {
+        return;
+    }
+    row->is_pending = is_pending;
+    if (is_pending) {
+        table->pending_count++;
+    } else {
+        table->pending_count--;
     }
 }
 
@@ -190,7 +211,7 @@ void own_index_add(struct own_table *table, struct own_instance *row, struct own
 }
 
 void own_index_remove(struct own_table *table, struct own_instance *row) {
-    assign_lifecycle(row, OWN_WITHDRAWING);
+    assign_lifecycle(row, OWN_WITHDRAWING); /* takes it out of the counts of removed rows */
     own_index_set_pending(table, row, false);
     own_index_remove_checks(table, row);
     for (enum own_index index = OWN_BY_ID; index < OWN_BY_CHECK; index++) {

@@ -25,14 +25,15 @@ enum { OVERFLOWS_MAX = 32 };
 /* One call of own_table_publish. */
 struct publication {
     struct own_table *table;
-    unsigned overflows;
+    unsigned overflows;  /* the entries that did not fit */
     size_t records_left; /* see is_in_this_step */
     int failed;          /* the latest error */
     struct error *error; /* its description */
 };
 
-/* Call it once before publishing a stale row. Member data is never behind, and only the node can refuse a new row, so
- * neither waits for a later step. */
+/* Returns false if the row has to wait for a later step. Call it once for each row, because it counts the row.
+ * Only changes of existing records can wait: member data must never be behind, and the caller needs to know now whether
+ * the node refuses a new row. */
 static bool is_in_this_step(struct publication *publication, const struct own_instance *row) {
     if (row->is_new || row->is_in_member_data || row->written == NULL) {
         return true;
@@ -75,6 +76,7 @@ static bool needs_member_data(const struct own_table *table, const struct own_in
     return instance_id_is_name(own_id(instance)) || own_rules_has_election(table, own_id(instance)->service);
 }
 
+/* An instance that needs member data, but has been only a record so far, loses nothing by staying so. */
 static bool can_do_without_entry(const struct own_table *table, const struct own_instance *instance) {
     const bool is_out_already = !instance->is_new && !instance->is_in_member_data && instance->has_record;
     return is_out_already || !needs_member_data(table, instance);
@@ -91,15 +93,22 @@ static int restrict_entry(struct own_table *table, const struct own_instance *ro
         if (!can_do_without_entry(table, each)) {
             return SELKIE_NODE_E_TOO_LARGE;
         }
-        const int failed = each->has_record ? 0 : publish_record(table, each, error);
+        if (each->has_record) {
+            continue;
+        }
+        const int failed = publish_record(table, each, error);
+        if (failed == SELKIE_NODE_E_KV_FULL) {
+            return failed;
+        }
         if (failed != 0) {
-            return failed == SELKIE_NODE_E_KV_FULL ? failed : SELKIE_NODE_E_TOO_LARGE;
+            return SELKIE_NODE_E_TOO_LARGE; /* it cannot have a record, for example without a store */
         }
     }
     return own_entries_update(table, row, scope);
 }
 
-/* Publishes the largest entry that fits: that of all instances at the endpoint, that of the current ones, or none. */
+/* Publishes the largest entry that fits: one for all instances at the endpoint, one for those that it has stood for so
+ * far, or none. */
 static int fit_entry(struct publication *publication, const struct own_instance *row, struct error *error) {
     struct own_table *table = publication->table;
     if (publication->overflows < OVERFLOWS_MAX || needs_member_data(table, row)) {
@@ -139,6 +148,7 @@ static bool shares_endpoint(const struct own_instance *instance) {
     return false;
 }
 
+/* Writes the records at the row's endpoint that have changed, or that are needed now because the entry is shared. */
 static void publish_records(struct publication *publication, const struct own_instance *row) {
     struct own_table *table = publication->table;
     const bool is_shared = shares_endpoint(row);
@@ -153,7 +163,8 @@ static void publish_records(struct publication *publication, const struct own_in
         if (failed != 0) {
             fail_instance(publication, each, failed, &error);
         } else if (replaced != NULL) {
-            /* Another service means another key. Thousands of instances have no room for both records. */
+            /* If the instance has moved to another service, the previous record has another key and still exists. It
+             * goes now, because the store has no room for two records each of thousands of instances. */
             own_records_withdraw(table, replaced);
         }
         if (table->refused != NULL) {
@@ -188,8 +199,9 @@ static void publish_endpoint(struct publication *publication, const struct own_i
     if (table->refused != NULL) {
         return;
     }
+    /* `postpone` clears is_stale, so the rows that still have it were published. */
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
-        if (each->is_stale && own_instance_is_offered(each)) { /* so it was not postponed */
+        if (each->is_stale && own_instance_is_offered(each)) {
             own_index_set_pending(table, each, false);
             each->is_stale = false;
         }
@@ -198,7 +210,8 @@ static void publish_endpoint(struct publication *publication, const struct own_i
 
 /* ---- Removed and replaced rows ---- */
 
-/* Without its entry, the service in the tags is passing. So a drained one stays until the tag has gone, or the commit. */
+/* Without an entry, readers consider the service in the tags passing. So if it is drained, its entry must stay while the
+ * tag still names it. The entry goes once the tag has changed, or after the commit. */
 static bool must_outlast_tag(const struct own_table *table, const struct own_instance *row) {
     if (row->drain == NULL || !instance_id_is_name(own_id(row))) {
         return false;
@@ -234,7 +247,10 @@ static int shrink_entry(struct own_table *table, const struct own_instance *row)
     if (failed == SELKIE_NODE_E_TOO_LARGE) {
         failed = restrict_entry(table, row, ENTRY_OF_NONE, &ignored);
     }
-    return failed == SELKIE_NODE_E_TOO_LARGE || failed == SELKIE_NODE_E_KV_FULL ? 0 : failed;
+    if (failed == SELKIE_NODE_E_TOO_LARGE || failed == SELKIE_NODE_E_KV_FULL) {
+        return 0;
+    }
+    return failed;
 }
 
 /* After an error, the rows outlast the commit, and the next commit tries again. */
@@ -263,11 +279,13 @@ static void withdraw_rows(struct publication *publication, bool includes_replace
 
 /* ---- Room in member data ---- */
 
+/* Returns true if the instance is only a record because member data was full. */
 static bool has_overflowed(const struct own_instance *instance) {
     return !instance->is_in_member_data && instance_id_suits_member_data(own_id(instance));
 }
 
-/* Takes the latest endpoint out of member data. A client displaces no instance of the operator. */
+/* Takes the entry of the newest instance that can do without it out of member data. A client displaces no instance of
+ * the operator. Returns false if it has not made room. */
 static bool displace_last_entry(struct own_table *table, bool is_for_client) {
     const struct own_instance *last = NULL;
     struct error ignored;
@@ -289,7 +307,8 @@ static bool only_clients_have_records(const struct own_table *table) {
     return true;
 }
 
-/* After any other error, own_table_retry tries again. */
+/* Puts the digest into member data, and displaces entries until it fits. After any other error, own_table_retry tries
+ * again. */
 static void announce_records(struct own_table *table) {
     while (own_records_announce(table) == SELKIE_NODE_E_TOO_LARGE) {
         if (!displace_last_entry(table, only_clients_have_records(table))) {
@@ -327,7 +346,7 @@ enum service_result own_table_publish_up_to(struct own_table *table, size_t reco
     struct publication publication = {.table = table, .records_left = records_max, .error = error};
     table->refused = NULL;
     table->has_backlog = false;
-    withdraw_rows(&publication, false);
+    withdraw_rows(&publication, false); /* the removed rows, to make room */
     OWN_CHANGED_EACH (row, table) {
         if (row->is_stale && own_instance_is_offered(row) && is_in_this_step(&publication, row)) {
             publish_endpoint(&publication, row);
@@ -336,7 +355,7 @@ enum service_result own_table_publish_up_to(struct own_table *table, size_t reco
             return service_result_of(publication.failed);
         }
     }
-    withdraw_rows(&publication, true);
+    withdraw_rows(&publication, true); /* the replaced rows too, now that their successors are published */
     announce_records(table);
     return service_result_of(publication.failed);
 }

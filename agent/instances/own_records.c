@@ -2,6 +2,7 @@
 
 #include "agent/base/own_member.h"
 #include "agent/base/rights.h"
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "cli/memory.h"
 
@@ -19,20 +20,28 @@ struct encoded_record {
     uint32_t state;
 };
 
-/* Each list ends after its first item too many, which record_encode refuses. */
+/* The lists that are built here end after RECORD_ITEMS_MAX + 1 items. That is enough for record_encode to refuse them,
+ * and cannot overflow their 16-bit counts. */
+static uint16_t limit_count(size_t count) {
+    return (uint16_t)min_size(count, RECORD_ITEMS_MAX + 1);
+}
+
 static void list_tags(struct instance_record *record, const json_t *tags) {
     const char **list = memory_zeroed(json_array_size(tags) + 1, sizeof *list);
-    for (; record->tag_count < json_array_size(tags) && record->tag_count <= RECORD_ITEMS_MAX; record->tag_count++) {
-        list[record->tag_count] = json_string_value(json_array_get(tags, record->tag_count));
+    record->tag_count = limit_count(json_array_size(tags));
+    for (size_t i = 0; i < record->tag_count; i++) {
+        list[i] = json_string_value(json_array_get(tags, i));
     }
     record->tags = list;
 }
 
 static void list_pairs(struct instance_record *record, const json_t *details) {
-    json_t *meta = json_object_get(details, "meta"), *addresses = json_object_get(details, "tagged_addresses"), *value;
+    json_t *meta = json_object_get(details, "meta");
+    json_t *addresses = json_object_get(details, "tagged_addresses");
     struct record_meta *pairs = memory_zeroed(json_object_size(meta) + 1, sizeof *pairs);
     struct record_address *tagged = memory_zeroed(json_object_size(addresses) + 1, sizeof *tagged);
     const char *key;
+    json_t *value;
     json_object_foreach(meta, key, value) {
         if (record->meta_count <= RECORD_ITEMS_MAX) {
             pairs[record->meta_count++] = (struct record_meta){key, json_string_value(value)};
@@ -48,7 +57,7 @@ static void list_pairs(struct instance_record *record, const json_t *details) {
     record->tagged_addresses = tagged;
 }
 
-/* `record` has the state of the instance: its drain and its checks. */
+/* The caller sets the drain and the checks of `record`. The other fields come from `spec`. */
 static void encode_record(struct encoded_record *encoded, const struct instance_spec *spec,
                           struct instance_record record) {
     char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
@@ -89,21 +98,21 @@ static const char *find_type(const json_t *check) {
 bool instance_spec_fits_record(const struct instance_spec *spec) {
     const json_t *named = json_object_get(spec->details, "checks");
     struct record_check *checks = memory_zeroed(json_array_size(named) + 1, sizeof *checks);
-    struct instance_record record = {.checks = checks};
+    struct instance_record record = {.checks = checks, .check_count = limit_count(json_array_size(named))};
     struct encoded_record encoded;
-    for (; record.check_count < json_array_size(named) && record.check_count <= RECORD_ITEMS_MAX;
-         record.check_count++) {
-        const json_t *check = json_array_get(named, record.check_count);
-        checks[record.check_count] = (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"),
-                                                           find_type(check), STATUS_PASSING};
+    for (size_t i = 0; i < record.check_count; i++) {
+        const json_t *check = json_array_get(named, i);
+        checks[i] = (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"), find_type(check),
+                                          STATUS_PASSING};
     }
     encode_record(&encoded, spec, record);
     free(checks);
     return encoded.size > 0;
 }
 
-/* ---- What it has ---- */
+/* ---- What the store has ---- */
 
+/* A record that this member has published. */
 struct own_record {
     const char *key; /* follows the struct */
     size_t cost;
@@ -144,16 +153,24 @@ static void remove_own_record(struct own_records *own, struct own_record *remove
 
 void own_records_free(struct own_records *own) {
     while (own->by_key != NULL) {
-        remove_own_record(own, *(struct own_record **)own->by_key);
+        remove_own_record(own, *(struct own_record **)own->by_key); /* a node of the tree begins with its item */
     }
 }
 
+/* Returns true if the store already has this value under this key, written by this generation of this member. */
 static bool is_stored(const selkie_node *node, const struct selkie_kv_entry *wanted) {
     const struct selkie_inet self = own_member(node).address;
+
+    /* Ephemeral entries of one key are sorted by member, so the search begins before all generations of this member. */
     struct selkie_kv_entry entry = {.key = wanted->key, .is_ephemeral = true};
-    memcpy(&entry.member, &self, SELKIE_INET_ADDR_SIZE); /* before all generations of this member */
-    return selkie_node_kv_next(node, wanted->key, &entry, &entry) && memcmp(&entry.member, &self, sizeof self) == 0 &&
-           entry.value_size == wanted->value_size && memcmp(entry.value, wanted->value, entry.value_size) == 0;
+    memcpy(&entry.member, &self, SELKIE_INET_ADDR_SIZE);
+    if (!selkie_node_kv_next(node, wanted->key, &entry, &entry)) {
+        return false;
+    }
+    if (memcmp(&entry.member, &self, sizeof self) != 0) {
+        return false;
+    }
+    return entry.value_size == wanted->value_size && memcmp(entry.value, wanted->value, entry.value_size) == 0;
 }
 
 /* ---- The difference ---- */
@@ -169,35 +186,59 @@ int own_records_announce(const struct own_table *table) {
     if (failed == SELKIE_NODE_E_TOO_LARGE && !has_same_digest) {
         /* Readers need the digest, also if the caller cannot make room for the state. */
         const int digest_failed = selkie_node_set_record_digest(table->node, own->digest);
-        return digest_failed != 0 ? digest_failed : failed;
+        if (digest_failed != 0) {
+            return digest_failed;
+        }
     }
     return failed;
+}
+
+/* Returns false if readers would reject the record, or if its key is that of another ID: a key has only the hash.
+ * `before` is the published record with this key, or NULL. */
+static bool is_readable(const struct encoded_record *encoded, const struct own_record *before) {
+    char id[INSTANCE_ID_SIZE];
+    struct instance_record *decoded = record_decode(encoded->key, encoded->bytes, encoded->size);
+    if (decoded == NULL) {
+        return false;
+    }
+    const bool collides = before != NULL && strcmp(instance_id_format(own_id(before->writer), id), decoded->id) != 0;
+    free(decoded);
+    return !collides;
 }
 
 /* `before` is the published record with this key, or NULL. */
 static int validate_record(const struct own_records *own, const struct encoded_record *encoded,
                            const struct own_record *before, struct error *error) {
-    char id[INSTANCE_ID_SIZE];
     if (encoded->size == 0) {
         error_set(error, "the instance is too large: its description has at most 16 KiB, and %d items in each list",
                   RECORD_ITEMS_MAX);
         return SELKIE_NODE_E_KV_TOO_LARGE;
     }
-    struct instance_record *decoded = record_decode(encoded->key, encoded->bytes, encoded->size);
-    const bool is_valid =
-        decoded != NULL && (before == NULL || strcmp(instance_id_format(own_id(before->writer), id), decoded->id) == 0);
-    free(decoded);
-    if (!is_valid) {
+    if (!is_readable(encoded, before)) {
         error_set(error, "the instance has an invalid name, host or ID, or text that is not UTF-8");
         return SELKIE_NODE_E_INVALID;
     }
-    const size_t cost = own->cost - (before != NULL ? before->cost : 0) + encoded->cost;
-    if (cost > MEMBER_RECORD_BYTES_MAX || (before == NULL && own->count >= MEMBER_RECORDS_MAX)) {
+    const size_t replaced_cost = before != NULL ? before->cost : 0;
+    const size_t cost = own->cost - replaced_cost + encoded->cost;
+    const bool is_one_too_many = before == NULL && own->count >= MEMBER_RECORDS_MAX;
+    if (cost > MEMBER_RECORD_BYTES_MAX || is_one_too_many) {
         error_set(error, "this member has too many instances: at most %d can have a record, with %d MiB in all",
                   MEMBER_RECORDS_MAX, MEMBER_RECORD_BYTES_MAX >> 20);
         return SELKIE_NODE_E_KV_FULL;
     }
     return 0;
+}
+
+/* Describes SELKIE_NODE_E_KV_FULL. The node has that one error for two limits, which need different advice. */
+static void explain_full_store(const selkie_node *node, const struct selkie_kv_entry *entry, struct error *error) {
+    char text[SELKIE_ERRMSG_SIZE];
+    const char *why = selkie_node_kv_validate(node, entry, text);
+    error_set(error, "cannot publish the instance: %s", why != NULL ? why : own_strerror(node, SELKIE_NODE_E_KV_FULL));
+
+    struct selkie_kv_status status;
+    selkie_node_kv_get_status(node, &status);
+    const uint64_t size = status.reserved_size + SELKIE_KV_ENTRY_COST + strlen(entry->key) + entry->value_size;
+    error->code = size > status.limit ? OWN_SPACE_FULL : OWN_SHARE_FULL;
 }
 
 /* `before` is the published record with this key, or NULL. */
@@ -210,21 +251,16 @@ static int write_entry(const struct own_table *table, const struct encoded_recor
                                           .is_ephemeral = true,
                                           .may_be_reserved = true,
                                           .may_exceed_limit = table->is_starting};
+    /* An unchanged record is not written again. A new state is certainly a change, which saves the lookup. */
     const bool has_new_state = before != NULL && before->state != encoded->state;
     if (!has_new_state && is_stored(table->node, &entry)) {
         return 0;
     }
     const int failed = selkie_node_kv_set(table->node, &entry);
-    char text[SELKIE_ERRMSG_SIZE];
-    const char *why = failed == SELKIE_NODE_E_KV_FULL ? selkie_node_kv_validate(table->node, &entry, text) : NULL;
-    if (failed != 0) {
-        error_set(error, "cannot publish the instance: %s", why != NULL ? why : own_strerror(table->node, failed));
-    }
     if (failed == SELKIE_NODE_E_KV_FULL) {
-        struct selkie_kv_status status;
-        selkie_node_kv_get_status(table->node, &status);
-        const uint64_t size = status.reserved_size + SELKIE_KV_ENTRY_COST + strlen(entry.key) + entry.value_size;
-        error->code = size > status.limit ? OWN_SPACE_FULL : OWN_SHARE_FULL;
+        explain_full_store(table->node, &entry, error);
+    } else if (failed != 0) {
+        error_set(error, "cannot publish the instance: %s", own_strerror(table->node, failed));
     }
     return failed;
 }
@@ -250,7 +286,7 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     if (record == NULL) {
         record = add_own_record(own, encoded.key);
     } else {
-        record->writer->written = NULL;
+        record->writer->written = NULL; /* a row that this one replaces must no longer withdraw the record */
     }
     own->cost += encoded.cost - record->cost;
     record->cost = encoded.cost;
@@ -259,7 +295,9 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     record->writer = instance;
     instance->written = record;
     if (own->count == 1) {
-        (void)own_records_announce(table); /* before an entry takes the room. The publisher tries again */
+        /* The first digest needs room in member data, so it goes in before an entry takes that room. If this fails, the
+         * publisher tries again. */
+        (void)own_records_announce(table);
     }
     return 0;
 }
@@ -275,13 +313,20 @@ int own_records_write(struct own_table *table, struct own_instance *instance, st
         error_set(error, "the instance needs a record in the key-value store, which is off: set `kv on`");
     }
     const bool lacks_room = failed == SELKIE_NODE_E_KV_FULL || failed == SELKIE_NODE_E_KV_TOO_LARGE;
-    return lacks_room && instance->drain != NULL ? write_record(table, instance, NULL, error) : failed;
+    if (lacks_room && instance->drain != NULL) {
+        return write_record(table, instance, NULL, error); /* the drain matters more than its reason */
+    }
+    return failed;
 }
 
-/* After any other error, the member is leaving or has lost the right, and the others drop the entry themselves. */
 void own_records_withdraw(struct own_table *table, const struct own_instance *instance) {
     struct own_record *record = instance->written;
-    if (record != NULL && selkie_node_kv_delete_reserved(table->node, record->key, true) != SELKIE_NODE_E_NO_MEMORY) {
-        remove_own_record(&table->records, record);
+    if (record == NULL) {
+        return;
     }
+    if (selkie_node_kv_delete_reserved(table->node, record->key, true) == SELKIE_NODE_E_NO_MEMORY) {
+        return; /* the next commit tries again */
+    }
+    /* After any other error, the member is leaving or has lost the right, and the others drop the entry themselves. */
+    remove_own_record(&table->records, record);
 }

@@ -28,14 +28,15 @@ bool own_rules_covers_tags(const struct instance_id *id, const char *service) {
 static const struct own_instance *find_hiding(const struct own_table *table, const char *service, uint16_t port) {
     OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_LOCAL_SERVICE, service) {
         const struct instance_id *id = own_id(each);
-        if (each->origin != ORIGIN_CLIENT && !instance_id_is_name(id) &&
-            (port == 0 || selkie_inet_port(&id->address) == port)) {
+        const bool has_port = port == 0 || selkie_inet_port(&id->address) == port;
+        if (has_port && each->origin != ORIGIN_CLIENT && !instance_id_is_name(id)) {
             return each;
         }
     }
     return NULL;
 }
 
+/* Returns true if this instance would be the first to hide the service in the tags. */
 static bool would_hide_tags(const struct own_table *table, const struct instance_id *id) {
     return own_rules_covers_tags(id, service_tag(table)) && find_hiding(table, id->service, 0) == NULL;
 }
@@ -43,8 +44,13 @@ static bool would_hide_tags(const struct own_table *table, const struct instance
 bool own_rules_check_tags(const struct own_table *table, const char *service, uint16_t port, struct error *error) {
     const struct own_instance *hiding = find_hiding(table, service, 0);
     char id[INSTANCE_ID_SIZE];
-    return hiding == NULL || find_hiding(table, service, port) != NULL ||
-           error_set(error,
+    if (hiding == NULL) {
+        return true;
+    }
+    if (find_hiding(table, service, port) != NULL) {
+        return true; /* the tags describe an instance that exists */
+    }
+    return error_set(error,
                      "the tags service and port would have no effect, because this member has the instance %s: add "
                      "another instance with `selkie register %s:%u`",
                      instance_id_format(own_id(hiding), id), service, port);
@@ -52,10 +58,11 @@ bool own_rules_check_tags(const struct own_table *table, const char *service, ui
 
 /* ---- The instances of client sockets ---- */
 
-/* Returns NULL if the two can coexist. */
+/* Returns why the instance of a client cannot exist beside the other instance, or NULL if it can. */
 static const char *conflict_reason(const struct own_table *table, const struct instance_id *client,
                                    const struct instance_id *other) {
-    if ((client->given[0] != '\0' || other->given[0] != '\0') && instance_id_equal(client, other)) {
+    const bool has_given_id = client->given[0] != '\0' || other->given[0] != '\0';
+    if (has_given_id && instance_id_equal(client, other)) {
         return "both have the same ID";
     }
     if (strcasecmp(client->service, other->service) != 0) {
@@ -67,16 +74,21 @@ static const char *conflict_reason(const struct own_table *table, const struct i
     if (selkie_inet_port(&other->address) == selkie_inet_port(&client->address)) {
         return "NAME:PORT would no longer select that instance";
     }
-    return own_rules_has_election(table, client->service) ? "an election needs exactly one instance of the service"
-                                                          : NULL;
+    if (own_rules_has_election(table, client->service)) {
+        return "an election needs exactly one instance of the service";
+    }
+    return NULL;
 }
 
 static bool check_no_conflict_in(const struct own_table *table, enum own_index index, const struct instance_id *client,
                                  const struct own_instance *replaced, struct error *error) {
     char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
     OWN_INSTANCES_LIKE (other, table, index, client) {
+        if (other == replaced || other->origin == ORIGIN_TAGS) {
+            continue; /* would_hide_tags covers the service in the tags */
+        }
         const char *reason = conflict_reason(table, client, own_id(other));
-        if (reason != NULL && other != replaced && other->origin != ORIGIN_TAGS) {
+        if (reason != NULL) {
             return error_set(error, "%s conflicts with this member's %s: %s", instance_id_format(client, text),
                              instance_id_format(own_id(other), other_text), reason);
         }
@@ -96,7 +108,7 @@ bool own_rules_has_conflict(const struct own_table *table, const struct instance
     return !check_no_conflict(table, id, NULL, &ignored) || would_hide_tags(table, id);
 }
 
-/* The client sockets limit the number of their instances. */
+/* Evicts the instances of clients that conflict with `winner`. Client sockets have few instances, so this visits all. */
 static void evict_clients(struct own_table *table, const struct instance_id *winner) {
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
         if (own_instance_is_offered(each) && own_id(each) != winner &&
@@ -124,6 +136,7 @@ void own_rules_evict_for_tags(struct own_table *table) {
 
 /* ---- Admission. `old` is the instance with the same ID, or NULL ---- */
 
+/* Returns the address to which clients of the instance connect. */
 static struct selkie_inet server_address(const struct own_table *table, const struct instance_id *id) {
     struct selkie_inet address =
         selkie_inet_is_unspecified(&id->address) ? own_member(table->node).address : id->address;
@@ -131,7 +144,8 @@ static struct selkie_inet server_address(const struct own_table *table, const st
     return address;
 }
 
-/* Checks the instances at one endpoint. Member data has the port of the service in the tags. */
+/* Refuses `id` if an instance at `endpoint` is the same server in another form. It compares public IDs, because only
+ * member data has the port of the service in the tags. */
 static bool check_no_alias_at(const struct own_table *table, const struct instance_id *endpoint,
                               const struct instance_id *id, struct error *error) {
     const struct selkie_inet address = server_address(table, id);
@@ -155,9 +169,15 @@ static bool check_no_alias(const struct own_table *table, const struct instance_
     if (id->given[0] != '\0' || !instance_id_suits_member_data(id)) {
         return true;
     }
-    struct instance_id other_form = *id, name = *id;
+    /* The service in the tags is indexed by its name alone. */
+    struct instance_id name = *id;
     name.address = (struct selkie_inet){0};
-    other_form.address = selkie_inet_is_unspecified(&id->address) ? own_member(table->node).address : name.address;
+
+    /* NAME:PORT becomes NAME:ADDRESS:PORT, and the reverse. */
+    struct instance_id other_form = name;
+    if (selkie_inet_is_unspecified(&id->address)) {
+        other_form.address = own_member(table->node).address;
+    }
     selkie_inet_set_port(&other_form.address, selkie_inet_port(&id->address));
     return check_no_alias_at(table, &other_form, id, error) && check_no_alias_at(table, &name, id, error);
 }
@@ -165,11 +185,14 @@ static bool check_no_alias(const struct own_table *table, const struct instance_
 static bool admit_setting(struct own_table *table, const struct instance_id *id, const struct own_instance *old,
                           struct error *error) {
     char text[INSTANCE_ID_SIZE];
+    if (old != NULL && old->origin == ORIGIN_SETTINGS) {
+        return true; /* a reload replaces the setting */
+    }
     if (old != NULL) {
-        return old->origin == ORIGIN_SETTINGS ||
-               error_set(error, "this instance is registered: run `selkie deregister %s%s` first",
+        return error_set(error, "this instance is registered: run `selkie deregister %s%s` first",
                          own_selector_prefix(id), instance_id_format(id, text));
     }
+    /* A setting takes the place of the service that `selkie tags` has added. */
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_TAGS) {
         if (own_instance_is_offered(each) && own_rules_covers_tags(id, own_id(each)->service)) {
             own_index_set_lifecycle(table, each, OWN_REMOVED);
@@ -179,9 +202,12 @@ static bool admit_setting(struct own_table *table, const struct instance_id *id,
         return check_no_alias(table, id, error);
     }
     const struct own_instance *hiding = find_hiding(table, id->service, 0);
-    return hiding == NULL ||
-           error_set(error, "--tag service=%s would have no effect, because %s is registered: use --service instead",
-                     id->service, instance_id_format(own_id(hiding), text));
+    if (hiding != NULL) {
+        return error_set(error,
+                         "--tag service=%s would have no effect, because %s is registered: use --service instead",
+                         id->service, instance_id_format(own_id(hiding), text));
+    }
+    return true;
 }
 
 static bool admit_registration(const struct own_table *table, const struct instance_id *id,
@@ -196,24 +222,37 @@ static bool admit_registration(const struct own_table *table, const struct insta
                          instance_id_format(id, text),
                          is_client ? "" : ": give that service a `service` line in the settings");
     }
-    return (old != NULL && instance_id_same_endpoint(own_id(old), id)) ||
-           (check_no_alias(table, id, error) && (!is_client || check_no_conflict(table, id, old, error)));
+    if (old != NULL && instance_id_same_endpoint(own_id(old), id)) {
+        return true; /* this endpoint has been admitted before */
+    }
+    if (!check_no_alias(table, id, error)) {
+        return false;
+    }
+    if (is_client) {
+        return check_no_conflict(table, id, old, error);
+    }
+    return true; /* the operator wins each conflict: own_rules_admit has evicted the clients */
 }
 
-/* A check may move from one setting to another. A setting that is not new is about to be replaced, and its successor
- * claims its IDs then. */
+/* Returns the instance that has a check with this ID and will keep it, or NULL. */
 static struct own_instance *find_check_holder(const struct own_table *table, const char *check_id,
                                               const struct own_instance *old, bool is_setting) {
     OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_CHECK, check_id) {
-        const bool is_outgoing = each == old || (is_setting && each->origin == ORIGIN_SETTINGS && !each->is_new);
-        if (!is_outgoing && own_instance_find_check(each, check_id) != NULL) {
+        /* A reload replaces all settings, and may move a check from one to another. So a setting that it has not
+         * replaced yet holds no ID: its successor will claim the IDs that it still needs. */
+        const bool awaits_reload = is_setting && each->origin == ORIGIN_SETTINGS && !each->is_new;
+        if (each == old || awaits_reload) {
+            continue;
+        }
+        if (own_instance_find_check(each, check_id) != NULL) {
             return each;
         }
     }
     return NULL;
 }
 
-/* A check is reported by its ID alone. A client socket cannot hold an ID against the operator. */
+/* A check is reported by its ID alone, so the IDs must be unique. If the operator wants an ID that the instance of a
+ * client has, that instance is evicted. Any other duplicate is refused. */
 static bool claim_check_ids(struct own_table *table, const struct own_request *request, const struct own_instance *old,
                             bool is_client, struct error *error) {
     char id[INSTANCE_ID_SIZE];
@@ -231,13 +270,21 @@ static bool claim_check_ids(struct own_table *table, const struct own_request *r
     return true;
 }
 
+static bool may_replace(const struct own_instance *old, const struct definition *definition,
+                        enum instance_origin origin) {
+    if (old->origin != origin) {
+        return origin != ORIGIN_CLIENT; /* a client never takes over from the operator */
+    }
+    /* An attached registration belongs to one connection, so it neither replaces another nor can be replaced. */
+    return !old->definition.is_attached && !definition->is_attached;
+}
+
 static bool check_replaceable(const struct own_table *table, const struct definition *definition,
                               enum instance_origin origin, struct error *error) {
     const struct instance_id *id = &definition->spec.id;
     const struct own_instance *old = own_table_find_registration(table, id);
     char text[INSTANCE_ID_SIZE];
-    if (old == NULL ||
-        (old->origin == origin ? !old->definition.is_attached && !definition->is_attached : origin != ORIGIN_CLIENT)) {
+    if (old == NULL || may_replace(old, definition, origin)) {
         return true;
     }
     instance_id_format(id, text);
@@ -256,9 +303,16 @@ enum service_result own_rules_admit(struct own_table *table, const struct own_re
         evict_clients(table, &spec->id);
     }
     const struct own_instance *old = own_table_find(table, &spec->id);
+    const bool is_admitted = request->is_setting ? admit_setting(table, &spec->id, old, error)
+                                                 : admit_registration(table, &spec->id, old, is_client, error);
+    if (!is_admitted) {
+        return SERVICE_INVALID;
+    }
+
+    /* Without a record, the checks have only default IDs, which contain the ID of the instance. */
     const bool has_record = request->needs_record || instance_spec_needs_record(spec);
-    const bool good = (request->is_setting ? admit_setting(table, &spec->id, old, error)
-                                           : admit_registration(table, &spec->id, old, is_client, error)) &&
-                      (!has_record || claim_check_ids(table, request, old, is_client, error));
-    return good ? SERVICE_OK : SERVICE_INVALID;
+    if (has_record && !claim_check_ids(table, request, old, is_client, error)) {
+        return SERVICE_INVALID;
+    }
+    return SERVICE_OK;
 }

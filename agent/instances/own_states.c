@@ -15,11 +15,13 @@ enum { KEY_SIZE = sizeof OPERATOR + INSTANCE_ID_SIZE };
 
 static const char *format_key(char key[KEY_SIZE], const char *kind, const struct instance_id *id) {
     char text[INSTANCE_ID_SIZE];
-    (void)stpcpy(stpcpy(key, kind), instance_id_format(id, text));
+    char *end = stpcpy(key, kind);
+    (void)stpcpy(end, instance_id_format(id, text));
     return key;
 }
 
-/* Its name may also be the ID of a registration, so the service that `selkie tags` has added has a kind of its own. */
+/* Writes the key of the instance in "states". The service that `selkie tags` has added has a kind of its own, because
+ * its name may also be the ID of a registration. */
 static const char *key_of(char key[KEY_SIZE], const struct own_instance *instance) {
     static const char *const kinds[] = {[ORIGIN_SETTINGS] = OPERATOR,
                                         [ORIGIN_TAGS] = "tags ",
@@ -39,12 +41,16 @@ static bool read_endpoint(struct instance_id *endpoint, const char *text) {
     return text != NULL && instance_id_read(endpoint, text, &ignored);
 }
 
+/* Returns the reason of a drain of the previous run, whose instance has not returned yet, or NULL. */
 static const char *held_drain(const struct own_table *table, const char *key) {
     return json_string_value(json_object_get(json_object_get(table->held_states, key), "drain"));
 }
 
 static void release_key(struct own_table *table, const char *key) {
-    table->is_unsaved |= json_object_del(table->held_states, key) == 0;
+    const bool was_held = json_object_del(table->held_states, key) == 0;
+    if (was_held) {
+        table->is_unsaved = true;
+    }
 }
 
 /* ---- The snapshot ---- */
@@ -59,7 +65,8 @@ static const struct own_instance *find_published(const struct own_table *table, 
     return NULL;
 }
 
-/* The first instance at an endpoint has taken the drain from the snapshot, perhaps in the same change. */
+/* Returns true if an earlier instance at the same endpoint is drained. The snapshot has one drain for each endpoint, and
+ * that instance has taken it out already, perhaps in the same change. */
 static bool has_drained_sharer(const struct own_table *table, const struct own_instance *instance) {
     OWN_ROWS_LIKE (each, table, OWN_BY_ENDPOINT, own_id(instance)) {
         if (each != instance && (each->is_in_member_data || each->is_new)) {
@@ -69,19 +76,23 @@ static bool has_drained_sharer(const struct own_table *table, const struct own_i
     return false;
 }
 
-/* Makes the node forget a drain of the previous run, and returns true if it had one. The only instance of a service is
- * also stored by name. */
+/* Makes the node forget a drain of the previous run at this endpoint, and returns true if it had one. */
 static bool take_from_snapshot(const struct own_table *table, const struct instance_id *id) {
-    struct instance_id name = instance_id_endpoint(id);
-    selkie_inet_set_port(&name.address, 0);
-    if (!instance_id_suits_member_data(id) || find_published(table, id) != NULL ||
-        find_published(table, &name) != NULL) {
+    if (!instance_id_suits_member_data(id)) {
         return false;
     }
-    const bool had_instance = selkie_node_remove_instance(table->node, id->service, &id->address) == 0;
-    return selkie_node_remove_instance(table->node, id->service, &name.address) == 0 || had_instance;
+    /* The snapshot stores the drain of the only instance of a service by its name too. */
+    struct instance_id name = instance_id_endpoint(id);
+    selkie_inet_set_port(&name.address, 0);
+    if (find_published(table, id) != NULL || find_published(table, &name) != NULL) {
+        return false; /* the calls below would remove an entry of this run */
+    }
+    const bool had_endpoint = selkie_node_remove_instance(table->node, id->service, &id->address) == 0;
+    const bool had_name = selkie_node_remove_instance(table->node, id->service, &name.address) == 0;
+    return had_endpoint || had_name;
 }
 
+/* Adds a drain without a reason to the held states, unless this key has a drain already. */
 static void hold_drain(struct own_table *table, const char *key) {
     if (!json_is_object(json_object_get(table->held_states, key))) {
         json_put(table->held_states, key, json_object());
@@ -92,7 +103,8 @@ static void hold_drain(struct own_table *table, const char *key) {
     }
 }
 
-/* Returns false if version 0.3 has ended the drain. */
+/* Resolves the flag "drain_in_snapshot" of version 0.4. If the snapshot no longer has such a drain, version 0.3 has ended
+ * it in between: then this drops the held drain, and returns false. */
 static bool confirm_drain(const struct own_table *table, const char *key, bool is_in_snapshot) {
     json_t *state = json_object_get(table->held_states, key);
     const bool has_ended = json_flag_of(state, "drain_in_snapshot") && !is_in_snapshot;
@@ -110,56 +122,78 @@ static bool misses_setting(const struct own_table *table, const char *service) {
     const char *key;
     json_t *value;
     json_object_foreach(table->held_states, key, value) {
-        if (id_in_key(key, SETTING) != NULL && read_endpoint(&endpoint, json_string_value(value)) &&
-            strcasecmp(endpoint.service, service) == 0 &&
-            instance_id_give(&endpoint, id_in_key(key, SETTING), &ignored) &&
-            own_table_find(table, &endpoint) == NULL) {
+        const char *id = id_in_key(key, SETTING);
+        if (id == NULL || !read_endpoint(&endpoint, json_string_value(value))) {
+            continue;
+        }
+        if (strcasecmp(endpoint.service, service) != 0) {
+            continue;
+        }
+        if (instance_id_give(&endpoint, id, &ignored) && own_table_find(table, &endpoint) == NULL) {
             return true;
         }
     }
     return false;
 }
 
-/* The node cannot list its drains, so they are taken over when their endpoints return. A wrapper may return only after
- * a further restart. Apart from stored instances of clients, what the snapshot still has is the operator's. */
-static void take_over_drain(struct own_table *table, const struct own_instance *instance) {
-    const struct definition *definition = &instance->definition;
-    struct instance_id endpoint = instance_id_endpoint(own_id(instance));
-    char key[KEY_SIZE];
-    const bool is_marked =
-        json_flag_of(json_object_get(table->held_states, key_of(key, instance)), "drain_in_snapshot");
-    if (definition->is_resumed && held_drain(table, key) != NULL && !is_marked) {
-        return;
+/* Returns true if a drain that the snapshot has at the instance's endpoint applies, although the file does not have it. */
+static bool trusts_snapshot(const struct own_table *table, const struct own_instance *instance) {
+    if (!table->file_owns_drains) {
+        return true; /* an earlier version has run, which kept some drains only in the snapshot */
     }
+    if (instance->definition.is_attached && instance->origin != ORIGIN_CLIENT) {
+        return true; /* a wrapper may return only after a further restart */
+    }
+    /* A drained setting may have returned with another port or ID. */
+    return instance->origin == ORIGIN_SETTINGS && misses_setting(table, own_id(instance)->service);
+}
+
+/* Moves a drain at the instance's endpoint from the node's snapshot to the held states, or drops it. The node cannot
+ * list its drains, so this has to wait until an instance returns to the endpoint. */
+static void take_over_drain(struct own_table *table, const struct own_instance *instance) {
+    char key[KEY_SIZE];
+    key_of(key, instance);
+    const bool depends_on_snapshot = json_flag_of(json_object_get(table->held_states, key), "drain_in_snapshot");
+    if (instance->definition.is_resumed && held_drain(table, key) != NULL && !depends_on_snapshot) {
+        return; /* the file has the drain, so the node can keep its copy */
+    }
+    struct instance_id endpoint = instance_id_endpoint(own_id(instance));
     const bool is_client = instance->origin == ORIGIN_CLIENT;
     const bool is_in_snapshot = take_from_snapshot(table, &endpoint);
-    (void)confirm_drain(table, key, is_in_snapshot || is_client || has_drained_sharer(table, instance));
-    if (!is_in_snapshot) {
+
+    /* own_states_restore has already taken the drains of clients from the snapshot. */
+    const bool was_in_snapshot = is_in_snapshot || is_client || has_drained_sharer(table, instance);
+    (void)confirm_drain(table, key, was_in_snapshot);
+    if (!is_in_snapshot || !trusts_snapshot(table, instance)) {
         return;
     }
-    const bool counts = !table->file_owns_drains || (definition->is_attached && !is_client) ||
-                        (instance->origin == ORIGIN_SETTINGS && misses_setting(table, endpoint.service));
     if (is_client && !table->is_starting) {
+        /* The stored instances of clients return during the start. What the snapshot has after that is the operator's,
+         * so it is held for the operator, and does not drain this instance. */
         service_name_lower(own_id(instance)->service, endpoint.service);
         format_key(key, OPERATOR, &endpoint);
     }
-    if (counts) {
-        hold_drain(table, key);
-    }
+    hold_drain(table, key);
 }
 
 /* ---- Restoring ---- */
 
 void own_states_restore(struct own_table *table, const json_t *contents) {
-    const json_t *states = json_object_get(contents, "states"), *drains = json_object_get(contents, "client_drains");
+    const json_t *states = json_object_get(contents, "states");
+    const json_t *drains = json_object_get(contents, "client_drains");
     struct instance_id endpoint;
     char key[KEY_SIZE];
     table->held_states = json_is_object(states) ? json_deep_copy(states) : json_object();
     table->file_owns_drains = json_flag_of(contents, "owns_drains");
+    /* The drains of clients leave the snapshot first, so that no instance of the operator inherits one. */
     for (size_t i = 0; i < json_array_size(drains); i++) {
-        if (read_endpoint(&endpoint, json_string_value(json_array_get(drains, i))) &&
-            confirm_drain(table, format_key(key, CLIENT, &endpoint), take_from_snapshot(table, &endpoint)) &&
-            !table->file_owns_drains) {
+        if (!read_endpoint(&endpoint, json_string_value(json_array_get(drains, i)))) {
+            continue;
+        }
+        format_key(key, CLIENT, &endpoint);
+        const bool is_in_snapshot = take_from_snapshot(table, &endpoint);
+        const bool is_confirmed = confirm_drain(table, key, is_in_snapshot);
+        if (is_confirmed && !table->file_owns_drains) { /* a file that owns the drains has them in "states" */
             hold_drain(table, key);
         }
     }
@@ -168,9 +202,12 @@ void own_states_restore(struct own_table *table, const json_t *contents) {
 static void restore_checks(struct own_instance *instance, const json_t *saved) {
     for (size_t i = 0; i < instance->check_count; i++) {
         struct record_check *check = &instance->checks[i];
+        if (strcmp(check->type, "ttl") != 0) {
+            continue; /* the agent runs the other checks again */
+        }
+        const char *saved_name = json_text_of(saved, check->id);
         for (enum check_status status = STATUS_PASSING; status <= STATUS_CRITICAL; status++) {
-            if (strcmp(check->type, "ttl") == 0 &&
-                strcmp(json_text_of(saved, check->id), record_status_name(status)) == 0) {
+            if (strcmp(saved_name, record_status_name(status)) == 0) {
                 check->status = status;
                 instance->has_saved_checks = true;
             }
@@ -181,7 +218,7 @@ static void restore_checks(struct own_instance *instance, const json_t *saved) {
 void own_states_resume(struct own_table *table, struct own_instance *instance) {
     char key[KEY_SIZE];
     if (table->held_states == NULL) {
-        return;
+        return; /* the agent has no file */
     }
     take_over_drain(table, instance);
     if (instance->definition.is_resumed) {
@@ -202,7 +239,9 @@ void own_states_release(struct own_table *table, const struct own_instance *inst
 }
 
 void own_states_drop_removed_settings(struct own_table *table) {
-    json_t *before = json_copy(table->held_states), *value;
+    /* own_states_release has dropped the keys of the settings that have returned, so the others were removed. */
+    json_t *before = json_copy(table->held_states); /* the loop deletes keys */
+    json_t *value;
     struct instance_id endpoint;
     char key[KEY_SIZE];
     const char *name;
@@ -213,8 +252,11 @@ void own_states_drop_removed_settings(struct own_table *table) {
         snprintf(key, sizeof key, OPERATOR "%s", id_in_key(name, SETTING));
         release_key(table, key);
         release_key(table, name);
-        if (read_endpoint(&endpoint, json_string_value(value)) &&
-            held_drain(table, format_key(key, OPERATOR, &endpoint)) == NULL) {
+        if (!read_endpoint(&endpoint, json_string_value(value))) {
+            continue;
+        }
+        /* The copy in the snapshot goes too, unless another held drain has this endpoint as its ID. */
+        if (held_drain(table, format_key(key, OPERATOR, &endpoint)) == NULL) {
             (void)take_from_snapshot(table, &endpoint);
         }
     }
@@ -225,12 +267,17 @@ void own_states_expire(struct own_table *table) {
     json_t *kept = json_object();
     char key[KEY_SIZE];
     OWN_ROWS_EACH (each, table) {
-        json_t *state = each->is_inactive ? json_object_get(table->held_states, key_of(key, each)) : NULL;
+        if (!each->is_inactive) {
+            continue;
+        }
+        json_t *state = json_object_get(table->held_states, key_of(key, each));
         if (state != NULL) {
             json_put(kept, key, json_incref(state));
         }
     }
-    table->is_unsaved |= json_object_size(kept) != json_object_size(table->held_states);
+    if (json_object_size(kept) != json_object_size(table->held_states)) {
+        table->is_unsaved = true;
+    }
     json_decref(table->held_states);
     table->held_states = kept;
 }
@@ -250,7 +297,8 @@ json_t *own_states_describe_checks(const struct own_instance *instance) {
 
 /* Frees the object, and returns its text without the braces. */
 static char *format_fields(json_t *object) {
-    char *line = json_line(object), *fields = memory_copy_part(line + 1, strlen(line) - 2);
+    char *line = json_line(object);
+    char *fields = memory_copy_part(line + 1, strlen(line) - 2);
     free(line);
     return fields;
 }
@@ -264,9 +312,10 @@ static void append_field(char **fields, const char *name, char *value) {
     free(value);
 }
 
-/* Returns NULL if the instance has no state. */
+/* Returns the value for the instance in "states", which the caller frees, or NULL if the instance has no state. */
 static char *format_state(const struct own_instance *instance) {
-    char *fields = memory_copy(""), *state = NULL;
+    char *fields = memory_copy("");
+    char *state = NULL;
     if (instance->drain != NULL) {
         append_field(&fields, "drain", json_quote(instance->drain));
     }
@@ -276,7 +325,9 @@ static char *format_state(const struct own_instance *instance) {
     }
     if (fields[0] != '\0') {
         state = memory_resize(NULL, strlen(fields) + sizeof "{}", 1);
-        (void)stpcpy(stpcpy(stpcpy(state, "{"), fields), "}");
+        char *end = stpcpy(state, "{");
+        end = stpcpy(end, fields);
+        (void)stpcpy(end, "}");
     }
     json_decref(checks);
     free(fields);
@@ -286,7 +337,8 @@ static char *format_state(const struct own_instance *instance) {
 /* It builds no JSON tree, because a drain can change thousands of instances. */
 void own_states_update(struct own_table *table, struct own_instance *instance) {
     char key[KEY_SIZE], endpoint[INSTANCE_ID_SIZE];
-    char *text = memory_copy(""), *state = format_state(instance);
+    char *text = memory_copy("");
+    char *state = format_state(instance);
     if (instance->drain != NULL && instance->origin == ORIGIN_SETTINGS) {
         append_field(&text, format_key(key, SETTING, own_id(instance)),
                      json_quote(instance_id_format_endpoint(own_id(instance), endpoint)));
@@ -295,28 +347,35 @@ void own_states_update(struct own_table *table, struct own_instance *instance) {
     if (state != NULL) {
         append_field(&text, key, state);
     }
-    release_key(table, key); /* a duplicate would damage the file */
-    table->is_unsaved |= strcmp(text, instance->state_text) != 0;
+    release_key(table, key); /* the file also gets the held states, and must not have this key twice */
+    if (strcmp(text, instance->state_text) != 0) {
+        table->is_unsaved = true;
+    }
     free(instance->state_text);
     instance->state_text = text;
 }
 
-/* If another instance has the endpoint of a held drain, the drain in the snapshot is that instance's. */
+/* Returns the value of "client_drains": the endpoints of the drained instances of clients, offered or still held. */
 static char *format_client_drains(const struct own_table *table) {
     json_t *list = json_array(), *state;
     struct instance_id endpoint;
     char text[INSTANCE_ID_SIZE];
     const char *key;
-    json_append(list, json_null());
+    json_append(list, json_null()); /* for version 0.4: see own_states.h */
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
         if (own_instance_is_offered(each) && each->drain != NULL) {
             json_append(list, json_text(instance_id_format_endpoint(own_id(each), text)));
         }
     }
     json_object_foreach(table->held_states, key, state) {
-        if (held_drain(table, key) != NULL && read_endpoint(&endpoint, id_in_key(key, CLIENT)) &&
-            !instance_id_is_name(&endpoint) && find_published(table, &endpoint) == NULL) {
-            json_append(list, json_text(id_in_key(key, CLIENT)));
+        const char *id = id_in_key(key, CLIENT);
+        const bool is_endpoint = read_endpoint(&endpoint, id) && !instance_id_is_name(&endpoint);
+        if (!is_endpoint || held_drain(table, key) == NULL) {
+            continue;
+        }
+        /* If another instance has this endpoint now, a drain in the snapshot is that instance's. */
+        if (find_published(table, &endpoint) == NULL) {
+            json_append(list, json_text(id));
         }
     }
     return json_line(list);
@@ -330,9 +389,17 @@ char *own_states_format(const struct own_table *table) {
     OWN_INSTANCES_EACH (each, table) {
         size += strlen(each->state_text) + 1;
     }
-    char *text = memory_resize(NULL, size, 1), *end = text + snprintf(text, size, frame, drains, held);
+    char *text = memory_resize(NULL, size, 1);
+    char *end = text + snprintf(text, size, frame, drains, held);
     OWN_INSTANCES_EACH (each, table) {
-        end = stpcpy(stpcpy(end, each->state_text[0] != '\0' && end[-1] != '{' ? "," : ""), each->state_text);
+        if (each->state_text[0] == '\0') {
+            continue;
+        }
+        const bool is_first_field = end[-1] == '{';
+        if (!is_first_field) {
+            *end++ = ',';
+        }
+        end = stpcpy(end, each->state_text);
     }
     memcpy(end, "}", sizeof "}");
     free(drains);

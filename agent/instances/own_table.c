@@ -20,7 +20,8 @@ const struct own_link *own_link_skip(const struct own_link *link) {
     return link;
 }
 
-/* The service that `selkie tags` has added does not reserve its name as an ID. */
+/* The index ignores case, so each candidate is compared. The service that `selkie tags` has added does not reserve its
+ * name as an ID. */
 struct own_instance *own_table_find(const struct own_table *table, const struct instance_id *id) {
     OWN_INSTANCES_LIKE (each, table, OWN_BY_ID, id) {
         if (each->origin != ORIGIN_TAGS && instance_id_equal(own_id(each), id)) {
@@ -92,7 +93,7 @@ bool own_table_find_entry(const struct own_table *table, const struct instance_i
         }
         struct instance_id id = instance_id_of(entry);
         if (is_name) {
-            selkie_inet_set_port(&id.address, 0);
+            selkie_inet_set_port(&id.address, 0); /* a name alone matches any port at the member's address */
         }
         if (instance_id_same_endpoint(endpoint, &id)) {
             return true;
@@ -104,5 +105,8 @@ bool own_table_find_entry(const struct own_table *table, const struct instance_i
 struct instance_id own_table_public_id(const struct own_table *table, const struct own_instance *instance) {
     struct selkie_node_instance entry;
     const struct instance_id *id = own_id(instance);
-    return instance_id_is_name(id) && own_table_find_entry(table, id, &entry) ? instance_id_of(&entry) : *id;
+    if (instance_id_is_name(id) && own_table_find_entry(table, id, &entry)) {
+        return instance_id_of(&entry);
+    }
+    return *id;
 }

@@ -36,8 +36,14 @@ struct definition {
 
 enum instance_origin { ORIGIN_SETTINGS, ORIGIN_TAGS /* `selkie tags` */, ORIGIN_REGISTRATION, ORIGIN_CLIENT };
 
-/* What the next commit does with a row. After that, a row is GONE until the node no longer has anything of it. */
-enum own_lifecycle { OWN_CURRENT, OWN_REPLACED, OWN_REMOVED, OWN_EVICTED, OWN_WITHDRAWING };
+/* REPLACED, REMOVED and EVICTED are tentative: a commit ends the row, and an abort makes it CURRENT again. */
+enum own_lifecycle {
+    OWN_CURRENT,
+    OWN_REPLACED,   /* by a new row with the same ID, which directly follows it in the table */
+    OWN_REMOVED,    /* on request */
+    OWN_EVICTED,    /* it is a client's, and has lost a conflict: see own_rules.h */
+    OWN_WITHDRAWING /* a commit has ended it, but the node still has its entry or its record */
+};
 
 /* The keys by which rows are found. They ignore case. */
 enum own_index {
@@ -48,7 +54,7 @@ enum own_index {
     OWN_BY_CHECK          /* last, because a row has any number of checks */
 };
 
-/* The place of a row among those with the same key. */
+/* Links a row into the group of all rows with the same key. */
 struct own_link {
     struct list_link link;
     struct own_group *group; /* NULL: the index does not list the row */
@@ -72,9 +78,10 @@ struct own_instance {
     char *state_text;      /* its fields of the object in own_states.h */
 
     struct own_record *written; /* the record that it has written, unless another row has replaced that; or NULL */
-    bool is_in_member_data, has_record;
-    bool is_stale;   /* it has changed since it was published */
-    bool is_pending; /* the node has not taken its latest change */
+    bool is_in_member_data;     /* the entry at its endpoint stands for it */
+    bool has_record;            /* it needs a record, which may not be written yet */
+    bool is_stale;              /* it has changed since it was published */
+    bool is_pending;            /* the node has refused its latest change, so own_table_retry tries again */
 
     struct definition definition;
 
@@ -117,10 +124,12 @@ struct own_table {
     bool file_owns_drains;
 };
 
+/* Returns true if the row is an instance that this member publishes. */
 static inline bool own_instance_is_offered(const struct own_instance *instance) {
     return instance->lifecycle == OWN_CURRENT && !instance->is_inactive;
 }
 
+/* Returns true for a current registration of any socket, also an inactive one. */
 static inline bool own_instance_is_registered(const struct own_instance *instance) {
     return instance->lifecycle == OWN_CURRENT && instance->origin >= ORIGIN_REGISTRATION;
 }
@@ -146,6 +155,7 @@ const struct own_link *own_table_first_with_key(const struct own_table *table, e
 const struct own_link *own_table_first_like(const struct own_table *table, enum own_index index,
                                             const struct instance_id *id);
 
+/* The `skip` of OWN_LINKS_EACH that skips nothing. */
 static inline const struct own_link *own_link_itself(const struct own_link *link) {
     return link;
 }
@@ -153,7 +163,8 @@ static inline const struct own_link *own_link_itself(const struct own_link *link
 /* Returns the first link of an offered instance from this link on, or NULL. */
 const struct own_link *own_link_skip(const struct own_link *link);
 
-/* Declares `each`, and visits the rows of the links that `skip` returns. Leave it with `return`, not with `break`. */
+/* Visits the rows of the links that `skip` returns. The inner loop runs once for each link, and only declares `each`.
+ * So leave it with `return`, not with `break`. */
 /* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared */
 #define OWN_LINKS_EACH(each, first, skip)                                                                              \
     for (const struct own_link *each##_link = skip(first); each##_link != NULL;                                        \
@@ -236,8 +247,8 @@ enum { OWN_SPACE_FULL = 1, OWN_SHARE_FULL };
  * drains and results of checks stay, as pending. Also call it when the member's tags have changed. */
 enum service_result own_table_commit(struct own_table *table, struct error *error);
 
-/* The same, but of the committed instances that are only in records, it publishes at most OWN_STEP_MAX. The changes of
- * the others are committed too, and the next commit publishes them. */
+/* Commits all changes too, but publishes at most OWN_STEP_MAX of the existing instances that are only in records, so
+ * that the agent stays responsive. If more have changed, it sets has_backlog, and the next commit publishes them. */
 enum { OWN_STEP_MAX = 512 };
 enum service_result own_table_commit_step(struct own_table *table, struct error *error);
 
@@ -260,14 +271,14 @@ void own_table_retry(struct own_table *table);
 /* Makes the next commit publish all instances again: records may have been lost with a credential. */
 void own_table_mark_all_stale(struct own_table *table);
 
-/* If instances no longer fit into member data, leaves out one more, so that a tag or an election can have its room.
- * Returns false if it has not. */
+/* Takes one entry out of member data, to make room for a tag or an election. It does so only if an instance of the
+ * operator has overflowed into a record already. Returns false if it has not made room. */
 bool own_table_make_room(struct own_table *table);
 
 /* For own_table_commit_step: own_table_publish with a limit. */
 enum service_result own_table_publish_up_to(struct own_table *table, size_t records_max, struct error *error);
 
-/* For own_table_commit: moves such instances into member data, as far as there is room. */
+/* For own_table_commit: moves overflowed instances into member data, as far as there is room. */
 void own_table_fill_member_data(struct own_table *table);
 
 #endif

@@ -21,10 +21,11 @@ const char *record_status_name(enum check_status status) {
 const char *record_key(const char *service, const char *id, char key[RECORD_KEY_SIZE]) {
     char lower[SERVICE_NAME_SIZE];
     const uint64_t hash = fnv64_add(FNV64_INIT, id, strlen(id));
-    char *end = stpcpy(stpcpy(key, RECORD_PREFIX), service_name_lower(service, lower));
+    char *end = stpcpy(key, RECORD_PREFIX);
+    end = stpcpy(end, service_name_lower(service, lower));
     *end++ = '/';
     for (int shift = 60; shift >= 0; shift -= 4) {
-        *end++ = "0123456789abcdef"[hash >> shift & 0xf];
+        *end++ = "0123456789abcdef"[(hash >> shift) & 0xf]; /* like %016x, which is much slower */
     }
     *end = '\0';
     return key;
@@ -34,16 +35,22 @@ bool record_is_entry(const struct selkie_kv_entry *entry) {
     return entry->is_ephemeral && strncmp(entry->key, RECORD_PREFIX, strlen(RECORD_PREFIX)) == 0;
 }
 
-struct instance_id record_identity(const struct instance_record *record) {
+/* Returns false if the host is a name, is empty, or is an IP address that no member can have. */
+static bool parse_host(struct selkie_inet *address, const char *host) {
+    /* The parser needs a port, and brackets around an IPv6 address. */
     char text[RECORD_HOST_MAX + sizeof "[]:1"];
+    const bool is_ipv6 = strchr(host, ':') != NULL;
+    char *start = stpcpy(text, is_ipv6 ? "[" : "");
+    text_copy(start, RECORD_HOST_MAX + 1, host);
+    (void)stpcpy(start + strlen(start), is_ipv6 ? "]:1" : ":1");
+    return selkie_inet_parse(address, text) && selkie_inet_member_validate(address) == NULL;
+}
+
+struct instance_id record_identity(const struct instance_record *record) {
     struct instance_id id = {.has_no_port = record->port == 0};
     text_copy(id.service, sizeof id.service, record->service);
     text_copy(id.given, sizeof id.given, record->id);
-    const bool is_ipv6 = strchr(record->host, ':') != NULL;
-    char *host = stpcpy(text, is_ipv6 ? "[" : "");
-    text_copy(host, RECORD_HOST_MAX + 1, record->host);
-    (void)stpcpy(host + strlen(host), is_ipv6 ? "]:1" : ":1");
-    if (!selkie_inet_parse(&id.address, text) || selkie_inet_member_validate(&id.address) != NULL) {
+    if (!parse_host(&id.address, record->host)) {
         id.address = (struct selkie_inet){0};
         text_copy(id.host, sizeof id.host, record->host);
     }
@@ -54,7 +61,9 @@ struct instance_id record_identity(const struct instance_record *record) {
 enum check_status record_worst_status(const struct instance_record *record) {
     enum check_status worst = STATUS_PASSING;
     for (size_t i = 0; i < record->check_count; i++) {
-        worst = record->checks[i].status > worst ? record->checks[i].status : worst;
+        if (record->checks[i].status > worst) {
+            worst = record->checks[i].status;
+        }
     }
     return worst;
 }
@@ -63,7 +72,7 @@ uint32_t record_key_digest(const char *key) {
     return (uint32_t)(fnv64_add(FNV64_INIT, key, strlen(key) + 1) >> 24);
 }
 
-/* P31.57 */
+/* Covers what decides whether and where the instance gets traffic. Rule P31.57 of the protocol has the format. */
 uint32_t record_state_digest(const struct instance_record *record) {
     const bool is_failing = record_worst_status(record) > STATUS_WARNING;
     const unsigned char numbers[] = {(uint8_t)(record->port >> 8), (uint8_t)record->port, record->is_draining,
@@ -82,7 +91,9 @@ static void put_text(struct selkie_writer *writer, const char *text) {
 }
 
 static void put_count(struct selkie_writer *writer, size_t count) {
-    writer->failed = writer->failed || count > RECORD_ITEMS_MAX;
+    if (count > RECORD_ITEMS_MAX) {
+        writer->failed = true;
+    }
     selkie_put_u8(writer, (uint8_t)count);
 }
 
@@ -144,6 +155,7 @@ static uint16_t get_number(struct selkie_reader *reader) {
     return number;
 }
 
+/* Returns the next text, which points into the input. It must be UTF-8, and end with a NUL. */
 static const char *get_text(struct selkie_reader *reader) {
     const char *text = (const char *)reader->next;
     while (!reader->failed && reader->left > 0 && *reader->next != '\0') {
@@ -153,7 +165,7 @@ static const char *get_text(struct selkie_reader *reader) {
         reader->next += size;
         reader->left -= size;
     }
-    (void)get_byte(reader);
+    (void)get_byte(reader); /* the NUL. At the end of the input, this fails */
     return reader->failed ? "" : text;
 }
 
@@ -186,6 +198,7 @@ static void get_lists(struct selkie_reader *reader, struct instance_record *reco
         checks[i].name = get_text(reader);
         checks[i].type = get_text(reader);
         const uint8_t status = get_byte(reader);
+        /* A status of a later version counts as critical. */
         checks[i].status = status < STATUS_CRITICAL ? (enum check_status)status : STATUS_CRITICAL;
     }
     record->tags = tags;
@@ -201,8 +214,8 @@ static void get_fields(struct selkie_reader *reader, struct instance_record *rec
     record->is_draining = (flags & IS_DRAINING) != 0;
     record->is_strict_implied = (flags & IS_STRICT_IMPLIED) != 0;
     record->port = get_number(reader);
-    record->weight = get_number(reader);
-    record->weight = record->weight != 0 ? record->weight : 1;
+    const uint16_t weight = get_number(reader);
+    record->weight = weight != 0 ? weight : 1;
     record->warning_weight = get_number(reader);
     record->id = get_text(reader);
     record->service = get_text(reader);
@@ -218,12 +231,16 @@ bool record_is_service_name(const char *name) {
     return name[0] != '\0' && is_label_with(name, "_.", SERVICE_NAME_SIZE - 1);
 }
 
-/* The right to write a key is that to the service in the key, so the record must have the same service. */
 static bool is_valid_record(const struct instance_record *record, const char *key) {
     char expected[RECORD_KEY_SIZE];
-    return record->id[0] != '\0' && strlen(record->id) <= RECORD_ID_MAX && utf8_is_text(record->id) &&
-           record_is_service_name(record->service) && is_label_with(record->host, "_.:", RECORD_HOST_MAX) &&
-           strcmp(record_key(record->service, record->id, expected), key) == 0;
+    if (record->id[0] == '\0' || strlen(record->id) > RECORD_ID_MAX || !utf8_is_text(record->id)) {
+        return false;
+    }
+    if (!record_is_service_name(record->service) || !is_label_with(record->host, "_.:", RECORD_HOST_MAX)) {
+        return false;
+    }
+    /* The store checks the writer's right to the service in the key, so the record must have the same service. */
+    return strcmp(record_key(record->service, record->id, expected), key) == 0;
 }
 
 /* Bytes after the lists are for later versions. */
@@ -238,6 +255,7 @@ struct instance_record *record_decode(const char *key, const void *bytes, size_t
     if (reader.failed || version != RECORD_VERSION) {
         return NULL;
     }
+    /* The allocation has the record, its arrays, and a copy of the remaining input, into which all texts point. */
     struct instance_record *record = memory_resize(NULL, sizeof counts + size_of_lists(&counts) + reader.left, 1);
     *record = counts;
     reader.next = memcpy((char *)(record + 1) + size_of_lists(record), reader.next, reader.left);
