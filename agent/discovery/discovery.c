@@ -34,9 +34,9 @@ static const char *load_file(struct discovery *discovery) {
     }
     char *text = NULL;
     size_t capacity = 0;
-    const ssize_t size = getdelim(&text, &capacity, '\0', in);
-    const char *problem =
-        ferror(in) ? strerror(errno) : catalog_load(discovery->catalog, text, size > 0 ? (size_t)size : 0);
+    const ssize_t result = getdelim(&text, &capacity, '\0', in);
+    const size_t size = result > 0 ? (size_t)result : 0; /* an empty file gives -1 */
+    const char *problem = ferror(in) ? strerror(errno) : catalog_load(discovery->catalog, text, size);
     (void)fclose(in);
     free(text);
     return problem;
@@ -53,16 +53,19 @@ static void open_writer(struct discovery *discovery) {
 
 static void save_changes(struct discovery *discovery) {
     const uint64_t version = catalog_view(discovery->catalog)->version;
-    char *text = discovery->path != NULL && version != discovery->version ? catalog_save(discovery->catalog) : NULL;
-    if (text == NULL) {
+    if (discovery->path == NULL || version == discovery->version) {
         return;
+    }
+    char *text = catalog_save(discovery->catalog);
+    if (text == NULL) {
+        return; /* the file of the previous run is still needed */
     }
     if (discovery->writer == NULL) {
         open_writer(discovery);
     }
     const size_t size = strlen(text);
     const uint64_t hash = fnv64_add(FNV64_INIT, text, size);
-    if (hash != discovery->hash) {
+    if (hash != discovery->hash) { /* many changes of the catalog do not concern the file */
         writer_set(discovery->writer, text);
     } else {
         free(text);

@@ -43,14 +43,20 @@ static const char *parse_key(const char *key, char service[SERVICE_NAME_SIZE]) {
     const char *name = key + strlen(KEY_PREFIX);
     const size_t length = strcspn(name, "/");
     snprintf(service, SERVICE_NAME_SIZE, "%.*s", (int)length, name);
-    return length < SERVICE_NAME_SIZE && record_is_service_name(service) ? name + length : NULL;
+    if (length >= SERVICE_NAME_SIZE || !record_is_service_name(service)) {
+        return NULL;
+    }
+    return name + length;
 }
 
 static bool is_key_of_member(const char *key, const char *address) {
     char service[SERVICE_NAME_SIZE];
     const char *rest = parse_key(key, service);
     const size_t length = strlen(address);
-    return rest != NULL && *rest == '/' && strncmp(rest + 1, address, length) == 0 && rest[1 + length] == '/';
+    if (rest == NULL || *rest != '/') {
+        return false;
+    }
+    return strncmp(rest + 1, address, length) == 0 && rest[1 + length] == '/';
 }
 
 /* The caller frees the text. */
@@ -80,7 +86,10 @@ static bool is_of_client(const struct lost_instances *lost, const struct instanc
 
 /* A client socket must not end a loss that the operator's instance has announced. `text` may be NULL. */
 static bool is_protected(const char *text, bool by_client) {
-    json_t *record = by_client && text != NULL ? json_loads(text, 0, NULL) : NULL;
+    if (!by_client || text == NULL) {
+        return false;
+    }
+    json_t *record = json_loads(text, 0, NULL);
     const bool is_operators = record != NULL && !json_flag_of(record, "client") &&
                               strcmp(json_text_of(record, "cause"), "member-failed") != 0;
     json_decref(record);
@@ -162,7 +171,8 @@ static void delete_entries(struct lost_instances *lost, const char *prefix, cons
     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(lost->node, prefix, at, &entry); at = &entry) {
         snprintf(key, sizeof key, "%s", entry.key);
         entry.key = key; /* a delete frees the original */
-        if ((address == NULL || is_key_of_member(key, address)) && !is_protected(entry.value, by_client)) {
+        const bool is_selected = address == NULL || is_key_of_member(key, address);
+        if (is_selected && !is_protected(entry.value, by_client)) {
             (void)delete_entry(lost, key);
         }
     }
@@ -226,8 +236,11 @@ static void visit_records(const struct lost_instances *lost, record_visitor *vis
     prune_records(lost);
     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(node, KEY_PREFIX, at, &entry); at = &entry) {
         const char *rest = parse_key(entry.key, service);
-        if (rest != NULL && *rest == '/' &&
-            json_object_get(json_object_get(lost->records, service), entry.key) == NULL) {
+        if (rest == NULL || *rest != '/') {
+            continue; /* it is not ours, or says that a service was forgotten */
+        }
+        const bool is_in_memory = json_object_get(json_object_get(lost->records, service), entry.key) != NULL;
+        if (!is_in_memory) { /* otherwise the loop below visits it */
             visit(context, service, entry.value);
         }
     }
@@ -259,17 +272,18 @@ struct listing {
 
 static bool is_valid_record(const json_t *record) {
     static const char *const fields[] = {"name", "id", "state", "member", "member_address", "cause", "since", NULL};
-    const char *const *field = fields;
-    while (*field != NULL && json_is_string(json_object_get(record, *field))) {
-        field++;
+    for (const char *const *field = fields; *field != NULL; field++) {
+        if (!json_is_string(json_object_get(record, *field))) {
+            return false;
+        }
     }
-    return *field == NULL;
+    return true;
 }
 
 static void list_record(void *context, const char *service, const char *text) {
     struct listing *listing = context;
     if (json_array_size(listing->list) >= LISTED_MAX && json_object_get(listing->services, service) != NULL) {
-        return;
+        return; /* beyond the limit, each further service still gets one record */
     }
     json_t *record = json_loads(text, 0, NULL);
     if (is_valid_record(record) && service_filter_matches(listing->filter, record)) {
@@ -293,14 +307,20 @@ static bool is_key_protected(const struct lost_instances *lost, const char *key,
     char service[SERVICE_NAME_SIZE];
     struct selkie_kv_entry entry;
     (void)parse_key(key, service);
-    return is_protected(text_of(json_object_get(json_object_get(lost->records, service), key)), by_client) ||
-           (selkie_node_kv_get(lost->node, key, &entry) && is_protected(entry.value, by_client));
+    const json_t *in_memory = json_object_get(json_object_get(lost->records, service), key);
+    if (is_protected(text_of(in_memory), by_client)) {
+        return true;
+    }
+    return selkie_node_kv_get(lost->node, key, &entry) && is_protected(entry.value, by_client);
 }
 
 static struct instance_id identity_of(const struct catalog_instance *instance) {
     struct instance_id id = record_identity(&instance->record);
-    id.has_no_port = id.has_no_port && instance->has_record; /* the service in the tags is only a name */
-    return instance->has_record ? id : instance_id_endpoint(&id);
+    if (instance->has_record) {
+        return id;
+    }
+    id.has_no_port = false; /* without a record, port 0 means the service in the tags, which is only a name */
+    return instance_id_endpoint(&id);
 }
 
 static bool has_endpoint(const struct catalog_member *member, const struct instance_id *id) {
@@ -346,11 +366,20 @@ static bool has_moved(const struct lost_instances *lost, const struct selkie_nod
 
 static void remember_failure(struct lost_instances *lost, const struct agent_event *event,
                              const struct instance_id *id) {
-    if (event->instance.data.state == SELKIE_SERVICE_DRAINING ||
-        (event->is_only_record && ++lost->record_losses > RECORD_LOSSES_MAX) || has_moved(lost, &event->member, id)) {
+    if (event->instance.data.state == SELKIE_SERVICE_DRAINING) {
+        return; /* it was out of rotation on purpose */
+    }
+    if (event->is_only_record) {
+        lost->record_losses++;
+        if (lost->record_losses > RECORD_LOSSES_MAX) {
+            return;
+        }
+    }
+    if (has_moved(lost, &event->member, id)) {
         return;
     }
-    char key[KEY_SIZE], *text = format_record(&event->member, id, "member-failed", false);
+    char key[KEY_SIZE];
+    char *text = format_record(&event->member, id, "member-failed", false);
     remember(lost, format_key(key, &event->member.address, id), text);
     free(text);
 }
@@ -364,7 +393,8 @@ static bool forget_key(struct lost_instances *lost, const char *key, bool by_cli
     }
     (void)parse_key(key, service);
     const bool was_in_memory = json_object_del(json_object_get(lost->records, service), key) == 0;
-    return delete_entry(lost, key) || was_in_memory;
+    const bool was_in_store = delete_entry(lost, key);
+    return was_in_memory || was_in_store;
 }
 
 size_t lost_forget(struct lost_instances *lost, const struct instance_id *id, bool by_client) {
@@ -430,7 +460,7 @@ static void follow_presence(struct lost_instances *lost, const struct selkie_ine
 
 void lost_follow_event(struct lost_instances *lost, const struct agent_event *event) {
     if (!agent_event_is_about_service(event)) {
-        lost->record_losses = 0;
+        lost->record_losses = 0; /* the limit is per member, whose own event precedes those of its instances */
         return;
     }
     const char *state = agent_event_service_state(event);
@@ -497,8 +527,10 @@ void lost_delete_obsolete(struct lost_instances *lost) {
 void lost_follow_entry(struct lost_instances *lost, const struct selkie_kv_entry *entry) {
     char service[SERVICE_NAME_SIZE];
     const char *rest = parse_key(entry->key, service);
-    if (rest != NULL && *rest == '\0' && entry->value != NULL) {
-        drop_older(lost, service, entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0, false);
+    const bool forgets_service = rest != NULL && *rest == '\0' && entry->value != NULL; /* see lost_forget */
+    if (forgets_service) {
+        const uint64_t age_us = entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0;
+        drop_older(lost, service, age_us, false);
     }
 }
 

@@ -59,17 +59,29 @@ static void add(struct accused_list *list, const struct selkie_node_member *memb
     }
 }
 
+/* Returns true if the accusers that were collected so far no longer apply. */
+static bool outdates_accusers(enum selkie_node_change change, const struct selkie_node_member *member) {
+    if (change == SELKIE_NODE_FORGOTTEN) {
+        return true;
+    }
+    if (member->status == SELKIE_MEMBER_FAILED) {
+        return false; /* a failed member is shown with its accusers */
+    }
+    const bool is_only_data =
+        change == SELKIE_NODE_UPDATED || change == SELKIE_NODE_SERVICES || change == SELKIE_NODE_IMPAIRMENT;
+    return !is_only_data;
+}
+
 void accusers_follow(struct accused_list *list, enum selkie_node_change change,
                      const struct selkie_node_member *member) {
     if (change == SELKIE_NODE_ACCUSED) {
         add(list, member);
-    } else if (member->status != SELKIE_MEMBER_FAILED && change != SELKIE_NODE_UPDATED &&
-               change != SELKIE_NODE_SERVICES && change != SELKIE_NODE_IMPAIRMENT) {
+        return;
+    }
+    if (outdates_accusers(change, member)) {
         drop(list, find(list, &member->address));
     }
-    if (change == SELKIE_NODE_FORGOTTEN) {
-        drop(list, find(list, &member->address));
-    } else if (change == SELKIE_NODE_MOVED) {
+    if (change == SELKIE_NODE_MOVED) {
         drop(list, find(list, &member->former));
     }
 }

@@ -38,7 +38,9 @@ struct agent_event agent_event_from_service(const struct selkie_node_member *mem
     const char *state = is_gone ? "removed" : instance_shown_state(&instance->data);
     struct agent_event event = {.member = *member, .instance = *instance};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        event.kind = strcmp(kinds[i] + strlen("service-"), state) == 0 ? kinds[i] : event.kind;
+        if (strcmp(kinds[i] + strlen("service-"), state) == 0) {
+            event.kind = kinds[i];
+        }
     }
     SELKIE_ASSERT(event.kind != NULL);
     return event;
@@ -68,14 +70,30 @@ struct instance_id agent_event_instance_id(const struct agent_event *event) {
     return id;
 }
 
+/* An instance at the member's address comes first. That address does not count, because the member can move. */
+static int compare_ips(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
+    if (!a->has_own_address || !b->has_own_address) {
+        return a->has_own_address - b->has_own_address;
+    }
+    return memcmp(a->address.ip, b->address.ip, sizeof a->address.ip);
+}
+
 int event_instance_compare(const struct event_instance *one, const struct event_instance *other) {
     const struct selkie_node_instance *a = &one->data, *b = &other->data;
     int order = strcasecmp(a->service, b->service);
-    order = order != 0 ? order : a->has_own_address - b->has_own_address;
-    order = order != 0 || !a->has_own_address ? order : memcmp(a->address.ip, b->address.ip, sizeof a->address.ip);
-    order = order != 0 ? order : strcasecmp(or_empty(one->host), or_empty(other->host));
-    order = order != 0 ? order : selkie_inet_port(&a->address) - selkie_inet_port(&b->address);
-    return order != 0 ? order : strcmp(or_empty(one->id), or_empty(other->id));
+    if (order == 0) {
+        order = compare_ips(a, b);
+    }
+    if (order == 0) {
+        order = strcasecmp(or_empty(one->host), or_empty(other->host));
+    }
+    if (order == 0) {
+        order = selkie_inet_port(&a->address) - selkie_inet_port(&b->address);
+    }
+    if (order == 0) {
+        order = strcmp(or_empty(one->id), or_empty(other->id));
+    }
+    return order;
 }
 
 bool agent_event_same_service(const struct agent_event *one, const struct agent_event *other) {
@@ -142,13 +160,20 @@ static size_t optional_size(const char *text) {
 
 size_t agent_event_copy_size(const struct agent_event *event) {
     struct selkie_node_member unused;
-    size_t event_size = event->name != NULL ? strlen(event->name) + 1 + event->payload_size + 1 : 0;
-    const struct selkie_node_instance *instance = &event->instance.data;
-    size_t service_size = instance->service != NULL ? strlen(instance->service) + 1 + strlen(instance->tags) + 1 : 0;
-    return selkie_node_copy_member(&unused, &event->member, NULL, 0) + service_size + event_size +
-           optional_size(event->certified_name) + optional_size(event->instance.host) +
-           optional_size(event->instance.id) + event->instances.size +
-           (event->accusers != NULL ? sizeof *event->accusers : 0);
+    size_t size = selkie_node_copy_member(&unused, &event->member, NULL, 0);
+    size += optional_size(event->certified_name);
+    size += optional_size(event->instance.host) + optional_size(event->instance.id);
+    if (agent_event_is_about_service(event)) {
+        size += strlen(event->instance.data.service) + 1 + strlen(event->instance.data.tags) + 1;
+    }
+    if (event->name != NULL) {
+        size += strlen(event->name) + 1 + event->payload_size + 1;
+    }
+    size += event->instances.size;
+    if (event->accusers != NULL) {
+        size += sizeof *event->accusers;
+    }
+    return size;
 }
 
 static const void *put(char **buffer, const void *bytes, size_t size) {

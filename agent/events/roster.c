@@ -31,19 +31,25 @@ static void add_endpoint(struct endpoints *list, const struct endpoint *endpoint
 static void add_source(struct endpoints *list, const struct catalog_instance *source) {
     const struct instance_record *record = &source->record;
     const bool has_host_name = record->host[0] != '\0' && selkie_inet_is_unspecified(&source->endpoint);
-    add_endpoint(list,
-                 &(struct endpoint){.instance = {.data = catalog_describe_instance(source),
-                                                 .host = has_host_name ? record->host : NULL,
-                                                 .id = source->has_record && record->port == 0 ? record->id : NULL},
-                                    .source = source});
+    struct endpoint endpoint = {.instance = {.data = catalog_describe_instance(source)}, .source = source};
+    if (has_host_name) {
+        endpoint.instance.host = record->host;
+    }
+    if (source->has_record && record->port == 0) {
+        endpoint.instance.id = record->id; /* only the ID tells instances without a port apart */
+    }
+    add_endpoint(list, &endpoint);
 }
 
 /* Within an endpoint, its entry of member data comes first, and then its best instance. */
 static int compare_endpoints(const void *a, const void *b) {
     const struct endpoint *one = a, *other = b;
     int order = event_instance_compare(&one->instance, &other->instance);
-    if (order != 0 || one->source == NULL || other->source == NULL) {
-        return order != 0 ? order : (one->source != NULL) - (other->source != NULL);
+    if (order != 0) {
+        return order;
+    }
+    if (one->source == NULL || other->source == NULL) {
+        return (one->source != NULL) - (other->source != NULL);
     }
     order = (int)one->source->health - (int)other->source->health;
     return order != 0 ? order : strcmp(one->source->record.id, other->source->record.id);
@@ -57,7 +63,8 @@ static void merge_endpoints(struct endpoints *list) {
         const struct event_instance *next = &list->items[i].instance;
         if (kept == 0 || event_instance_compare(&list->items[kept - 1].instance, next) != 0) {
             list->items[kept++] = list->items[i];
-        } else if (list->items[i - 1].source == NULL) {
+        } else if (list->items[i - 1].source ==
+                   NULL) { /* the best instance directly follows the entry of member data */
             struct selkie_node_instance *entry = &list->items[kept - 1].instance.data;
             entry->state = next->data.state;
             entry->health = next->data.health;
@@ -121,6 +128,7 @@ static struct endpoints list_endpoints(const struct catalog_member *member, stru
             add_source(&list, instance);
         }
     }
+    /* The state of a shared endpoint depends on its unchanged instances too. */
     for (size_t i = 0; shared->count > 0 && i < member->instances.count; i++) {
         const struct catalog_instance *instance = member->instances.items[i];
         if (!instance->is_in_member_data && sorted_find(shared, order_by_endpoint, instance) != NULL) {
@@ -167,9 +175,13 @@ static bool has_changed(const struct endpoint *before, const struct endpoint *af
     if (before->source != NULL && before->source == after->source) {
         return false;
     }
-    return strcmp(instance_shown_state(old), instance_shown_state(now)) != 0 || old->weight != now->weight ||
-           old->is_strict != now->is_strict ||
-           strcmp(format_labels(before, old_tags), format_labels(after, new_tags)) != 0;
+    if (strcmp(instance_shown_state(old), instance_shown_state(now)) != 0) {
+        return true;
+    }
+    if (old->weight != now->weight || old->is_strict != now->is_strict) {
+        return true;
+    }
+    return strcmp(format_labels(before, old_tags), format_labels(after, new_tags)) != 0;
 }
 
 static void deliver_endpoint(const struct roster *roster, const struct selkie_node_member *member,
@@ -192,11 +204,13 @@ static void deliver_instances(const struct roster *roster, const struct selkie_n
     const struct catalog_instances added = catalog_instances_without(all_now, all_old);
     const bool has_unchanged = added.count < all_now.count;
     const struct sorted shared = has_unchanged ? list_shared(roster->catalog, removed, added) : (struct sorted){0};
-    const struct endpoints old = list_endpoints(before, removed, &shared), now = list_endpoints(after, added, &shared);
+    const struct endpoints old = list_endpoints(before, removed, &shared);
+    const struct endpoints now = list_endpoints(after, added, &shared);
     free((void *)removed.items);
     free((void *)added.items);
     free(shared.items);
-    SELKIE_ASSERT((old.items != NULL || old.count == 0) && (now.items != NULL || now.count == 0));
+    SELKIE_ASSERT(old.items != NULL || old.count == 0);
+    SELKIE_ASSERT(now.items != NULL || now.count == 0);
     for (size_t i = 0, at = 0; i < old.count; i++) {
         if (seek_endpoint(&now, &at, &old.items[i]) == NULL) {
             deliver_endpoint(roster, member, &old.items[i], true);
@@ -256,8 +270,10 @@ static void deliver_end(const struct roster *roster, enum selkie_node_change kin
     deliver_instances(roster, member, if_live(last), NULL);
     for (size_t i = 0; i < others.count; i++) {
         const struct catalog_member *other = others.items[i];
-        if (is_announced(roster, other) &&
-            (latest == NULL || selkie_inet_generation(&other->address) > selkie_inet_generation(&latest->address))) {
+        if (!is_announced(roster, other)) {
+            continue;
+        }
+        if (latest == NULL || selkie_inet_generation(&other->address) > selkie_inet_generation(&latest->address)) {
             latest = other;
         }
     }
@@ -274,9 +290,7 @@ static void deliver_gone(const struct roster *roster, enum selkie_node_change ki
 }
 
 static bool has_same_labels(const struct catalog_member *before, const struct catalog_member *after) {
-    const char *old = before->maintenance, *now = after->maintenance;
-    return tag_text_equal(before->tags, after->tags) &&
-           (old == NULL || now == NULL ? old == now : strcmp(old, now) == 0);
+    return tag_text_equal(before->tags, after->tags) && catalog_has_same_maintenance(before, after);
 }
 
 static void deliver_live(const struct roster *roster, enum selkie_node_change kind,
@@ -295,7 +309,8 @@ static void deliver_live(const struct roster *roster, enum selkie_node_change ki
     if (kind == SELKIE_NODE_SUSPECTED || kind == SELKIE_NODE_RECOVERED) {
         deliver_member(roster, kind, member, after);
     }
-    if (after->is_impaired != (before != NULL && before->is_impaired)) {
+    const bool was_impaired = before != NULL && before->is_impaired;
+    if (after->is_impaired != was_impaired) {
         deliver_member(roster, SELKIE_NODE_IMPAIRMENT, member, after);
     }
 }
@@ -320,9 +335,11 @@ static struct selkie_node_member describe_unreported(const struct roster *roster
 void roster_follow(const struct roster *roster, const struct catalog_change *change) {
     const struct catalog_member *before = if_live(change->before), *after = if_live(change->after);
     const struct catalog_member *known = after != NULL ? after : before;
-    if (change->kind == SELKIE_NODE_ACCUSED || change->kind == SELKIE_NODE_NAME_TAKEN ||
-        (change->kind == SELKIE_NODE_IMPAIRMENT && after == NULL)) {
-        return;
+    if (change->kind == SELKIE_NODE_ACCUSED || change->kind == SELKIE_NODE_NAME_TAKEN) {
+        return; /* these reports change no member */
+    }
+    if (change->kind == SELKIE_NODE_IMPAIRMENT && after == NULL) {
+        return; /* only the impairment of a live member is an event */
     }
     if (after == NULL && (change->reported == NULL || change->kind == SELKIE_NODE_MOVED)) {
         if (before != NULL) { /* without a report, this member has taken its address, which is no failure */
@@ -348,11 +365,14 @@ void roster_follow(const struct roster *roster, const struct catalog_change *cha
     }
 }
 
+/* This member comes first. */
+static uint64_t replay_order(const struct catalog_member *member) {
+    return member->is_self ? 0 : selkie_inet_generation(&member->address);
+}
+
 static int compare_generations(const void *a, const void *b) {
-    const struct catalog_member *one = *(const struct catalog_member *const *)a,
-                                *other = *(const struct catalog_member *const *)b;
-    const uint64_t first = one->is_self ? 0 : selkie_inet_generation(&one->address),
-                   second = other->is_self ? 0 : selkie_inet_generation(&other->address);
+    const uint64_t first = replay_order(*(const struct catalog_member *const *)a);
+    const uint64_t second = replay_order(*(const struct catalog_member *const *)b);
     return (first > second) - (first < second);
 }
 
@@ -360,7 +380,8 @@ static int compare_generations(const void *a, const void *b) {
 void roster_replay(const struct roster *roster) {
     const struct catalog_members all = catalog_view(roster->catalog)->members;
     const struct catalog_member **sorted = memory_resize(NULL, all.count, sizeof(void *));
-    qsort(memcpy(sorted, all.items, all.count * sizeof(void *)), all.count, sizeof(void *), compare_generations);
+    memcpy(sorted, all.items, all.count * sizeof(void *));
+    qsort(sorted, all.count, sizeof(void *), compare_generations);
     for (size_t i = 0; i < all.count; i++) {
         if (!sorted[i]->is_failed) {
             deliver_present(roster, SELKIE_NODE_JOINED, sorted[i]);

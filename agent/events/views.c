@@ -51,7 +51,8 @@ void view_count_passing(json_t *counts, const struct catalog_member *member) {
     for (size_t i = 0; i < member->instances.count && !member->is_failed; i++) {
         const struct catalog_instance *instance = member->instances.items[i];
         const json_t *sum = json_object_get(counts, service_name_lower(instance->record.service, service));
-        json_put(counts, service, json_integer(json_integer_value(sum) + (instance->health == INSTANCE_PASSING)));
+        const int passing = instance->health == INSTANCE_PASSING ? 1 : 0; /* a service without any gets a count too */
+        json_put(counts, service, json_integer(json_integer_value(sum) + passing));
     }
 }
 
@@ -79,15 +80,24 @@ static void put_tags_label(json_t *labels, const struct instance_record *record)
     free(tags);
 }
 
+static const char *name_state(const struct catalog *catalog, const struct catalog_instance *instance) {
+    if (instance->member->is_failed && !catalog_is_kept(catalog, instance)) {
+        return "lost";
+    }
+    if (catalog_is_left_out(catalog, instance)) {
+        return "impaired";
+    }
+    return instance_health_name(instance->health);
+}
+
 static json_t *describe_labels(const struct catalog *catalog, const struct catalog_instance *instance) {
     const struct catalog_member *member = instance->member;
     const struct instance_record *record = &instance->record;
-    const char *state = catalog_is_left_out(catalog, instance) ? "impaired" : instance_health_name(instance->health),
-               *key;
+    const char *key;
     json_t *labels = json_object(), *member_tags = describe_tags(member->tags), *value;
     put_label(labels, "service", "", record->service);
     put_label(labels, "id", "", record->id);
-    put_label(labels, "state", "", member->is_failed && !catalog_is_kept(catalog, instance) ? "lost" : state);
+    put_label(labels, "state", "", name_state(catalog, instance));
     put_label(labels, "member", "", member->name);
     put_tags_label(labels, record);
     for (size_t i = 0; i < record->meta_count; i++) {

@@ -124,8 +124,10 @@ json_t *by_id_get(struct registry *registry, const char *id) {
     struct instance_id selector = {.service = ""};
     struct error ignored;
     bool is_offered;
-    const struct definition *found =
-        instance_id_give(&selector, id, &ignored) ? registry_find(registry, &selector, &is_offered) : NULL;
+    if (!instance_id_give(&selector, id, &ignored)) {
+        return NULL;
+    }
+    const struct definition *found = registry_find(registry, &selector, &is_offered);
     return found != NULL ? definition_describe(found) : NULL;
 }
 
@@ -138,15 +140,21 @@ static enum service_result begin_change(const struct registry *registry, const c
         error_set(error, "the agent is leaving: try again when it has restarted");
         return SERVICE_UNAVAILABLE;
     }
-    return id == NULL || instance_id_give(selector, id, error) ? SERVICE_OK : SERVICE_INVALID;
+    if (id != NULL && !instance_id_give(selector, id, error)) {
+        return SERVICE_INVALID;
+    }
+    return SERVICE_OK;
 }
 
 enum service_result by_id_put(struct registry *registry, json_t *definition, struct error *error) {
     struct definition read;
     bool is_renewal;
     enum service_result result = begin_change(registry, NULL, NULL, error);
-    if (result != SERVICE_OK || !definition_read(&read, definition, error)) {
-        return result != SERVICE_OK ? result : SERVICE_INVALID;
+    if (result != SERVICE_OK) {
+        return result;
+    }
+    if (!definition_read(&read, definition, error)) {
+        return SERVICE_INVALID;
     }
     if (read.is_attached) {
         error_set(error, "a running command holds this registration");
@@ -173,10 +181,12 @@ enum service_result by_id_remove(struct registry *registry, const char *id, stru
     if (is_found) {
         return SERVICE_OK;
     }
-    const bool is_setting = own_table_find(&registry->services->table, &selector) != NULL;
-    error_set(error, "the instance %s %s", id,
-              is_setting ? "is in the settings of the agent: remove it there" : "is not registered");
-    return is_setting ? SERVICE_INVALID : SERVICE_UNKNOWN;
+    if (own_table_find(&registry->services->table, &selector) != NULL) {
+        error_set(error, "the instance %s is in the settings of the agent: remove it there", id);
+        return SERVICE_INVALID;
+    }
+    error_set(error, "the instance %s is not registered", id);
+    return SERVICE_UNKNOWN;
 }
 
 enum service_result by_id_drain(struct registry *registry, const char *id, const char *reason, struct error *error) {
@@ -196,8 +206,11 @@ enum service_result by_id_report(struct registry *registry, const char *check_id
                                  const char *output, bool *has_changed, struct error *error) {
     enum check_status state;
     const enum service_result result = begin_change(registry, NULL, NULL, error);
-    if (result != SERVICE_OK || !check_status_read(&state, status, error)) {
-        return result != SERVICE_OK ? result : SERVICE_INVALID;
+    if (result != SERVICE_OK) {
+        return result;
+    }
+    if (!check_status_read(&state, status, error)) {
+        return SERVICE_INVALID;
     }
     return services_report_check(registry->services, &(struct check_report){check_id, state, output}, has_changed,
                                  error);

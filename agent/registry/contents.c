@@ -26,8 +26,10 @@ static bool read_instance(struct definition *definition, const json_t *entry, st
         return instance_spec_read(&definition->spec, words, error);
     }
     json_t *object = json_loads(json_text_of(entry, "definition"), JSON_REJECT_DUPLICATES, NULL);
-    const bool good =
-        object != NULL ? definition_read(definition, object, error) : error_set(error, "\"instance\" is expected");
+    if (object == NULL) {
+        return error_set(error, "\"instance\" is expected");
+    }
+    const bool good = definition_read(definition, object, error);
     json_decref(object);
     return good;
 }
@@ -67,8 +69,11 @@ bool registry_contents_read(const json_t *contents, registry_on_entry *on_entry,
     if (json_integer_value(json_object_get(contents, "version")) != REGISTRY_VERSION || !json_is_array(entries)) {
         return error_set(error, "\"version\" and \"registrations\" are expected");
     }
-    const bool good = deliver_entries(entries, &number, on_entry, context, error);
-    return deliver_entries(json_object_get(contents, "definitions"), &number, on_entry, context, error) && good;
+    /* A damaged entry does not keep the others from being restored. */
+    const json_t *definitions = json_object_get(contents, "definitions");
+    const bool are_entries_valid = deliver_entries(entries, &number, on_entry, context, error);
+    const bool are_definitions_valid = deliver_entries(definitions, &number, on_entry, context, error);
+    return are_entries_valid && are_definitions_valid;
 }
 
 /* ---- Writing ---- */
@@ -113,10 +118,13 @@ enum { FRAME_SIZE = 200 /* bytes of the file outside its lists and objects */ };
 static char *put_entries(char *end, const struct own_table *table, bool are_basic) {
     end = stpcpy(end, are_basic ? " \"registrations\": [" : " \"definitions\": [");
     OWN_ROWS_EACH (each, table) {
-        if (each->lifecycle == OWN_CURRENT && each->file_entry != NULL &&
-            instance_spec_is_basic(&each->definition.spec) == are_basic) {
-            end = stpcpy(stpcpy(end, end[-1] != '[' ? ENTRY_SEPARATOR : "\n  "), each->file_entry);
+        const bool is_stored = each->lifecycle == OWN_CURRENT && each->file_entry != NULL;
+        if (!is_stored || instance_spec_is_basic(&each->definition.spec) != are_basic) {
+            continue;
         }
+        const bool is_first = end[-1] == '[';
+        end = stpcpy(end, is_first ? "\n  " : ENTRY_SEPARATOR);
+        end = stpcpy(end, each->file_entry);
     }
     return stpcpy(end, "\n ],\n");
 }
@@ -127,13 +135,18 @@ char *registry_contents_format(struct own_table *table) {
     size_t size = FRAME_SIZE + strlen(states);
     OWN_ROWS_EACH (each, table) {
         if (own_instance_is_registered(each) && !each->definition.is_attached) {
-            each->file_entry = each->file_entry != NULL ? each->file_entry : format_entry(&each->definition);
+            if (each->file_entry == NULL) {
+                each->file_entry = format_entry(&each->definition);
+            }
             size += strlen(ENTRY_SEPARATOR) + strlen(each->file_entry);
         }
     }
     char *text = memory_resize(NULL, size, 1);
-    char *end = put_entries(text + snprintf(text, size, "{\n \"version\": %d,\n", REGISTRY_VERSION), table, true);
-    memcpy(stpcpy(put_entries(end, table, false), states), "\n}", sizeof "\n}");
+    char *end = text + snprintf(text, size, "{\n \"version\": %d,\n", REGISTRY_VERSION);
+    end = put_entries(end, table, true);
+    end = put_entries(end, table, false);
+    end = stpcpy(end, states);
+    memcpy(end, "\n}", sizeof "\n}");
     free(states);
     return text;
 }

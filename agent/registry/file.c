@@ -119,15 +119,19 @@ static bool has_list(const json_t *contents, const char *field) {
     return json_is_array(json_object_get(contents, field));
 }
 
-/* Whoever removes the file wants no registrations back. */
+/* The copy is needed if an earlier version has rewritten the file, and so dropped its "definitions". */
 static void load_copy(struct registry_file *file) {
+    if (file->state != FILE_INTACT || !has_list(file->contents, "registrations")) {
+        return; /* whoever removes the file wants no registrations back */
+    }
+    if (has_list(file->contents, "definitions")) {
+        return;
+    }
     json_t *copy = NULL;
     struct error ignored;
-    if (file->state == FILE_INTACT && has_list(file->contents, "registrations") &&
-        !has_list(file->contents, "definitions") && load_file(file->copy_path, &copy, &ignored) == FILE_INTACT &&
-        has_list(copy, "definitions")) {
+    if (load_file(file->copy_path, &copy, &ignored) == FILE_INTACT && has_list(copy, "definitions")) {
         file->copy = json_incref(copy);
-        json_put(copy, "registrations", json_array());
+        json_put(copy, "registrations", json_array()); /* the file has the newer list */
         (void)json_object_set(file->contents, "states", json_object_get(copy, "states"));
     }
     json_decref(copy);
@@ -221,10 +225,12 @@ static bool matches_table(const struct registry_file *file) {
 
 void registry_file_restore(struct registry_file *file, registry_on_entry *on_entry, void *context) {
     struct error error;
-    if (file->contents != NULL && !registry_contents_read(file->contents, on_entry, context, &error) &&
-        file->state == FILE_INTACT) {
-        file->state = FILE_DAMAGED;
-        file->problem = error;
+    if (file->contents != NULL) {
+        const bool is_valid = registry_contents_read(file->contents, on_entry, context, &error);
+        if (!is_valid && file->state == FILE_INTACT) { /* otherwise the earlier problem is the one to report */
+            file->state = FILE_DAMAGED;
+            file->problem = error;
+        }
     }
     if (file->copy != NULL && !registry_contents_read(file->copy, on_entry, context, &error)) {
         log_write(file->context->log, SELKIE_LOG_ERROR, "%s is damaged: %s. Register the missing instances again",
@@ -260,11 +266,14 @@ static void write_if_due(struct registry_file *file) {
     }
 }
 
-/* The snapshot may be the only writable file in its directory. */
+/* Returns true if the node's snapshot can hold all that has to outlast a restart: only the operator's drains in member
+ * data. The snapshot may be the only writable file in its directory. */
 static bool fits_snapshot(const struct own_table *table) {
     OWN_INSTANCES_EACH (each, table) {
-        if ((own_instance_is_registered(each) && !each->definition.is_attached) ||
-            (each->state_text[0] != '\0' && (each->has_record || each->origin == ORIGIN_CLIENT))) {
+        const bool is_stored = own_instance_is_registered(each) && !each->definition.is_attached;
+        const bool has_state = each->state_text[0] != '\0';
+        const bool needs_file_for_state = each->has_record || each->origin == ORIGIN_CLIENT;
+        if (is_stored || (has_state && needs_file_for_state)) {
             return false;
         }
     }
@@ -272,7 +281,9 @@ static bool fits_snapshot(const struct own_table *table) {
 }
 
 void registry_file_follow(struct registry_file *file) {
-    file->skips_writes = file->skips_writes && fits_snapshot(file->table);
+    if (file->skips_writes && !fits_snapshot(file->table)) {
+        file->skips_writes = false;
+    }
     if (file->writer != NULL && file->table->is_unsaved && !file->skips_writes) {
         file->table->is_unsaved = false;
         (void)uv_timer_start(&file->timer, write_table, 0, 0);
@@ -320,16 +331,27 @@ struct snapshot_wait {
     void *context;
 };
 
+/* Returns why the snapshot is not written, or NULL. `status` is that of selkie_uv_snapshot_status. */
+static const char *explain_snapshot(const struct agent_context *agent, int status) {
+    if (status > 0) {
+        return "the write has not finished";
+    }
+    if (status == UV_EEXIST) {
+        return "the file is not a snapshot";
+    }
+    if (status < 0) {
+        return uv_strerror(status);
+    }
+    return agent->snapshot_conflict;
+}
+
 static void poll_snapshot(uv_timer_t *timer) {
     const struct snapshot_wait *wait = timer->data;
     const int status = selkie_uv_snapshot_status(wait->agent->member);
     if (status > 0 && uv_now(timer->loop) < wait->deadline_ms) {
         return;
     }
-    const char *why = status > 0 ? "the write has not finished" : wait->agent->snapshot_conflict;
-    if (status < 0) {
-        why = status == UV_EEXIST ? "the file is not a snapshot" : uv_strerror(status);
-    }
+    const char *why = explain_snapshot(wait->agent, status);
     struct error problem;
     error_set(&problem, "the agent cannot write its snapshot: %s", why != NULL ? why : "");
     uv_close((uv_handle_t *)timer, free_timer_data);

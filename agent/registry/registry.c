@@ -141,14 +141,15 @@ struct stream {
 static void on_stream_ended(void *context) {
     struct stream *stream = context;
     stream->request = NULL;
-    if (stream->instance != NULL) {
-        stream->instance->stream = NULL;
-        remove_registration(stream->registry, stream->instance,
-                            stream->instance->definition.reports_loss ? "command-failed" : NULL,
-                            ": its client has disconnected");
-        commit_removals(stream->registry);
-        free(stream);
+    struct own_instance *instance = stream->instance;
+    if (instance == NULL) {
+        return; /* end_stream has caused this, and frees the stream */
     }
+    instance->stream = NULL;
+    const char *loss = instance->definition.reports_loss ? "command-failed" : NULL;
+    remove_registration(stream->registry, instance, loss, ": its client has disconnected");
+    commit_removals(stream->registry);
+    free(stream);
 }
 
 /* This may free the registration, if the client has gone already. */
@@ -174,7 +175,8 @@ static void end_stream(struct own_instance *instance, const char *last_line) {
     if (stream == NULL) {
         return;
     }
-    instance->stream = stream->instance = NULL;
+    instance->stream = NULL;
+    stream->instance = NULL;
     if (last_line != NULL) {
         (void)http_send_line(stream->request, last_line); /* may call on_stream_ended */
     }
@@ -223,7 +225,9 @@ static void name_largest_author(const selkie_node *node, struct error *error) {
             const uint64_t cost = SELKIE_KV_ENTRY_COST + strlen(entry.key) + entry.value_size;
             const uint64_t size = json_count_of(sizes, entry.author) + cost;
             json_put(sizes, entry.author, json_count(size));
-            largest = largest == NULL || size > json_count_of(sizes, largest) ? entry.author : largest;
+            if (largest == NULL || size > json_count_of(sizes, largest)) {
+                largest = entry.author;
+            }
         }
     }
     if (largest != NULL) {
@@ -235,17 +239,26 @@ static void name_largest_author(const selkie_node *node, struct error *error) {
     json_decref(sizes);
 }
 
+/* Adds advice to an error with SERVICE_STORE_FULL. */
+static void advise_on_full_store(const struct registry *registry, const struct definition *definition,
+                                 struct error *error) {
+    const bool is_client = definition->client_socket[0] != '\0';
+    if (error->code == OWN_SHARE_FULL) {
+        const struct error cause = *error;
+        error_set(error, "%s. Deregister instances here or in its group, or raise --kv-size on all agents", cause.text);
+    } else if (error->code == OWN_SPACE_FULL && !is_client) {
+        name_largest_author(table_of(registry)->node, error);
+    }
+}
+
 enum service_result registry_add(struct registry *registry, const struct definition *definition,
                                  struct http_request *request, bool *is_renewal, struct error *error) {
     const struct own_instance *old = own_table_find(table_of(registry), &definition->spec.id);
     char id[INSTANCE_ID_SIZE];
     *is_renewal = old != NULL && definition_equal(&old->definition, definition);
     const enum service_result result = services_register(registry->services, definition, error);
-    if (result == SERVICE_STORE_FULL && error->code == OWN_SHARE_FULL) {
-        const struct error cause = *error;
-        error_set(error, "%s. Deregister instances here or in its group, or raise --kv-size on all agents", cause.text);
-    } else if (result == SERVICE_STORE_FULL && error->code == OWN_SPACE_FULL && definition->client_socket[0] == '\0') {
-        name_largest_author(table_of(registry)->node, error);
+    if (result == SERVICE_STORE_FULL) {
+        advise_on_full_store(registry, definition, error);
     }
     if (result != SERVICE_OK) {
         return result;
@@ -277,7 +290,8 @@ json_t *registry_remove(struct registry *registry, const struct instance_id *id,
     *was_stored = false;
     services_flush(registry->services); /* so that the removal of a few instances is published at once */
     OWN_ROWS_LIKE (each, table_of(registry), index, id) {
-        if (!own_instance_is_registered(each) || (index == OWN_BY_ID && !instance_id_equal(own_id(each), id))) {
+        const bool matches = index != OWN_BY_ID || instance_id_equal(own_id(each), id); /* the index ignores case */
+        if (!matches || !own_instance_is_registered(each)) {
             continue;
         }
         json_append(removed, json_text(instance_id_format(own_id(each), text)));
@@ -307,7 +321,8 @@ static bool offer_stored(struct registry *registry, const struct definition *def
     const char *path = definition->client_socket, *service = definition->spec.id.service;
     const struct client_socket_setting *socket =
         client_socket_settings_find(&registry->context->options->client_sockets, path);
-    if (path[0] != '\0' && (socket == NULL || !client_socket_allows_service(socket, service))) {
+    const bool is_client = path[0] != '\0';
+    if (is_client && (socket == NULL || !client_socket_allows_service(socket, service))) {
         return error_set(error, "the settings have no client socket %s with the right service:%s", path, service);
     }
     return services_register(registry->services, definition, error) == SERVICE_OK;

@@ -55,14 +55,22 @@ struct check_plan {
     const char *targets[];
 };
 
-/* The caller frees the plan. The `check` lines can name programs, which a registration must not be able to run. */
+/* Returns the instance's `check` line after `line`, or its first for NULL, or NULL at the end. A registration has none:
+ * these lines can name programs, which it must not be able to run. */
+static const char *next_check_line(const struct agent_options *options, const struct instance_id *id, bool is_setting,
+                                   const char *line) {
+    return is_setting ? check_list_next(&options->checks, id, line) : NULL;
+}
+
+/* The caller frees the plan. */
 static struct check_plan *plan_checks(const struct agent_options *options, const struct definition *definition,
                                       bool is_setting) {
     const struct instance_spec *spec = &definition->spec;
     size_t count = 0;
-    for (const char *line = NULL; is_setting && (line = check_list_next(&options->checks, &spec->id, line)) != NULL;) {
+    for (const char *line = NULL; (line = next_check_line(options, &spec->id, is_setting, line)) != NULL;) {
         count++;
     }
+    /* Three more targets: the instance's own check, its TTL check, and the final NULL. */
     struct check_plan *plan = memory_zeroed(1, sizeof *plan + (count + 3) * sizeof *plan->targets);
     const char **end = plan->targets;
     if (spec->has_own_check) {
@@ -73,7 +81,7 @@ static struct check_plan *plan_checks(const struct agent_options *options, const
         snprintf(plan->ttl_target, sizeof plan->ttl_target, "ttl:%" PRIu64 "ms", spec->check_ttl_ms);
         *end++ = plan->ttl_target;
     }
-    for (const char *line = NULL; is_setting && (line = check_list_next(&options->checks, &spec->id, line)) != NULL;) {
+    for (const char *line = NULL; (line = next_check_line(options, &spec->id, is_setting, line)) != NULL;) {
         *end++ = check_target(line);
     }
     plan->set = (struct check_set){.targets = plan->targets,
@@ -95,7 +103,7 @@ struct check_rows {
 
 static void add_check_row(void *context, struct check_view view) {
     struct check_rows *rows = context;
-    const char *type = strcmp(view.type, "script") == 0 ? "program" : view.type;
+    const char *type = strcmp(view.type, "script") == 0 ? "program" : view.type; /* "script" is Consul's name */
     rows->items = memory_for_one_more(rows->items, rows->count, &rows->capacity, sizeof *rows->items);
     rows->items[rows->count++] = (struct record_check){memory_copy(view.id), memory_copy(view.name), type, view.state};
 }
@@ -121,6 +129,7 @@ enum service_result own_checks_put_instance(struct services *services, const str
     return result;
 }
 
+/* Copies the current status of all checks into the table. */
 static void enter_results(struct runner *runner) {
     struct check_rows rows = {.count = 0};
     for (const struct check *check = NULL; (check = checks_next(&runner->checks, check)) != NULL;) {
@@ -187,6 +196,7 @@ static struct environment make_environment(void *context) {
     return environment;
 }
 
+/* Names the instance in the log: by its service, or by its ID if the service has several instances here. */
 static void write_label(void *context, char label[INSTANCE_ID_SIZE]) {
     const struct runner *runner = context;
     const struct instance_id *id = own_id(runner->instance);

@@ -31,9 +31,15 @@ bool services_read_selector(const struct services *services, const char *text, s
     const bool is_valid = instance_id_read_selector(selector, text, error);
     const bool is_name = is_valid && instance_id_is_name(selector);
     char id[INSTANCE_ID_SIZE];
-    if (selector->given[0] != '\0' || (is_name && first_instance(table, OWN_BY_SERVICE, selector) != NULL)) {
-        return true;
+    if (selector->given[0] != '\0') {
+        return true; /* id=ID */
     }
+    if (is_name && first_instance(table, OWN_BY_SERVICE, selector) != NULL) {
+        return true; /* the name of a service comes before an ID with the same text */
+    }
+
+    /* The text may be an ID without "id=", which need not be a valid selector. An instance with a record is then selected
+     * by its ID, and so is the only instance at an endpoint. */
     const struct own_instance *found = own_table_look_up(table, text);
     if (found == NULL && is_valid) {
         found = find_only_instance(table, selector);
@@ -72,6 +78,7 @@ static struct selection select_instances(const struct services *services, const 
     if (instance_id_is_name(selector)) {
         return (struct selection){table, selector, of_service, false};
     }
+    /* NAME:PORT or NAME:HOST:PORT. Without an instance at exactly that endpoint, is_selected compares addresses. */
     const struct own_link *at_endpoint = first_instance(table, OWN_BY_ENDPOINT, selector);
     if (at_endpoint != NULL) {
         return (struct selection){table, selector, at_endpoint, true};
@@ -192,8 +199,11 @@ static unsigned report_to(struct own_instance *instance, const struct check_repo
     struct error ignored; /* for the other types of checks */
     for (const struct check *check = NULL; (check = checks_next(own_checks_of(instance), check)) != NULL;) {
         const char *id = check_describe(check).id;
-        if (report->check_id == NULL || strcmp(report->check_id, id) == 0) {
-            count += check_report(checks_find(own_checks_of(instance), id), report->state, report->output, &ignored);
+        if (report->check_id != NULL && strcmp(report->check_id, id) != 0) {
+            continue;
+        }
+        if (check_report(checks_find(own_checks_of(instance), id), report->state, report->output, &ignored)) {
+            count++;
         }
     }
     if (own_checks_of(instance)->version != version) {
@@ -216,12 +226,15 @@ enum service_result services_report(struct services *services, const struct inst
         }
     }
     services_flush(services); /* the client may read the new status at once */
-    if (count == 0) {
-        error_set(error, "%s has no TTL check%s%s", instance_id_format(selector, text),
-                  report->check_id != NULL ? " with the ID " : "", report->check_id != NULL ? report->check_id : "");
-        return SERVICE_INVALID;
+    if (count > 0) {
+        return SERVICE_OK;
     }
-    return SERVICE_OK;
+    if (report->check_id != NULL) {
+        error_set(error, "%s has no TTL check with the ID %s", instance_id_format(selector, text), report->check_id);
+    } else {
+        error_set(error, "%s has no TTL check", instance_id_format(selector, text));
+    }
+    return SERVICE_INVALID;
 }
 
 enum service_result services_report_check(struct services *services, const struct check_report *report,
@@ -242,10 +255,14 @@ enum service_result services_report_check(struct services *services, const struc
 
 /* ---- Details that the node does not have ---- */
 
+/* Returns why the instance does not pass, or has a warning, or else NULL. `own` may be NULL. */
 static const char *reason_of(const struct own_instance *own) {
-    const bool is_healthy =
-        own == NULL || (own->health == SELKIE_HEALTH_PASSING && checks_state(own_checks_of(own)) != STATUS_WARNING);
-    return is_healthy ? NULL : checks_reason(own_checks_of(own));
+    if (own == NULL) {
+        return NULL;
+    }
+    const struct checks *checks = own_checks_of(own);
+    const bool is_healthy = own->health == SELKIE_HEALTH_PASSING && checks_state(checks) != STATUS_WARNING;
+    return is_healthy ? NULL : checks_reason(checks);
 }
 
 static const char *origin_of(const struct own_instance *own) {
@@ -256,8 +273,10 @@ static const char *origin_of(const struct own_instance *own) {
 }
 
 const char *services_reason(const struct services *services, const struct selkie_node_instance *instance) {
-    return instance->health != SELKIE_HEALTH_PASSING ? reason_of(own_table_find_by_entry(&services->table, instance))
-                                                     : NULL;
+    if (instance->health == SELKIE_HEALTH_PASSING) {
+        return NULL;
+    }
+    return reason_of(own_table_find_by_entry(&services->table, instance));
 }
 
 const char *services_reason_by_id(const struct services *services, const char *id) {
@@ -272,7 +291,10 @@ const char *services_explain(const struct services *services, const char *instan
     }
     const struct selection selection = select_instances(services, &id);
     const struct own_instance *own = find_selected(&selection);
-    return own != NULL && own->health != SELKIE_HEALTH_PASSING ? reason_of(own) : NULL;
+    if (own == NULL || own->health == SELKIE_HEALTH_PASSING) {
+        return NULL;
+    }
+    return reason_of(own);
 }
 
 const char *services_origin(const struct services *services, const struct selkie_node_instance *instance) {

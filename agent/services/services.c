@@ -80,6 +80,7 @@ void services_stop(struct services *services) {
 static void on_retry(uv_timer_t *timer);
 static void on_commit_due(uv_timer_t *timer);
 
+/* Tells the listener, and schedules what the commit has left: the next step, or a retry. */
 static void follow_commit(struct services *services) {
     (void)uv_timer_stop(&services->next_commit);
     services->listener.committed(services->listener.context);
@@ -155,6 +156,7 @@ static void remove_old_settings(struct services *services, const struct agent_op
     }
 }
 
+/* Adds to the error where the settings have this instance. */
 static void name_setting(const struct services *services, const struct instance_id *id, struct error *error) {
     if (!instance_id_is_name(id)) {
         service_settings_locate(services->options, id, error);
@@ -271,9 +273,15 @@ bool services_check_tags(const struct services *services, const struct tag_list 
     const char *service = tag_value(after, "service"), *port = tag_value(after, "port");
     struct error ignored;
     uint16_t number;
-    return !address_text_read_port(port, &number, &ignored) ||
-           (strcmp(service, tag_value(before, "service")) == 0 && strcmp(port, tag_value(before, "port")) == 0) ||
-           own_rules_check_tags(&services->table, service, number, error);
+    if (!address_text_read_port(port, &number, &ignored)) {
+        return true; /* without a port, the tags describe no instance */
+    }
+    const bool is_unchanged =
+        strcmp(service, tag_value(before, "service")) == 0 && strcmp(port, tag_value(before, "port")) == 0;
+    if (is_unchanged) {
+        return true; /* a change of other tags must not be refused */
+    }
+    return own_rules_check_tags(&services->table, service, number, error);
 }
 
 void services_use_tags(struct services *services) {
@@ -302,7 +310,7 @@ enum service_result services_register(struct services *services, const struct de
     if (!admit_checks(services, definition, error)) {
         return SERVICE_INVALID;
     }
-    services_flush(services); /* their errors must not refuse the registration */
+    services_flush(services); /* an error of earlier changes must not refuse the registration */
     enum service_result result = own_checks_put_instance(services, definition, false, error);
     if (result != SERVICE_OK) {
         own_table_abort(table);
@@ -312,14 +320,15 @@ enum service_result services_register(struct services *services, const struct de
     if (result == SERVICE_OK && !table->is_starting) {
         own_checks_start(services, own_table_find(table, &definition->spec.id), 0);
     }
-    (void)services_commit(services, &ignored);
+    (void)services_commit(services, &ignored); /* publishes the status of the checks, and tells the listener */
     return result;
 }
 
 bool services_has_client(const struct services *services, const struct instance_id *id) {
     const bool is_by_id = id->given[0] != '\0';
     OWN_INSTANCES_LIKE (each, &services->table, is_by_id ? OWN_BY_ID : OWN_BY_ENDPOINT, id) {
-        if (each->origin == ORIGIN_CLIENT && (!is_by_id || instance_id_equal(own_id(each), id))) {
+        const bool matches = !is_by_id || instance_id_equal(own_id(each), id); /* the index ignores the case of an ID */
+        if (matches && each->origin == ORIGIN_CLIENT) {
             return true;
         }
     }
