@@ -86,8 +86,11 @@ void banner_print(const struct agent *agent) {
     if (out == NULL) {
         memory_exhausted();
     }
-    fprintf(out, "%s runs at %s%s. To join it%s:\n\n", name, address, is_local ? ", for this machine only" : "",
-            is_local ? "" : " from another machine");
+    if (is_local) {
+        fprintf(out, "%s runs at %s, for this machine only. To join it:\n\n", name, address);
+    } else {
+        fprintf(out, "%s runs at %s. To join it from another machine:\n\n", name, address);
+    }
     print_command(out, options, address, is_local);
     if (is_local && options->key[0] == '\0' && options->credential[0] == '\0') {
         fprintf(out, "A cluster of several machines needs a key: see `selkie help keygen`.\n\n");
@@ -110,8 +113,9 @@ const char *banner_free_port(const struct agent_options *options, char bind[ADDR
     char text[SELKIE_INET_TEXT_SIZE];
     struct selkie_inet address;
     struct error ignored;
-    bool has_ip = options->bind[0] != '\0' && (options->bind[0] != ':' || options->bind[1] == ':') &&
-                  address_text_read(options->bind, 0, &address, &ignored);
+    const bool is_only_port = options->bind[0] == ':' && options->bind[1] != ':';
+    const bool has_ip =
+        options->bind[0] != '\0' && !is_only_port && address_text_read(options->bind, 0, &address, &ignored);
     if (has_ip) {
         selkie_inet_set_port(&address, 0);
     }

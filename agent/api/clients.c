@@ -89,15 +89,19 @@ static bool check_details(const struct instance_spec *spec, struct error *error)
         return error_set(error, "an instance of a client socket has at most %d named checks", CHECKS_PER_INSTANCE);
     }
     const uint64_t every_ms = spec->check_options.every_ms;
-    if (named_checks_count_curl(checks) + instance_spec_uses_curl(spec) > 1 ||
-        (instance_spec_uses_curl(spec) && every_ms != 0 && every_ms < CURL_EVERY_MIN_MS)) {
+    const bool uses_curl = instance_spec_uses_curl(spec);
+    const size_t curl_count = named_checks_count_curl(checks) + (uses_curl ? 1 : 0);
+    const bool is_too_frequent = uses_curl && every_ms != 0 && every_ms < CURL_EVERY_MIN_MS;
+    if (curl_count > 1 || is_too_frequent) {
         return error_set(
             error,
             "an instance of a client socket has at most one HTTPS check or gRPC check, with an interval of 1s or more");
     }
-    return (!named_checks_name_host(checks) && json_object_get(spec->details, "tagged_addresses") == NULL) ||
-           error_set(error,
-                     "a client socket only has checks and addresses at the member's address: leave the host out");
+    if (named_checks_name_host(checks) || json_object_get(spec->details, "tagged_addresses") != NULL) {
+        return error_set(error,
+                         "a client socket only has checks and addresses at the member's address: leave the host out");
+    }
+    return true;
 }
 
 static bool check_owner(const struct client_socket *socket, const struct instance_id *id,
@@ -156,8 +160,13 @@ bool clients_admit_registration(struct http_request *request, struct definition 
         return true;
     }
     const struct definition *old = registry_find(socket->agent->registry, id, &is_offered);
-    if (!check_id(socket, id, &error) || (old != NULL && !check_owner(socket, id, old, &error)) ||
-        !check_details(&definition->spec, &error) || !check_share(socket, definition, old, &error) ||
+    if (!check_id(socket, id, &error)) {
+        return refuse(request, 403, &error);
+    }
+    if (old != NULL && !check_owner(socket, id, old, &error)) {
+        return refuse(request, 403, &error);
+    }
+    if (!check_details(&definition->spec, &error) || !check_share(socket, definition, old, &error) ||
         !check_record_share(socket, definition, old, &error)) {
         return refuse(request, 403, &error);
     }
@@ -211,9 +220,12 @@ static bool admit_instance(struct http_request *request, const char *instance, b
     if (must_be_offered && !is_offered) { /* it is only stored, and the settings may now have this instance */
         registered = NULL;
     }
+    /* An ID alone names no service, so the rights are checked for the registration that has it. */
     const struct instance_id *checked = registered != NULL && id.given[0] != '\0' ? &registered->spec.id : &id;
-    if ((checked->service[0] != '\0' && !check_id(socket, checked, &error)) ||
-        (registered != NULL && !check_owner(socket, &id, registered, &error))) {
+    if (checked->service[0] != '\0' && !check_id(socket, checked, &error)) {
+        return refuse(request, 403, &error);
+    }
+    if (registered != NULL && !check_owner(socket, &id, registered, &error)) {
         return refuse(request, 403, &error);
     }
     return registered != NULL ? admit_change(socket, request) : refuse_unregistered(socket->agent, request, &id);
@@ -238,8 +250,11 @@ static bool is_view_query(const struct agent *agent, const json_t *body) {
     json_decref(address);
     const bool has_no_payload = json_string_length(json_object_get(body, "payload")) == 0;
     const bool has_tags = json_array_size(json_object_get(body, "tags")) > 0;
-    return strcmp(json_text_of(body, "name"), "selkie:view") == 0 && (is_about_self || has_no_payload) && !has_tags &&
-           timeout_s > 0 && timeout_s <= (double)QUERY_TIMEOUT_S;
+    const bool has_short_timeout = timeout_s > 0 && timeout_s <= (double)QUERY_TIMEOUT_S;
+    if (strcmp(json_text_of(body, "name"), "selkie:view") != 0 || has_tags || !has_short_timeout) {
+        return false;
+    }
+    return is_about_self || has_no_payload;
 }
 
 bool clients_admit_query(struct http_request *request, const json_t *body) {

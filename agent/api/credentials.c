@@ -57,8 +57,10 @@ static json_t *describe_free_bytes(const struct listing *listing, const struct s
     const selkie *engine = selkie_node_engine(listing->node);
     const size_t limit = selkie_data_limit(engine);
     size_t size;
-    const bool has_data = selkie_member_data(engine, address, &size) != NULL;
-    return has_data ? json_count(size < limit ? limit - size : 0) : json_null();
+    if (selkie_member_data(engine, address, &size) == NULL) {
+        return json_null();
+    }
+    return json_count(size < limit ? limit - size : 0);
 }
 
 static bool list_next_member(void *context, json_t *members) {

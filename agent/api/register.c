@@ -180,7 +180,11 @@ static bool read_report(const struct agent *agent, const json_t *body, struct in
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const json_t *value = json_object_get(body, names[i]);
         const bool is_optional = i >= 2;
-        if (!json_is_string(value) && !(is_optional && (value == NULL || json_is_null(value)))) {
+        const bool is_omitted = value == NULL || json_is_null(value);
+        if (is_optional && is_omitted) {
+            continue;
+        }
+        if (!json_is_string(value)) {
             return error_set(error, "\"%s\": a string is expected", names[i]);
         }
     }

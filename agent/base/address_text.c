@@ -39,11 +39,18 @@ bool address_text_read(const char *given, unsigned port, struct selkie_inet *add
     char text[TEXT_SIZE];
     bool has_port = address_text_port(given) != NULL;
     bool is_bare_ipv6 = !has_port && given[0] != '[' && strchr(given, ':') != NULL;
-    int length = has_port ? snprintf(text, sizeof text, "%s%s", given[0] == ':' ? "[::]" : "", given)
-                          : snprintf(text, sizeof text, "%s%s%s:%u", is_bare_ipv6 ? "[" : "", given,
-                                     is_bare_ipv6 ? "]" : "", port);
-    return (length < TEXT_SIZE && selkie_inet_parse(address, text)) ||
-           error_set(error, "\"%s\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:%u or [2001:db8::5]:%u",
+    int length;
+    if (has_port) {
+        length = snprintf(text, sizeof text, "%s%s", given[0] == ':' ? "[::]" : "", given);
+    } else if (is_bare_ipv6) {
+        length = snprintf(text, sizeof text, "[%s]:%u", given, port);
+    } else {
+        length = snprintf(text, sizeof text, "%s:%u", given, port);
+    }
+    if (length < TEXT_SIZE && selkie_inet_parse(address, text)) {
+        return true;
+    }
+    return error_set(error, "\"%s\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:%u or [2001:db8::5]:%u",
                      given, port, port);
 }
 

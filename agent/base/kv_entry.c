@@ -51,10 +51,16 @@ static bool has_nul(const json_t *string) {
 }
 
 const char *kv_key_of(const json_t *string, struct error *error) {
-    bool good = !json_is_string(string) ? error_set(error, "\"key\" is expected: a string")
-                : has_nul(string)       ? error_set(error, "the key has the control character U+0000")
-                                        : kv_key_check(json_string_value(string), error);
-    return good ? json_string_value(string) : NULL;
+    if (!json_is_string(string)) {
+        error_set(error, "\"key\" is expected: a string");
+        return NULL;
+    }
+    if (has_nul(string)) {
+        error_set(error, "the key has the control character U+0000");
+        return NULL;
+    }
+    const char *key = json_string_value(string);
+    return kv_key_check(key, error) ? key : NULL;
 }
 
 const char *kv_key_read(const json_t *object, struct error *error) {

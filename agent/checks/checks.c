@@ -580,8 +580,12 @@ void checks_preview(const struct check_set *set, void (*visit)(void *context, st
     const size_t count = target_count + json_array_size(set->named);
     struct replacement replacement = {.set = set, .number = count == 1 ? SIZE_MAX : 0};
     for (size_t i = 0; i < count; i++) {
-        struct check check = {.text = i < target_count ? memory_copy(set->targets[i]) : NULL,
-                              .object = i < target_count ? NULL : json_array_get(set->named, i - target_count)};
+        struct check check = {.text = NULL};
+        if (i < target_count) {
+            check.text = memory_copy(set->targets[i]);
+        } else {
+            check.object = json_array_get(set->named, i - target_count);
+        }
         check.id = make_id(&replacement, json_text_of(check.object, "id"));
         read_target(&check, set);
         check.health.state = check.target.initial_state;

@@ -224,9 +224,9 @@ static void send_request(struct connection *connection) {
     const struct target *target = &connection->target;
     size_t size = sizeof "HEAD / HTTP/1.1" + target->path_length;
     connection->request = memory_resize(connection->request, size, 1);
-    snprintf(connection->request, size, "%s %s%.*s HTTP/1.1",
-             target->options.method[0] != '\0' ? target->options.method : "GET", target->path[0] == '/' ? "" : "/",
-             (int)target->path_length, target->path);
+    const char *method = target->options.method[0] != '\0' ? target->options.method : "GET";
+    const char *slash = target->path[0] == '/' ? "" : "/";
+    snprintf(connection->request, size, "%s %s%.*s HTTP/1.1", method, slash, (int)target->path_length, target->path);
     target_put_headers(target, &connection->request, put_header_line);
     memory_append(&connection->request, "\r\n", "Connection: close\r\n\r\n");
     uv_buf_t request = uv_buf_init(connection->request, (unsigned)strlen(connection->request));

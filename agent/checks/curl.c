@@ -121,7 +121,11 @@ static void put_option(char **options, const char *name, const char *value) {
 static void put_header(char **options, const char *name, const char *value) {
     bool is_empty = value[strspn(value, " ")] == '\0'; /* to curl, "Name:" means no such header */
     char *line = memory_copy(name);
-    memory_append(&line, is_empty ? "" : ": ", is_empty ? ";" : value);
+    if (is_empty) {
+        memory_append(&line, "", ";");
+    } else {
+        memory_append(&line, ": ", value);
+    }
     put_option(options, "header", line);
     free(line);
 }

@@ -102,7 +102,10 @@ struct response {
 static int read_number(const char *text) {
     text += strspn(text, " ");
     const size_t digits = strspn(text, "0123456789");
-    return digits >= 1 && digits <= 3 && text[digits] <= ' ' ? (int)strtol(text, NULL, 10) : ABSENT;
+    if (digits < 1 || digits > 3 || text[digits] > ' ') {
+        return ABSENT;
+    }
+    return (int)strtol(text, NULL, 10);
 }
 
 static bool begins_with(const char *line, const char *start) {

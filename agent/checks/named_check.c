@@ -77,9 +77,11 @@ static bool read_check_id(struct target *target, const struct field *field, json
         return false;
     }
     const char *id = json_string_value(value);
-    return (strcmp(id, "serfHealth") != 0 && strcmp(id, "_node_maintenance") != 0 &&
-            strncmp(id, drain, strlen(drain)) != 0) ||
-           error_set(error, "%s is reserved for a check of the agent", id);
+    if (strcmp(id, "serfHealth") == 0 || strcmp(id, "_node_maintenance") == 0 ||
+        strncmp(id, drain, strlen(drain)) == 0) {
+        return error_set(error, "%s is reserved for a check of the agent", id);
+    }
+    return true;
 }
 
 static bool read_notes(struct target *target, const struct field *field, json_t *value, struct error *error) {
@@ -185,9 +187,10 @@ static bool read_count_option(struct target *target, const struct field *field, 
 }
 
 static bool read_switch_option(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    return json_is_boolean(value)
-               ? check_options_set(&target->options, field->option, json_is_true(value) ? "yes" : "no", error)
-               : error_set(error, "true or false is expected");
+    if (!json_is_boolean(value)) {
+        return error_set(error, "true or false is expected");
+    }
+    return check_options_set(&target->options, field->option, json_is_true(value) ? "yes" : "no", error);
 }
 
 /* Adds the size of the header's lines to *size. */
@@ -331,7 +334,10 @@ static bool check_id_is_new(const json_t *list, size_t index, struct error *erro
 }
 
 bool named_checks_validate(json_t *list, enum check_trust trust, struct error *error) {
-    if (list != NULL && !json_is_null(list) && (!json_is_array(list) || json_array_size(list) > NAMED_CHECKS_MAX)) {
+    if (list == NULL || json_is_null(list)) {
+        return true;
+    }
+    if (!json_is_array(list) || json_array_size(list) > NAMED_CHECKS_MAX) {
         return error_set(error, "\"checks\": a list of at most %d objects is expected", NAMED_CHECKS_MAX);
     }
     for (size_t i = 0; i < json_array_size(list); i++) {

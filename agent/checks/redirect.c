@@ -63,19 +63,25 @@ static void remove_dot_segments(char *path) {
 
 char *redirect_path(const struct target *target, unsigned status, const char *location) {
     const bool is_redirect = (status >= 301 && status <= 303) || status == 307 || status == 308;
-    const char *rest = is_redirect && location[0] != '\0' ? skip_origin(target, location) : NULL;
+    if (!is_redirect || location[0] == '\0') {
+        return NULL;
+    }
+    const char *rest = skip_origin(target, location);
     if (rest == NULL) {
         return NULL;
     }
     const size_t kept = rest == location ? base_length(target, rest) : 0;
-    char *path = memory_zeroed(sizeof "/" + kept + strlen("%20") * strlen(rest), 1), *end = path;
-    if ((kept > 0 ? target->path[0] : rest[0]) != '/') {
+    char *path = memory_zeroed(sizeof "/" + kept + strlen("%20") * strlen(rest), 1);
+    char *end = path;
+    const char *start = kept > 0 ? target->path : rest;
+    if (start[0] != '/') {
         *end++ = '/';
     }
     memcpy(end, target->path, kept);
     for (end += kept; *rest != '\0' && *rest != '#'; rest++) {
         const unsigned char byte = (unsigned char)*rest;
-        end += snprintf(end, sizeof "%20", byte <= ' ' || byte > '~' ? "%%%02X" : "%c", byte);
+        const bool needs_escape = byte <= ' ' || byte > '~';
+        end += snprintf(end, sizeof "%20", needs_escape ? "%%%02X" : "%c", byte);
     }
     remove_dot_segments(path);
     return path;

@@ -49,11 +49,14 @@ static enum http_progress read_status_line(struct check_response *response, cons
     if (strncmp(line, PROTOCOL, strlen(PROTOCOL)) != 0) {
         return HTTP_REFUSED;
     }
-    const char *version = line + strlen(PROTOCOL), *blanks = version + strspn(version, DIGITS ".");
+    const char *version = line + strlen(PROTOCOL);
+    const char *blanks = version + strspn(version, DIGITS ".");
     const char *status = blanks + strspn(blanks, " ");
-    const bool has_status = strspn(status, DIGITS) == STATUS_DIGITS && status[0] != '0' &&
-                            (status[STATUS_DIGITS] == ' ' || status[STATUS_DIGITS] == '\0');
+    const bool has_status = strspn(status, DIGITS) == STATUS_DIGITS && status[0] != '0';
     if (blanks == version || !has_status) {
+        return HTTP_REFUSED;
+    }
+    if (status[STATUS_DIGITS] != ' ' && status[STATUS_DIGITS] != '\0') {
         return HTTP_REFUSED;
     }
     response->has_status_line = true;

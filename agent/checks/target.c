@@ -287,8 +287,7 @@ void target_resolve(struct target *target, const struct target_instance *instanc
 
 const char *target_authority(const struct target *target, char text[TARGET_AUTHORITY_SIZE]) {
     bool is_ipv6 = strchr(target->host, ':') != NULL;
-    snprintf(text, TARGET_AUTHORITY_SIZE, "%s%s%s:%u", is_ipv6 ? "[" : "", target->host, is_ipv6 ? "]" : "",
-             target->port);
+    snprintf(text, TARGET_AUTHORITY_SIZE, is_ipv6 ? "[%s]:%u" : "%s:%u", target->host, target->port);
     return text;
 }
 
@@ -301,7 +300,9 @@ bool target_refuses_address(const struct sockaddr_storage *address) {
         }
         v4 = v6->s6_addr + 12;
     }
-    return (v4[0] == 169 && v4[1] == 254) || (v4[0] >= 224 && v4[0] <= 239);
+    const bool is_link_local = v4[0] == 169 && v4[1] == 254;
+    const bool is_multicast = v4[0] >= 224 && v4[0] <= 239;
+    return is_link_local || is_multicast;
 }
 
 bool target_has_refused_host(const struct target *target) {

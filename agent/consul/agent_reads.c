@@ -24,17 +24,21 @@ static const char *name_node(const struct catalog *catalog, const struct selkie_
     return member->name[0] != '\0' ? member->name : selkie_inet_format(&member->address, text);
 }
 
+static unsigned serf_status_of(const struct selkie_node_member *member) {
+    if (member->status == SELKIE_MEMBER_LEFT) {
+        return SERF_LEFT;
+    }
+    return member->status == SELKIE_MEMBER_FAILED ? SERF_FAILED : SERF_ALIVE;
+}
+
 static void write_member(struct consul_answer *answer, const char *before, const struct consul *consul,
                          const struct selkie_node_member *member) {
     char address[SELKIE_INET_TEXT_SIZE], name[CONSUL_NODE_NAME_SIZE];
-    const unsigned status = member->status == SELKIE_MEMBER_LEFT     ? SERF_LEFT
-                            : member->status == SELKIE_MEMBER_FAILED ? SERF_FAILED
-                                                                     : SERF_ALIVE;
     answer_raw(answer, before);
     answer_string(answer, "{\"Name\":", name_node(consul->catalog, member, name));
     answer_string(answer, ",\"Addr\":", address_text_format_ip(&member->address, address));
     answer_number(answer, ",\"Port\":", selkie_inet_port(&member->address));
-    answer_number(answer, ",\"Status\":", status);
+    answer_number(answer, ",\"Status\":", serf_status_of(member));
     answer_raw(answer, ",\"ProtocolMin\":1,\"ProtocolMax\":5,\"ProtocolCur\":2"
                        ",\"DelegateMin\":2,\"DelegateMax\":5,\"DelegateCur\":4"); /* Serf's, for typed clients */
     answer_string(answer, ",\"Tags\":{\"role\":\"node\",\"build\":\"selkie\",\"vsn\":\"2\",\"dc\":",

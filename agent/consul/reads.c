@@ -80,9 +80,12 @@ struct consul_reader {
 
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
 static bool is_store_alone(const struct consul *consul, const struct selkie_kv_status *status) {
-    return !status->has_met_member &&
-           (!consul->context->has_joined || uv_now(consul->context->loop) - consul->context->joined_ms < MEETING_MS) &&
-           catalog_expects_members(consul->catalog);
+    const struct agent_context *context = consul->context;
+    if (status->has_met_member) {
+        return false;
+    }
+    const bool has_waited_enough = context->has_joined && uv_now(context->loop) - context->joined_ms >= MEETING_MS;
+    return !has_waited_enough && catalog_expects_members(consul->catalog);
 }
 
 const char *consul_store_unavailable(struct consul *consul) {
@@ -510,9 +513,15 @@ static void add_reader(struct consul_query *query, struct http_request *request,
 
 static bool read_index(const struct consul_call *call, uint64_t *index, struct error *error) {
     const char *text = consul_parameter(call, "index");
-    *index = text != NULL ? strtoull(text, NULL, 10) : 0;
-    return text == NULL || (text[strspn(text, "0123456789")] == '\0' && *index <= INDEX_MAX) ||
-           error_set(error, "invalid index: the X-Consul-Index of an earlier answer is expected, or 0");
+    if (text == NULL) {
+        *index = 0;
+        return true;
+    }
+    *index = strtoull(text, NULL, 10);
+    if (text[strspn(text, "0123456789")] != '\0' || *index > INDEX_MAX) {
+        return error_set(error, "invalid index: the X-Consul-Index of an earlier answer is expected, or 0");
+    }
+    return true;
 }
 
 static bool read_wait(const struct consul_call *call, uint64_t *wait_ms, struct error *error) {

@@ -235,9 +235,14 @@ static void refuse_path(const struct consul_call *call) {
 static bool has_consul_token(const struct consul_call *call) {
     const char *token = call->consul->token, *parameter = consul_parameter(call, "token");
     const char *authorization = http_request_field(call->request, HTTP_AUTHORIZATION);
-    return http_token_equals(token, http_request_field(call->request, HTTP_X_CONSUL_TOKEN)) ||
-           (parameter != NULL && http_token_equals(token, parameter)) ||
-           (strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0 && http_token_matches(token, authorization));
+    if (http_token_equals(token, http_request_field(call->request, HTTP_X_CONSUL_TOKEN))) {
+        return true;
+    }
+    if (parameter != NULL && http_token_equals(token, parameter)) {
+        return true;
+    }
+    const bool is_bearer = strncasecmp(authorization, "Bearer ", strlen("Bearer ")) == 0;
+    return is_bearer && http_token_matches(token, authorization);
 }
 
 /* Guards against DNS rebinding. Many sites give their clients the name under which Consul lists its servers. */
@@ -294,9 +299,11 @@ static const struct consul_route *find_consul_route(const char *path, const char
     const struct consul_route *found = NULL;
     for (size_t i = 0; i < sizeof consul_routes / sizeof *consul_routes; i++) {
         const struct consul_route *route = &consul_routes[i];
-        if (match_route(route, path) != NULL &&
-            (found == NULL || strlen(route->path) > strlen(found->path) ||
-             (strcmp(route->path, found->path) == 0 && has_method(route, method)))) {
+        if (match_route(route, path) == NULL) {
+            continue;
+        }
+        const bool is_longer = found == NULL || strlen(route->path) > strlen(found->path);
+        if (is_longer || (strcmp(route->path, found->path) == 0 && has_method(route, method))) {
             found = route;
         }
     }
@@ -336,8 +343,9 @@ void consul_handle(struct consul *consul, struct http_request *request) {
         route = NULL;
     }
     struct consul_call call;
-    consul_call_init(&call, consul, route != NULL ? route->path : "", route != NULL ? match_route(route, path) : path,
-                     request->query);
+    const char *route_path = route != NULL ? route->path : "";
+    const char *rest = route != NULL ? match_route(route, path) : path;
+    consul_call_init(&call, consul, route_path, rest, request->query);
     call.request = request;
     if (route != NULL) {
         dispatch(&call, route);

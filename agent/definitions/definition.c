@@ -48,8 +48,13 @@ static bool read_seconds(const json_t *value, uint64_t *us) {
 
 bool definition_read_ttl(const json_t *value, uint64_t *ttl_us, struct error *error) {
     *ttl_us = 0;
-    return !is_given(value) || (read_seconds(value, ttl_us) && *ttl_us >= DEFINITION_TTL_MIN_US) ||
-           error_set(error, "\"ttl_s\": a number of seconds is expected, from 1 second to 366 days");
+    if (!is_given(value)) {
+        return true;
+    }
+    if (!read_seconds(value, ttl_us) || *ttl_us < DEFINITION_TTL_MIN_US) {
+        return error_set(error, "\"ttl_s\": a number of seconds is expected, from 1 second to 366 days");
+    }
+    return true;
 }
 
 /* Returns the value as the option would have it in the settings, or NULL if the value has another type. */
@@ -212,16 +217,26 @@ static bool read_definition(struct definition *definition, json_t *object, enum 
             return false;
         }
     }
-    return read_spec(&definition->spec, object, trust, error) &&
-           read_switch(object, "attached", &definition->is_attached, error) &&
-           read_switch(object, "resumed", &definition->is_resumed, error) &&
-           read_switch(object, "more", &definition->has_more, error) &&
-           read_switch(object, "report_loss", &definition->reports_loss, error) &&
-           (definition->is_attached || !definition->reports_loss ||
-            error_set(error, "\"report_loss\" needs \"attached\"")) &&
-           definition_read_ttl(json_object_get(object, "ttl_s"), &definition->ttl_us, error) &&
-           (!definition->is_attached || definition->ttl_us == 0 ||
-            error_set(error, "\"ttl_s\" and \"attached\" cannot be used together"));
+    if (!read_spec(&definition->spec, object, trust, error)) {
+        return false;
+    }
+    const bool has_valid_switches = read_switch(object, "attached", &definition->is_attached, error) &&
+                                    read_switch(object, "resumed", &definition->is_resumed, error) &&
+                                    read_switch(object, "more", &definition->has_more, error) &&
+                                    read_switch(object, "report_loss", &definition->reports_loss, error);
+    if (!has_valid_switches) {
+        return false;
+    }
+    if (definition->reports_loss && !definition->is_attached) {
+        return error_set(error, "\"report_loss\" needs \"attached\"");
+    }
+    if (!definition_read_ttl(json_object_get(object, "ttl_s"), &definition->ttl_us, error)) {
+        return false;
+    }
+    if (definition->is_attached && definition->ttl_us != 0) {
+        return error_set(error, "\"ttl_s\" and \"attached\" cannot be used together");
+    }
+    return true;
 }
 
 bool definition_read(struct definition *definition, json_t *object, struct error *error) {
@@ -248,14 +263,19 @@ static bool claim_check_ids(json_t *owners, const json_t *object, struct error *
     return true;
 }
 
+static bool check_size(const struct instance_spec *spec, struct error *error) {
+    if (!instance_spec_fits_record(spec)) {
+        return error_set(error, "%s is too large: an instance has at most 16 KiB, and 255 items in each list",
+                         spec->id.given);
+    }
+    return true;
+}
+
 bool definition_read_from_file(struct definition *definition, json_t *object, enum check_trust trust,
                                json_t *check_owners, struct error *error) {
     *definition = (struct definition){.ttl_us = 0};
     const bool good = read_definition(definition, object, trust, error) &&
-                      claim_check_ids(check_owners, object, error) &&
-                      (instance_spec_fits_record(&definition->spec) ||
-                       error_set(error, "%s is too large: an instance has at most 16 KiB, and 255 items in each list",
-                                 definition->spec.id.given));
+                      claim_check_ids(check_owners, object, error) && check_size(&definition->spec, error);
     if (!good) {
         instance_spec_free(&definition->spec);
     }

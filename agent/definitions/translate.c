@@ -266,8 +266,9 @@ static void put_http_options(json_t *check, const json_t *fields) {
 static void put_grpc_options(json_t *check, const json_t *fields) {
     const char *target = json_text_of(fields, "grpc");
     const bool uses_tls = has_field(fields, "grpc_use_tls");
-    json_put(check, "grpc",
-             json_pack("s++", uses_tls ? "grpcs://" : "grpc://", target[0] == ':' ? "localhost" : "", target));
+    const char *scheme = uses_tls ? "grpcs://" : "grpc://";
+    const char *default_host = target[0] == ':' ? "localhost" : "";
+    json_put(check, "grpc", json_pack("s++", scheme, default_host, target));
     if (uses_tls && has_field(fields, "tls_skip_verify")) {
         json_put(check, "verify_tls", json_false());
     }
@@ -328,12 +329,24 @@ static json_t *build_check(const json_t *fields, const char *default_id, const c
     return keep_if(require_default_namespace(fields, error), check);
 }
 
-static json_t *translate_check(json_t *check, enum check_trust trust, struct error *error) {
-    json_t *fields = read_check_fields(check, trust, error), *result = json_object();
+/* For a check that is defined apart from its service. Returns NULL after an error. */
+static json_t *build_separate_check(json_t *fields, struct error *error) {
     const char *name = text_or(fields, "name", text_or(fields, "id", json_text_of(fields, "check_id")));
-    const bool is_valid = fields != NULL && (has_field(fields, "service_id") || refuse_node_check(error)) &&
-                          (name[0] != '\0' || error_set(error, "the check needs a \"name\" or an \"id\""));
-    json_t *built = is_valid ? build_check(fields, name, name, error) : NULL;
+    if (!has_field(fields, "service_id")) {
+        (void)refuse_node_check(error);
+        return NULL;
+    }
+    if (name[0] == '\0') {
+        error_set(error, "the check needs a \"name\" or an \"id\"");
+        return NULL;
+    }
+    return build_check(fields, name, name, error);
+}
+
+static json_t *translate_check(json_t *check, enum check_trust trust, struct error *error) {
+    json_t *fields = read_check_fields(check, trust, error);
+    json_t *result = json_object();
+    json_t *built = fields != NULL ? build_separate_check(fields, error) : NULL;
     if (built != NULL) {
         copy_field(result, "service_id", fields, "service_id");
         json_put(result, "check", built);
@@ -424,9 +437,13 @@ static bool put_identity(json_t *definition, const json_t *service, struct error
         snprintf(port, sizeof port, "%u", (unsigned)json_count_of(service, "port"));
     }
     json_put(definition, "id", json_text(text_or(service, "id", name)));
-    json_put(definition, "service",
-             json_pack("s++++++", name, ":", needs_brackets ? "[" : "", host, needs_brackets ? "]" : "",
-                       host[0] != '\0' ? ":" : "", port));
+    if (host[0] == '\0') {
+        json_put(definition, "service", json_pack("s++", name, ":", port));
+    } else if (needs_brackets) {
+        json_put(definition, "service", json_pack("s++++", name, ":[", host, "]:", port));
+    } else {
+        json_put(definition, "service", json_pack("s++++", name, ":", host, ":", port));
+    }
     return true;
 }
 

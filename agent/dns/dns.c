@@ -234,8 +234,12 @@ static bool next_wanted(const char **rest, char text[ADDRESS_SIZE], struct selki
     struct error ignored;
     size_t length;
     const char *start = address_text_next(rest, &length);
-    snprintf(text, ADDRESS_SIZE, "%.*s", start != NULL ? (int)length : 0, start != NULL ? start : "");
-    return start != NULL && address_text_read(text, DNS_PORT, wanted, &ignored);
+    if (start == NULL) {
+        text[0] = '\0';
+        return false;
+    }
+    snprintf(text, ADDRESS_SIZE, "%.*s", (int)length, start);
+    return address_text_read(text, DNS_PORT, wanted, &ignored);
 }
 
 static bool is_wanted(const char *addresses, const struct dns_listener *listener) {

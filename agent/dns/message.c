@@ -185,8 +185,14 @@ size_t dns_end(struct dns_answer *answer, enum dns_code code) {
     if (answer->question->has_edns) {
         add_edns(answer, (unsigned)code);
     }
-    bytes[2] = (uint8_t)(IS_ANSWER | (bytes[2] & (OPCODE | RECURSION_DESIRED)) |
-                         (has_authority ? IS_AUTHORITATIVE : 0) | (answer->is_cut ? IS_CUT : 0));
+    unsigned flags = IS_ANSWER | (bytes[2] & (OPCODE | RECURSION_DESIRED));
+    if (has_authority) {
+        flags |= IS_AUTHORITATIVE;
+    }
+    if (answer->is_cut) {
+        flags |= IS_CUT;
+    }
+    bytes[2] = (uint8_t)flags;
     bytes[3] = (uint8_t)((bytes[3] & CHECKING_DISABLED) | ((unsigned)code & 15));
     put_u16(bytes + 4, answer->question->end > DNS_QUESTION_AT);
     for (size_t i = 0; i < 3; i++) {

@@ -106,12 +106,17 @@ static enum name_kind read_labels(struct name *name, char *text, enum name_kind 
         if (tag[0] == '\0') {
             return NAME_MISSING;
         }
-        tag = is_rfc_2782 && is_protocol(tag) ? "" : tag;
+        if (is_rfc_2782 && is_protocol(tag)) {
+            tag = "";
+        }
     }
     snprintf(name->tag, sizeof name->tag, "%s", tag);
     unescape_dots(name->tag);
-    return is_label(subject) && write_key(name->key, subject, kind == NAME_SERVICE ? ".service" : "") ? kind
-                                                                                                      : NAME_MISSING;
+    const char *suffix = kind == NAME_SERVICE ? ".service" : "";
+    if (!is_label(subject) || !write_key(name->key, subject, suffix)) {
+        return NAME_MISSING;
+    }
+    return kind;
 }
 
 static enum name_kind read_leader(struct name *name, char *text) {

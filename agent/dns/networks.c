@@ -12,10 +12,24 @@ enum { IPV4_AT = 12 /* the offset in an IPv4-mapped IPv6 address */ };
 static bool is_private(const struct selkie_inet *address) {
     const uint8_t *ip = address->ip, *v4 = ip + IPV4_AT;
     if (!selkie_inet_is_v4(address)) {
-        return (ip[0] & 0xfe) == 0xfc || (ip[0] == 0xfe && (ip[1] & 0xc0) == 0x80);
+        const bool is_unique_local = (ip[0] & 0xfe) == 0xfc;
+        const bool is_link_local = ip[0] == 0xfe && (ip[1] & 0xc0) == 0x80;
+        return is_unique_local || is_link_local;
     }
-    return v4[0] == 10 || (v4[0] == 172 && (v4[1] & 0xf0) == 16) || (v4[0] == 192 && v4[1] == 168) ||
-           (v4[0] == 100 && (v4[1] & 0xc0) == 64) || (v4[0] == 169 && v4[1] == 254);
+    switch (v4[0]) {
+    case 10:
+        return true;
+    case 100:
+        return (v4[1] & 0xc0) == 64;
+    case 169:
+        return v4[1] == 254;
+    case 172:
+        return (v4[1] & 0xf0) == 16;
+    case 192:
+        return v4[1] == 168;
+    default:
+        return false;
+    }
 }
 
 static bool is_in_subnet(const struct subnet *subnet, const struct selkie_inet *address) {

@@ -10,7 +10,8 @@ enum { PAUSE_MS = 1000 /* after a client could not be accepted */ };
 /* Without free descriptors, one client at a time gets the spare one. */
 static int accept_one(struct acceptor *acceptor) {
     int client = accept(acceptor->socket, NULL, NULL);
-    if (client < 0 && (errno == EMFILE || errno == ENFILE) && acceptor->reserve >= 0) {
+    const bool lacks_descriptor = client < 0 && (errno == EMFILE || errno == ENFILE);
+    if (lacks_descriptor && acceptor->reserve >= 0) {
         close(acceptor->reserve);
         acceptor->reserve = -1;
         client = accept(acceptor->socket, NULL, NULL);

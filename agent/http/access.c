@@ -34,7 +34,10 @@ static bool has_address_as_host(const struct http_request *request) {
  * at a loopback address with it. */
 bool access_has_local_host(const struct http_request *request, bool is_loopback) {
     const char *host = http_request_field(request, HTTP_HOST);
-    return host[0] == '\0' || has_address_as_host(request) || (!is_loopback && strchr(host, '.') == NULL);
+    if (host[0] == '\0' || has_address_as_host(request)) {
+        return true;
+    }
+    return !is_loopback && strchr(host, '.') == NULL;
 }
 
 /* Whoever controls the name can point it at 127.0.0.1, where a wildcard address listens too. */

@@ -281,7 +281,10 @@ bool http_message_wants_continue(struct http_message *message) {
 }
 
 bool http_message_has_valid_host(const struct http_message *message, bool is_optional) {
-    return message->hosts == 1 || (message->hosts == 0 && (is_optional || message->is_before_1_1));
+    if (message->hosts == 0) {
+        return is_optional || message->is_before_1_1;
+    }
+    return message->hosts == 1;
 }
 
 const char *http_message_target(const struct http_message *message) {

@@ -77,7 +77,8 @@ static uint64_t evictable_idle_ms(struct http_connection *connection) {
         return idle_ms >= REQUEST_MS ? idle_ms : 0;
     }
     bool is_urgent = connection->server->is_tcp && connection->phase != PHASE_WRITTEN;
-    return idle_ms >= (is_urgent ? TCP_GRACE_MS : GRACE_MS) ? idle_ms : 0;
+    const uint64_t grace_ms = is_urgent ? TCP_GRACE_MS : GRACE_MS;
+    return idle_ms >= grace_ms ? idle_ms : 0;
 }
 
 /* Returns true if nobody reads the response. Over TCP only writing shows that. */
@@ -91,9 +92,13 @@ static bool is_gone(const struct http_connection *connection) {
 
 static bool has_free_slot(const struct http_server *server) {
     struct rlimit files;
-    return server->count < CONNECTIONS_MAX ||
-           (server->expects_bursts && server->count < BURST_CONNECTIONS_MAX && getrlimit(RLIMIT_NOFILE, &files) == 0 &&
-            server->count < files.rlim_cur / FILES_PER_CONNECTION);
+    if (server->count < CONNECTIONS_MAX) {
+        return true;
+    }
+    if (!server->expects_bursts || server->count >= BURST_CONNECTIONS_MAX) {
+        return false;
+    }
+    return getrlimit(RLIMIT_NOFILE, &files) == 0 && server->count < files.rlim_cur / FILES_PER_CONNECTION;
 }
 
 static void take_slot(struct http_connection *connection) {
@@ -180,8 +185,8 @@ static void on_response_poll(uv_timer_t *timer) {
         take_slot(connection);
         resume_accepting(connection->server);
     }
-    if (delivered > connection->credited && (is_borrowed || connection->holds_slot) &&
-        !connection->server->has_stopped) {
+    const bool is_bounded = is_borrowed || connection->holds_slot;
+    if (delivered > connection->credited && is_bounded && !connection->server->has_stopped) {
         const uint64_t earned_ms = (delivered - connection->credited) / READ_BYTES_PER_MS;
         connection->deadline_ms = min_u64(connection->deadline_ms + earned_ms, now_ms + RESPONSE_MS);
         connection->credited = delivered;
@@ -290,10 +295,12 @@ static void send_response(struct http_connection *connection, unsigned status, c
         http_body_free(&connection->blocks);
     }
     size_t length = http_head_begin(connection->head, status);
+    if (allow != NULL) {
+        length += (size_t)snprintf(connection->head + length, HTTP_HEAD_SIZE - length, "Allow: %s\r\n", allow);
+    }
+    const char *fields = request->fields != NULL ? request->fields : "";
     length += (size_t)snprintf(connection->head + length, HTTP_HEAD_SIZE - length,
-                               "%s%s%s%sContent-Type: %s\r\nContent-Length: %zu\r\n\r\n",
-                               allow != NULL ? "Allow: " : "", allow != NULL ? allow : "", allow != NULL ? "\r\n" : "",
-                               request->fields != NULL ? request->fields : "", type, size);
+                               "%sContent-Type: %s\r\nContent-Length: %zu\r\n\r\n", fields, type, size);
     const uv_buf_t parts[] = {uv_buf_init(connection->head, (unsigned)length), start};
     http_connection_mark_active(connection);
     http_connection_limit_response_time(connection);
@@ -326,8 +333,8 @@ void http_refuse(struct http_request *request, unsigned status, const char *reas
     const bool is_plain = http_request_server(request)->has_plain_errors;
     snprintf(body, sizeof body, is_plain ? "%s" : "{\"error\": \"%s\"}\n", reason);
     char *copy = strdup(body);
-    http_respond(request, status, is_plain ? HTTP_PLAIN_TEXT : "application/json", copy,
-                 copy != NULL ? strlen(copy) : 0);
+    const char *type = is_plain ? HTTP_PLAIN_TEXT : "application/json";
+    http_respond(request, status, type, copy, copy != NULL ? strlen(copy) : 0);
 }
 
 /* A client socket keeps the slot. Otherwise its clients could use up the agent's file descriptors. */

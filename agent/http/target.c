@@ -18,7 +18,8 @@ static int hexadecimal(char digit) {
 static void decode(char *text, bool plus_is_space) {
     char *to = text;
     for (const char *from = text; *from != '\0'; from++) {
-        int high = *from == '%' ? hexadecimal(from[1]) : -1, low = high >= 0 ? hexadecimal(from[2]) : -1;
+        const int high = *from == '%' ? hexadecimal(from[1]) : -1;
+        const int low = high >= 0 ? hexadecimal(from[2]) : -1;
         if (low >= 0 && high + low > 0) {
             *to++ = (char)(high * 16 + low);
             from += 2;

@@ -101,8 +101,10 @@ bool job_store_next_claim(const struct jobs *jobs, const char *name, struct selk
     char prefix[JOB_KEY_SIZE];
     job_key(prefix, name, "run/");
     while (next_entry(jobs, prefix, cursor)) {
-        if (cursor->is_ephemeral && job_run_parse(run, cursor->value, cursor->value_size) &&
-            (run->state == JOB_STARTING || run->state == JOB_RUNNING)) {
+        if (!cursor->is_ephemeral || !job_run_parse(run, cursor->value, cursor->value_size)) {
+            continue;
+        }
+        if (run->state == JOB_STARTING || run->state == JOB_RUNNING) {
             return true;
         }
     }
@@ -113,9 +115,12 @@ bool job_store_next_claim(const struct jobs *jobs, const char *name, struct selk
  * if a full reserved space refused its claim. */
 static bool is_recorder_active(const struct jobs *jobs, const struct job_run *run) {
     struct selkie_node_member member;
-    return selkie_node_find(jobs->context->member->node, &run->address, &member) &&
-           selkie_inet_generation(&member.address) == selkie_inet_generation(&run->address) &&
-           (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT);
+    if (!selkie_node_find(jobs->context->member->node, &run->address, &member)) {
+        return false;
+    }
+    const bool is_same_process = selkie_inet_generation(&member.address) == selkie_inet_generation(&run->address);
+    const bool is_live = member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT;
+    return is_same_process && is_live;
 }
 
 static void read_runs(const struct jobs *jobs, const char *name, struct job *job) {
@@ -160,7 +165,10 @@ enum job_state job_get_state(const struct job *job) {
 
 bool job_is_failing(const struct job *job) {
     enum job_state state = job->last.state;
-    return state == JOB_FAILED || state == JOB_LOST || (state == JOB_RUNNING && job->last.follows_failure);
+    if (state == JOB_RUNNING) {
+        return job->last.follows_failure;
+    }
+    return state == JOB_FAILED || state == JOB_LOST;
 }
 
 bool job_is_overdue(const struct job *job, uint64_t now_ms) {

@@ -44,8 +44,13 @@ const char *job_key(char key[JOB_KEY_SIZE], const char *name, const char *suffix
 static bool read_number(const json_t *object, const char *field, uint64_t max, uint64_t *number, struct error *error) {
     const json_t *value = json_object_get(object, field);
     *number = (uint64_t)json_integer_value(value);
-    return value == NULL || (json_is_integer(value) && *number <= max) ||
-           error_set(error, "\"%s\": an integer from 0 to %" PRIu64 " is expected", field, max);
+    if (value == NULL) {
+        return true;
+    }
+    if (!json_is_integer(value) || *number > max) {
+        return error_set(error, "\"%s\": an integer from 0 to %" PRIu64 " is expected", field, max);
+    }
+    return true;
 }
 
 static const char *read_text(const json_t *object, const char *field) {

@@ -126,8 +126,8 @@ json_t *job_run_describe(const struct job_run *run) {
     json_put(object, "address", json_text(selkie_inet_format(&run->address, address)));
     json_put(object, "started", json_text(log_time_at(time, run->started_ms)));
     json_put(object, "duration_s", has_result ? json_seconds(run->duration_ms * 1000) : json_null());
-    json_put(object, "exit_status",
-             has_result ? json_count(run->signal != 0 ? 128 + run->signal : run->exit_status) : json_null());
+    const uint64_t exit_status = run->signal != 0 ? 128 + run->signal : run->exit_status; /* as a shell reports it */
+    json_put(object, "exit_status", has_result ? json_count(exit_status) : json_null());
     json_put(object, "signal", has_result && run->signal != 0 ? json_count(run->signal) : json_null());
     return object;
 }

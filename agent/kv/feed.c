@@ -22,8 +22,10 @@ static size_t change_size(const char *key) {
 static struct kv_change *find_change(const struct kv_change_set *set, uint32_t hash, const char *key,
                                      const struct selkie_inet *member) {
     HASH_TABLE_EACH_MATCH (change, &set->table, hash, struct kv_change, hash_link) {
-        if (change->is_ephemeral == (member != NULL) && strcmp(change->key, key) == 0 &&
-            (member == NULL || selkie_inet_same_address(&change->member, member))) {
+        if (change->is_ephemeral != (member != NULL) || strcmp(change->key, key) != 0) {
+            continue;
+        }
+        if (member == NULL || selkie_inet_same_address(&change->member, member)) {
             return change;
         }
     }

@@ -15,14 +15,22 @@ enum { OWNER_NAMES_MAX = 16384 };
 
 /* ---- Walking ---- */
 
-/* Instance records are binary, and change with every health check. `selkie services` shows them. */
-bool kv_walk_next(struct kv_walk *walk, const selkie_node *node, struct selkie_kv_entry *entry) {
+static bool find_next_entry(const struct kv_walk *walk, const selkie_node *node, struct selkie_kv_entry *entry) {
     const struct selkie_kv_entry after = {
         .struct_size = sizeof after, .key = walk->key, .is_ephemeral = walk->is_ephemeral, .member = walk->member};
     static const struct selkie_kv_entry after_records = {.key = RECORD_PREFIX "\xff"};
-    if (walk->position == KV_WALK_AT_END ||
-        !selkie_node_kv_next(node, walk->prefix, walk->position == KV_WALK_AT_START ? NULL : &after, entry) ||
-        (record_is_entry(entry) && !selkie_node_kv_next(node, walk->prefix, &after_records, entry))) {
+    if (!selkie_node_kv_next(node, walk->prefix, walk->position == KV_WALK_AT_START ? NULL : &after, entry)) {
+        return false;
+    }
+    if (record_is_entry(entry)) {
+        /* Instance records are binary, and change with every health check. `selkie services` shows them. */
+        return selkie_node_kv_next(node, walk->prefix, &after_records, entry);
+    }
+    return true;
+}
+
+bool kv_walk_next(struct kv_walk *walk, const selkie_node *node, struct selkie_kv_entry *entry) {
+    if (walk->position == KV_WALK_AT_END || !find_next_entry(walk, node, entry)) {
         walk->position = KV_WALK_AT_END;
         return false;
     }

@@ -32,10 +32,15 @@ void kv_log_change(struct kv_store *store, const struct selkie_kv_entry *entry) 
         limit->period_ends_ms = uv_now(store->context->loop) + LOG_PERIOD_MS;
         limit->count = 0;
     }
-    if (++limit->count <= LOG_LINES_PER_PERIOD) {
-        log_write(log, SELKIE_LOG_INFO, "store: %s%s%s %s %s", entry->author,
-                  entry->endorser != NULL ? ", endorsed by " : "", entry->endorser != NULL ? entry->endorser : "",
-                  entry->value != NULL ? "set" : "deleted", entry->key);
+    limit->count++;
+    if (limit->count <= LOG_LINES_PER_PERIOD) {
+        const char *action = entry->value != NULL ? "set" : "deleted";
+        if (entry->endorser != NULL) {
+            log_write(log, SELKIE_LOG_INFO, "store: %s, endorsed by %s %s %s", entry->author, entry->endorser, action,
+                      entry->key);
+        } else {
+            log_write(log, SELKIE_LOG_INFO, "store: %s %s %s", entry->author, action, entry->key);
+        }
     } else if (limit->count == LOG_LINES_PER_PERIOD + 1) {
         log_write(log, SELKIE_LOG_INFO, "store: too many changes to log: `selkie kv list` names their authors");
     }

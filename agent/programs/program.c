@@ -204,20 +204,23 @@ static void on_output(uv_stream_t *pipe, ssize_t size, const uv_buf_t *buffer) {
 /* With UV_CREATE_PIPE, libuv makes sockets, and then a script cannot open /dev/stdin or /dev/stderr. Writes the
  * program's end of each pipe to `ends`. */
 static int open_pipes(struct program_run *run, uv_file ends[PIPES]) {
-    int error = 0;
-    for (unsigned i = 0; i < PIPES && error == 0; i++) {
-        unsigned ours = i == INPUT ? 1 : 0;
+    for (unsigned i = 0; i < PIPES; i++) {
+        const unsigned ours = i == INPUT ? 1 : 0; /* index 0 is the end that reads, and 1 the end that writes */
+        int flags[2] = {0, 0};
+        flags[ours] = UV_NONBLOCK_PIPE;
         uv_file both[2];
-        error = uv_pipe(both, ours == 0 ? UV_NONBLOCK_PIPE : 0, ours == 1 ? UV_NONBLOCK_PIPE : 0);
-        if (error == 0) {
-            ends[i] = both[1 - ours];
-            error = uv_pipe_open(&run->pipes[i], both[ours]);
-            if (error != 0) {
-                close(both[ours]);
-            }
+        int error = uv_pipe(both, flags[0], flags[1]);
+        if (error != 0) {
+            return error;
+        }
+        ends[i] = both[1 - ours];
+        error = uv_pipe_open(&run->pipes[i], both[ours]);
+        if (error != 0) {
+            close(both[ours]);
+            return error;
         }
     }
-    return error;
+    return 0;
 }
 
 static int start_process(struct program_run *run, const uv_file ends[PIPES]) {

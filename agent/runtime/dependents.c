@@ -62,12 +62,15 @@ static bool removes_authority(struct trust before, struct trust after) {
 }
 
 static bool check_joined(const struct agent *agent, struct trust before, struct trust after, struct error *error) {
-    const bool may_cut_off =
-        (accepts_unsigned(before) && !accepts_unsigned(after)) ||
-        (credential_has_certificate(before.credential) && !credential_has_certificate(after.credential)) ||
-        (after.credential->trusted_count > 0 && removes_authority(before, after));
-    return !may_cut_off || !catalog_is_isolated(agent->catalog) ||
-           error_set(error, ISOLATED_TEXT ", so it cannot tell whom this would cut off: wait for them, " FORCE_ADVICE);
+    const bool drops_unsigned = accepts_unsigned(before) && !accepts_unsigned(after);
+    const bool drops_certificate =
+        credential_has_certificate(before.credential) && !credential_has_certificate(after.credential);
+    const bool drops_authority = after.credential->trusted_count > 0 && removes_authority(before, after);
+    const bool may_cut_off = drops_unsigned || drops_certificate || drops_authority;
+    if (!may_cut_off || !catalog_is_isolated(agent->catalog)) {
+        return true;
+    }
+    return error_set(error, ISOLATED_TEXT ", so it cannot tell whom this would cut off: wait for them, " FORCE_ADVICE);
 }
 
 /* The store counts the records that are not from this member's authority. If that one goes too, any entry may depend on

@@ -18,10 +18,15 @@ static void log_change(const struct agent *agent, enum selkie_node_change change
     char address[SELKIE_INET_TEXT_SIZE], accuser[SELKIE_INET_TEXT_SIZE];
     bool is_accused = change == SELKIE_NODE_SUSPECTED && member->has_accuser;
     const char *impairment = member->is_impaired != 0 ? "impaired" : "no longer impaired";
-    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s %s%s%s", member->name,
-                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
-                    change == SELKIE_NODE_IMPAIRMENT ? impairment : selkie_node_change_name(change),
-                    is_accused ? " by " : "", is_accused ? selkie_inet_format(&member->accuser, accuser) : "");
+    const char *what = change == SELKIE_NODE_IMPAIRMENT ? impairment : selkie_node_change_name(change);
+    const char *space = member->name[0] != '\0' ? " " : "";
+    selkie_inet_format(&member->address, address);
+    if (is_accused) {
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s %s by %s", member->name, space, address, what,
+                        selkie_inet_format(&member->accuser, accuser));
+    } else {
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s %s", member->name, space, address, what);
+    }
 }
 
 static void log_service(const struct agent *agent, const struct agent_event *event) {
@@ -107,10 +112,13 @@ struct held_event {
 
 void notify_log_custom(const struct agent *agent, const struct agent_event *event) {
     char address[SELKIE_INET_TEXT_SIZE];
-    const bool is_signed = event->certified_name != NULL;
-    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s %s from %s%s%s", event->kind, event->name,
-                    selkie_inet_format(&event->member.address, address), is_signed ? ", signed by " : "",
-                    is_signed ? event->certified_name : "");
+    selkie_inet_format(&event->member.address, address);
+    if (event->certified_name != NULL) {
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s %s from %s, signed by %s", event->kind, event->name,
+                        address, event->certified_name);
+    } else {
+        log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s %s from %s", event->kind, event->name, address);
+    }
 }
 
 static void deliver(struct agent *agent, const struct selkie_node_event *custom) {

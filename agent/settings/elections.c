@@ -95,8 +95,13 @@ static bool read_election(struct election_setting *setting, const char *text, st
         good = read_word(setting, word, is_given, error);
     }
     free(words);
-    return good && (!setting->is_supervised || setting->quorum > 0 ||
-                    error_set(error, "supervised needs a quorum: add quorum=N, more than half of the voters"));
+    if (!good) {
+        return false;
+    }
+    if (setting->is_supervised && setting->quorum == 0) {
+        return error_set(error, "supervised needs a quorum: add quorum=N, more than half of the voters");
+    }
+    return true;
 }
 
 const struct election_setting *election_settings_find(const struct election_settings *settings, const char *name) {

@@ -254,9 +254,13 @@ static bool is_named(const struct item *item, const struct agent_event *event) {
 
 /* Without a filter, `leader` means only the unnamed election. */
 static bool has_election(const struct item *item, const struct agent_event *event) {
-    return is_text(item->filter, item->filter_length, "*") ||
-           (strlen(event->election) == item->filter_length &&
-            (item->filter == NULL || strncasecmp(event->election, item->filter, item->filter_length) == 0));
+    if (is_text(item->filter, item->filter_length, "*")) {
+        return true;
+    }
+    if (strlen(event->election) != item->filter_length) {
+        return false;
+    }
+    return item->filter == NULL || strncasecmp(event->election, item->filter, item->filter_length) == 0;
 }
 
 static bool has_tag(const struct selkie_node_member *member, const struct item *item) {
@@ -267,21 +271,38 @@ static bool has_tag(const struct selkie_node_member *member, const struct item *
     return *tag != '\0';
 }
 
-/* A tag is the last filter. It does not apply to leader events, because those handlers must see every change of
- * leader. */
+static bool item_matches(const struct item *item, const struct agent_event *event) {
+    if (!has_kind(item, event)) {
+        return false;
+    }
+    if (event->is_about_leader) {
+        return has_election(item, event);
+    }
+    const bool needs_name = has_name(item) && item->filter != NULL;
+    return !needs_name || is_named(item, event);
+}
+
 const char *handler_match(const char *text, const struct agent_event *event) {
     struct item item;
     bool matches = false;
     for (;; text++) {
         text = read_item(text, &item);
-        bool needs_name = has_name(&item) && item.filter != NULL;
-        matches =
-            matches || (has_kind(&item, event) &&
-                        (event->is_about_leader ? has_election(&item, event) : !needs_name || is_named(&item, event)));
+        if (!matches && item_matches(&item, event)) {
+            matches = true;
+        }
         if (*text != ',') {
             break;
         }
     }
-    bool has_tag_filter = item.filter != NULL && !has_name(&item) && event->name == NULL && !event->is_about_leader;
-    return matches && (!has_tag_filter || has_tag(&event->member, &item)) ? text + 1 : NULL;
+    if (!matches) {
+        return NULL;
+    }
+    /* A tag is the last filter. It does not apply to leader events, because those handlers must see every change of
+     * leader. */
+    const bool has_tag_filter =
+        item.filter != NULL && !has_name(&item) && event->name == NULL && !event->is_about_leader;
+    if (has_tag_filter && !has_tag(&event->member, &item)) {
+        return NULL;
+    }
+    return text + 1;
 }

@@ -43,7 +43,11 @@ bool key_file_parse(const char *text, const char *path, struct cluster_keys *key
 /* Serf's keys are base64 texts of 16 bytes or more, which can also begin with a slash. */
 static bool is_surely_path(const char *text) {
     static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
-    return strchr(text, '.') != NULL || (text[0] == '/' && (strlen(text) < 22 || text[strspn(text, base64)] != '\0'));
+    if (strchr(text, '.') != NULL) {
+        return true;
+    }
+    const bool may_be_key = strlen(text) >= 22 && text[strspn(text, base64)] == '\0';
+    return text[0] == '/' && !may_be_key;
 }
 
 bool key_file_may_be_key(const char *path) {

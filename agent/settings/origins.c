@@ -47,9 +47,12 @@ static bool have_same_start(const char *a, const char *b, const char *ends) {
 /* Only values of the same group can override each other. The caller frees the name. */
 static char *name_group(const struct origin *origin) {
     const enum repetition repetition = repetition_of(origin->setting);
-    const size_t key_length = repetition == REPLACES_SAME_KEY    ? strcspn(origin->value, "=")
-                              : repetition == REPLACES_SAME_NAME ? strcspn(origin->value, ":")
-                                                                 : 0;
+    size_t key_length = 0;
+    if (repetition == REPLACES_SAME_KEY) {
+        key_length = strcspn(origin->value, "=");
+    } else if (repetition == REPLACES_SAME_NAME) {
+        key_length = strcspn(origin->value, ":");
+    }
     const size_t size = strlen(origin->setting->name) + key_length + sizeof " ";
     char *name = memory_resize(NULL, size, 1);
     snprintf(name, size, "%s %.*s", origin->setting->name, (int)key_length, origin->value);
@@ -84,8 +87,9 @@ static void report_override(struct origins *origins, const struct origin *later,
     } else {
         error_set(&message, "is overridden by %s --%s", is_same_place ? "a later" : "the flag", name);
     }
-    error_prefix(&message, "%s%s%s%.*s ", earlier->source == SOURCE_FLAGS ? "--" : "", name, key_length > 0 ? " " : "",
-                 key_length, later->value);
+    const char *dashes = earlier->source == SOURCE_FLAGS ? "--" : "";
+    const char *space = key_length > 0 ? " " : "";
+    error_prefix(&message, "%s%s%s%.*s ", dashes, name, space, key_length, later->value);
     prefix_place(earlier, &message);
     origins_add_notice(origins, is_same_place ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO, &message);
 }

@@ -108,7 +108,8 @@ char *seed_commands_as_given(const struct seed_commands *commands, const char *s
 char *seed_commands_redact_error(const struct seed_commands *commands, const char *seed, const char *error) {
     const char *command = seed_commands_find(commands, seed);
     size_t length = strcspn(error, " ");
-    if (command == NULL || length == 0 || (error[length - 1] != ':' && error[length] != '\0')) {
+    const bool begins_with_host = length > 0 && (error[length - 1] == ':' || error[length] == '\0');
+    if (command == NULL || !begins_with_host) {
         return memory_copy(error);
     }
     struct invocation invocation = invocation_make(command, false);

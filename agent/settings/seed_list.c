@@ -31,7 +31,8 @@ static bool drop_member(const struct agent_context *context, char *list, bool al
         size_t length = strlen(seed.text);
         const char *found = address_text_find(list, seed.text, length);
         bool may_go = also_of_settings || address_text_find(context->options->seeds, seed.text, length) == NULL;
-        if (found != NULL && may_go && (seed.is_member || seed.is_self)) {
+        const bool is_resolved = seed.is_member || seed.is_self;
+        if (found != NULL && may_go && is_resolved) {
             drop(list, (size_t)(found - list), length);
             return true;
         }

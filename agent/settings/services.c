@@ -133,12 +133,20 @@ static size_t instance_length(const char *text) {
         if (text[at] == ',') {
             const char *next = text + at + 1;
             bool precedes_name = next[strcspn(next, BLANKS ",:/=")] == ':';
-            if (!is_in_value || (precedes_name && !is_in_query) || strchr(BLANKS, *next) != NULL) {
+            const bool precedes_blank = strchr(BLANKS, *next) != NULL;
+            const bool begins_instance = precedes_name && !is_in_query;
+            if (!is_in_value || begins_instance || precedes_blank) {
                 break;
             }
         }
-        is_in_value = text[at] == '=' || (is_in_value && strchr(BLANKS, text[at]) == NULL);
-        is_in_query = is_in_value && (is_in_query || text[at] == '?');
+        if (strchr(BLANKS, text[at]) != NULL) {
+            is_in_value = false;
+            is_in_query = false;
+        } else if (text[at] == '=') {
+            is_in_value = true;
+        } else if (text[at] == '?' && is_in_value) {
+            is_in_query = true;
+        }
     }
     return at;
 }

@@ -266,16 +266,19 @@ static bool refuse_word(const struct arguments *arguments, const struct argument
     for (size_t i = 0; i < arguments->flag_count && word->value_before != NULL; i++) {
         const struct argument_flag *flag = &arguments->flags[i];
         const struct setting *setting = flag->found.setting;
-        if (flag->value == word->value_before && setting->kind == SETTING_COMMAND_FUNCTION &&
-            (strcmp(setting->name, "join") != 0 || seed_command_of(flag->value) != NULL)) {
+        if (flag->value != word->value_before) {
+            continue;
+        }
+        const bool is_list_of_seeds = strcmp(setting->name, "join") == 0 && seed_command_of(flag->value) == NULL;
+        if (setting->kind == SETTING_COMMAND_FUNCTION && !is_list_of_seeds) {
             return error_set(error, "unexpected word after --%s: put a program and its arguments in quotes",
                              setting->name);
         }
-        if (flag->value == word->value_before && takes_secret_file(setting)) {
+        if (takes_secret_file(setting)) {
             return error_set(error, "unexpected word after --%s: one file is expected; seeds need --join",
                              setting->name);
         }
-        if (flag->value == word->value_before && strcmp(setting->name, "config") == 0) {
+        if (strcmp(setting->name, "config") == 0) {
             return error_set(error, "unexpected \"%s\": repeat --config for each file, or give it the directory",
                              word->text);
         }

@@ -86,7 +86,9 @@ bool tag_list_check_weight(const char *tag, struct error *warning) {
     const char *value = tag + strlen(key);
     size_t digits = strspn(value, "0123456789");
     bool is_number = digits > 0 && digits <= WEIGHT_DIGITS && value[digits] == '\0';
-    return (is_number && strtoul(value, NULL, 10) <= WEIGHT_MAX) ||
-           error_set(warning, "the tag %s counts as weight=%d for jobs and owners: a number from 0 to %d is expected",
+    if (is_number && strtoul(value, NULL, 10) <= WEIGHT_MAX) {
+        return true;
+    }
+    return error_set(warning, "the tag %s counts as weight=%d for jobs and owners: a number from 0 to %d is expected",
                      tag, is_number ? WEIGHT_MAX : 1, WEIGHT_MAX);
 }

@@ -30,14 +30,24 @@ static int check_file(const char *path) {
 
 static int search(const char *name, char path[PATH_MAX]) {
     const char *directory = getenv("PATH");
-    int why = ENOENT;
-    for (size_t length; directory != NULL && why != 0;
-         directory = directory[length] == ':' ? directory + length + 1 : NULL) {
-        length = strcspn(directory, ":");
-        snprintf(path, PATH_MAX, "%.*s/%s", length > 0 ? (int)length : 1, length > 0 ? directory : ".", name);
-        why = check_file(path) == 0 ? 0 : why;
+    if (directory == NULL) {
+        return ENOENT;
     }
-    return why;
+    for (;;) {
+        const size_t length = strcspn(directory, ":");
+        if (length > 0) {
+            snprintf(path, PATH_MAX, "%.*s/%s", (int)length, directory, name);
+        } else {
+            snprintf(path, PATH_MAX, "./%s", name); /* an empty item means the current directory */
+        }
+        if (check_file(path) == 0) {
+            return 0;
+        }
+        if (directory[length] == '\0') {
+            return ENOENT;
+        }
+        directory += length + 1;
+    }
 }
 
 static int find_path(const char *program, char path[PATH_MAX]) {

@@ -72,16 +72,18 @@ static void warn_if_unprotected(const struct wrapper *wrapper) {
     const char *silence = getenv("SELKIE_NO_PLATFORM_WARNING");
     struct error ignored; /* a typo must not keep a job from running */
     bool is_hidden;
-    if (process_control_is_complete() ||
-        (silence != NULL && parse_yes_or_no(silence, &is_hidden, &ignored) && is_hidden)) {
+    if (process_control_is_complete()) {
+        return;
+    }
+    if (silence != NULL && parse_yes_or_no(silence, &is_hidden, &ignored) && is_hidden) {
         return;
     }
     const bool shares_group = wrapper->supervisor.policy.group == GROUP_SHARED;
+    const char *command = wrapper->kind == WRAPPER_SERVICE ? "register" : "run";
     fprintf(stderr,
             "selkie %s: warning: on this system, %sthe command survives if all selkie processes are killed at once: "
             "SELKIE_NO_PLATFORM_WARNING=1 hides this warning\n",
-            wrapper->kind == WRAPPER_SERVICE ? "register" : "run",
-            shares_group ? "selkie cannot kill the processes that the command starts, and " : "");
+            command, shares_group ? "selkie cannot kill the processes that the command starts, and " : "");
 }
 
 bool wrapper_start(struct wrapper *wrapper, struct error *error) {
