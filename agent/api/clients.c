@@ -241,7 +241,8 @@ bool clients_admit_deregistration(struct http_request *request, const char *inst
 
 /* ---- Queries ---- */
 
-/* `selkie drain` asks all members what they know about this member, and `selkie wait` asks some for their views. The query changes nothing. */
+/* `selkie drain` asks all members what they know about this member, and `selkie wait` asks some for their views. The
+ * query changes nothing. */
 static bool is_view_query(const struct agent *agent, const json_t *body) {
     const struct selkie_node_member self = own_member(agent->member.node);
     const double timeout_s = json_number_value(json_object_get(body, "timeout_s"));

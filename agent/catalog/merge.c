@@ -493,7 +493,8 @@ static bool apply_entry_to_records(struct merge *merge, const struct selkie_node
     return count > 0;
 }
 
-/* Applies an entry of member data to the instances of its records. Without such records, the entry becomes an instance. */
+/* Applies an entry of member data to the instances of its records. Without such records, the entry becomes an
+ * instance. */
 static void add_entry(struct merge *merge, const struct selkie_node_instance *listed) {
     const struct instance_id id = instance_id_of(listed);
     char text[INSTANCE_ID_SIZE];
@@ -540,7 +541,8 @@ static void finish_instances(const struct merge *merge, struct catalog_member *n
         const struct catalog_instance *old = merge_seek(&previous, instance);
         items[i] = instance;
         if (is_next_of_previous) {
-            continue; /* reused, and so not in member data. Not reading thousands of these saves cache misses */
+            /* A reused instance is never in member data. Not reading thousands of them avoids as many cache misses. */
+            continue;
         }
         if (is_new(instance)) {
             items[i] = finish_instance(merge, instance, old);

@@ -1,4 +1,5 @@
-/* A sorted array of pointers. Readers walk it and resume by key. Among 10,000 items, an insertion takes a microsecond. */
+/* A sorted array of pointers. Readers walk it and resume by key. Among 10,000 items, an insertion takes a
+ * microsecond. */
 #ifndef SELKIE_AGENT_CATALOG_SORTED_H
 #define SELKIE_AGENT_CATALOG_SORTED_H
 

@@ -63,8 +63,8 @@ static void merge_endpoints(struct endpoints *list) {
         const struct event_instance *next = &list->items[i].instance;
         if (kept == 0 || event_instance_compare(&list->items[kept - 1].instance, next) != 0) {
             list->items[kept++] = list->items[i];
-        } else if (list->items[i - 1].source ==
-                   NULL) { /* the best instance directly follows the entry of member data */
+        } else if (list->items[i - 1].source == NULL) {
+            /* This is the best instance, because it directly follows the entry of member data. */
             struct selkie_node_instance *entry = &list->items[kept - 1].instance.data;
             entry->state = next->data.state;
             entry->health = next->data.health;

@@ -13,8 +13,8 @@ enum entry_scope {
 
 bool own_entries_include(enum entry_scope scope, const struct own_instance *row);
 
-/* Adds, changes or removes the entry at the endpoint of this row, and sets `is_in_member_data` of all rows there. Otherwise it
- * returns an error of the node, and changes no row: SELKIE_NODE_E_TOO_LARGE if the entry does not fit. */
+/* Adds, changes or removes the entry at the endpoint of this row, and sets `is_in_member_data` of all rows there.
+ * Otherwise it returns an error of the node, and changes no row: SELKIE_NODE_E_TOO_LARGE if the entry does not fit. */
 int own_entries_update(const struct own_table *table, const struct own_instance *row, enum entry_scope scope);
 
 /* Describes such an error. */

@@ -210,8 +210,8 @@ static void publish_endpoint(struct publication *publication, const struct own_i
 
 /* ---- Removed and replaced rows ---- */
 
-/* Without an entry, readers consider the service in the tags passing. So if it is drained, its entry must stay while the
- * tag still names it. The entry goes once the tag has changed, or after the commit. */
+/* Without an entry, readers consider the service in the tags passing. So if it is drained, its entry must stay while
+ * the tag still names it. The entry goes once the tag has changed, or after the commit. */
 static bool must_outlast_tag(const struct own_table *table, const struct own_instance *row) {
     if (row->drain == NULL || !instance_id_is_name(own_id(row))) {
         return false;

@@ -108,7 +108,8 @@ bool own_rules_has_conflict(const struct own_table *table, const struct instance
     return !check_no_conflict(table, id, NULL, &ignored) || would_hide_tags(table, id);
 }
 
-/* Evicts the instances of clients that conflict with `winner`. Client sockets have few instances, so this visits all. */
+/* Evicts the instances of clients that conflict with `winner`. Client sockets have few instances, so this visits
+ * all. */
 static void evict_clients(struct own_table *table, const struct instance_id *winner) {
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
         if (own_instance_is_offered(each) && own_id(each) != winner &&

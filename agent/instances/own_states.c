@@ -65,8 +65,8 @@ static const struct own_instance *find_published(const struct own_table *table, 
     return NULL;
 }
 
-/* Returns true if an earlier instance at the same endpoint is drained. The snapshot has one drain for each endpoint, and
- * that instance has taken it out already, perhaps in the same change. */
+/* Returns true if an earlier instance at the same endpoint is drained. The snapshot has one drain for each endpoint,
+ * and that instance has taken it out already, perhaps in the same change. */
 static bool has_drained_sharer(const struct own_table *table, const struct own_instance *instance) {
     OWN_ROWS_LIKE (each, table, OWN_BY_ENDPOINT, own_id(instance)) {
         if (each != instance && (each->is_in_member_data || each->is_new)) {
@@ -103,8 +103,8 @@ static void hold_drain(struct own_table *table, const char *key) {
     }
 }
 
-/* Resolves the flag "drain_in_snapshot" of version 0.4. If the snapshot no longer has such a drain, version 0.3 has ended
- * it in between: then this drops the held drain, and returns false. */
+/* Resolves the flag "drain_in_snapshot" of version 0.4. If the snapshot no longer has such a drain, version 0.3 has
+ * ended it in between: then this drops the held drain, and returns false. */
 static bool confirm_drain(const struct own_table *table, const char *key, bool is_in_snapshot) {
     json_t *state = json_object_get(table->held_states, key);
     const bool has_ended = json_flag_of(state, "drain_in_snapshot") && !is_in_snapshot;
@@ -136,7 +136,8 @@ static bool misses_setting(const struct own_table *table, const char *service) {
     return false;
 }
 
-/* Returns true if a drain that the snapshot has at the instance's endpoint applies, although the file does not have it. */
+/* Returns true if a drain that the snapshot has at the instance's endpoint applies, although the file does not have
+ * it. */
 static bool trusts_snapshot(const struct own_table *table, const struct own_instance *instance) {
     if (!table->file_owns_drains) {
         return true; /* an earlier version has run, which kept some drains only in the snapshot */

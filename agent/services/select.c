@@ -38,8 +38,8 @@ bool services_read_selector(const struct services *services, const char *text, s
         return true; /* the name of a service comes before an ID with the same text */
     }
 
-    /* The text may be an ID without "id=", which need not be a valid selector. An instance with a record is then selected
-     * by its ID, and so is the only instance at an endpoint. */
+    /* The text may be an ID without "id=", which need not be a valid selector. An instance with a record is then
+     * selected by its ID, and so is the only instance at an endpoint. */
     const struct own_instance *found = own_table_look_up(table, text);
     if (found == NULL && is_valid) {
         found = find_only_instance(table, selector);
