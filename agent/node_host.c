@@ -108,8 +108,12 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
 
 static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
-    log_write(&agent->options.log, heard ? SELKIE_LOG_INFO : SELKIE_LOG_WARNING, "%s",
-              heard ? "left the cluster" : "left, but no other member confirmed it: they may report a failure");
+    if (heard) {
+        log_write(&agent->options.log, SELKIE_LOG_INFO, "left the cluster");
+    } else {
+        log_write(&agent->options.log, SELKIE_LOG_WARNING,
+                  "left, but no other member confirmed it: they may report a failure");
+    }
     agent->context.has_left = true;
     notify_stop(agent);
     api_notify_left(agent, heard);

@@ -138,8 +138,11 @@ static void handle_change(struct agent *agent, struct http_request *request, con
 static bool read_count(struct change *change, const char *field, uint64_t min, uint64_t max, uint64_t *count) {
     const json_t *value = json_object_get(change->body, field);
     *count = (uint64_t)json_integer_value(value);
-    return ((value == NULL || json_is_integer(value)) && *count >= min && *count <= max) ||
-           error_set(&change->error, "\"%s\" is expected: an integer from %" PRIu64 " to %" PRIu64, field, min, max);
+    const bool has_valid_type = value == NULL || json_is_integer(value);
+    if (has_valid_type && *count >= min && *count <= max) {
+        return true;
+    }
+    return error_set(&change->error, "\"%s\" is expected: an integer from %" PRIu64 " to %" PRIu64, field, min, max);
 }
 
 static unsigned raise_term(struct change *change) {
@@ -205,8 +208,13 @@ static unsigned refuse_transfer(struct change *change, int failed, const struct 
 static bool read_successor(struct change *change, const char **text, struct selkie_inet *successor) {
     const json_t *address = json_object_get(change->body, "address");
     *text = json_string_value(address);
-    return address == NULL || (*text != NULL && selkie_inet_parse(successor, *text)) ||
-           error_set(&change->error, "\"address\" is not the address of a member, such as \"10.0.0.5:7946\"");
+    if (address == NULL) {
+        return true;
+    }
+    if (*text == NULL || !selkie_inet_parse(successor, *text)) {
+        return error_set(&change->error, "\"address\" is not the address of a member, such as \"10.0.0.5:7946\"");
+    }
+    return true;
 }
 
 static unsigned transfer(struct change *change) {
@@ -219,8 +227,9 @@ static unsigned transfer(struct change *change) {
     if (failed != 0) {
         return refuse_transfer(change, failed, text != NULL ? &successor : NULL);
     }
+    const char *target = text != NULL ? text : "another candidate";
     log_write(&change->agent->options.log, SELKIE_LOG_INFO, "asked the leader%s%s to hand over to %s",
-              name[0] != '\0' ? " of " : "", name, text != NULL ? text : "another candidate");
+              name[0] != '\0' ? " of " : "", name, target);
     json_put(change->answer, "term", json_count(change->state.term));
     return 200;
 }
@@ -235,10 +244,16 @@ void post_transfer(struct agent *agent, struct http_request *request) {
 static bool read_report(struct change *change, struct supervisor_report *report, uint64_t *failed_term) {
     const json_t *exiting = json_object_get(change->body, "exiting");
     report->is_exiting = json_is_true(exiting);
-    return read_count(change, "supervisor", 1, INT64_MAX, &report->supervisor) &&
-           read_count(change, "term", 0, INT64_MAX, &report->term) &&
-           read_count(change, "failed_term", 0, INT64_MAX, failed_term) &&
-           (exiting == NULL || json_is_boolean(exiting) || error_set(&change->error, "\"exiting\" is not a boolean"));
+    const bool has_valid_counts = read_count(change, "supervisor", 1, INT64_MAX, &report->supervisor) &&
+                                  read_count(change, "term", 0, INT64_MAX, &report->term) &&
+                                  read_count(change, "failed_term", 0, INT64_MAX, failed_term);
+    if (!has_valid_counts) {
+        return false;
+    }
+    if (exiting != NULL && !json_is_boolean(exiting)) {
+        return error_set(&change->error, "\"exiting\" is not a boolean");
+    }
+    return true;
 }
 
 /* After a reload has removed the election, its command may still be stopping under the lease. */
@@ -261,8 +276,11 @@ static unsigned supervise(struct change *change) {
     if (is_accepted && !is_renewal) {
         audit_log(change->agent, requester_of(change->request), state->name);
     }
-    bool is_granted = is_accepted && failed_term == 0 && (election->is_supervised || report.term != 0) &&
-                      supervision_grant(&election->supervision, &report, state, now);
+    const bool may_run = election->is_supervised || report.term != 0; /* a removed election starts no new command */
+    bool is_granted = false;
+    if (is_accepted && failed_term == 0 && may_run) {
+        is_granted = supervision_grant(&election->supervision, &report, state, now);
+    }
     json_put(change->answer, "term", json_count(is_granted ? state->term : 0));
     json_put(change->answer, "lease_us", json_count(is_granted ? state->lease_us : 0));
     json_put(change->answer, "stop", json_boolean(!is_granted || state->must_stop || !election->is_supervised));

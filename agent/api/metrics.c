@@ -274,8 +274,10 @@ static bool jobs_metrics_print_next(FILE *out, struct jobs_metrics *progress) {
 /* ---- Members, services and the agent ---- */
 
 static bool is_omitted(const struct agent_options *options, enum selkie_member_status status) {
-    return (status == SELKIE_MEMBER_ALIVE && options->metrics_omit_alive) ||
-           (status == SELKIE_MEMBER_LEFT && options->metrics_omit_left);
+    if (status == SELKIE_MEMBER_ALIVE) {
+        return options->metrics_omit_alive;
+    }
+    return status == SELKIE_MEMBER_LEFT && options->metrics_omit_left;
 }
 
 /* One line for each of the next members, whose value is 1. Returns false after the last. */

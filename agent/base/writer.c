@@ -104,7 +104,9 @@ static void on_written(uv_work_t *work, int status) {
     if (writer->state == WRITER_WRITING) { /* a waiter's callback has started the next write */
         return;
     }
-    if (writer->job.version != writer->version || (failed != 0 && writer->is_closing && !writer->job.is_last_attempt)) {
+    const bool has_newer_text = writer->job.version != writer->version;
+    const bool needs_last_attempt = failed != 0 && writer->is_closing && !writer->job.is_last_attempt;
+    if (has_newer_text || needs_last_attempt) {
         start_write(writer);
     } else if (writer->is_closing) {
         uv_close((uv_handle_t *)&writer->timer, on_closed);

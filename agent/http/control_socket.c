@@ -54,7 +54,10 @@ static bool make_default_directory(const char *path, struct error *error) {
     *strrchr(directory, '/') = '\0';
     bool is_root = geteuid() == 0;
     (void)mkdir(directory, is_root ? 0755 : 0700); /* if this fails, so does opening the socket */
-    if (!is_root && lstat(directory, &about) == 0 && (!S_ISDIR(about.st_mode) || about.st_uid != geteuid())) {
+    if (is_root || lstat(directory, &about) != 0) {
+        return true;
+    }
+    if (!S_ISDIR(about.st_mode) || about.st_uid != geteuid()) {
         return error_set(error, "the directory %s belongs to another user: choose another path with --socket",
                          directory);
     }
@@ -100,11 +103,21 @@ static void remove_stale(const struct sockaddr_un *address) {
     }
 }
 
-static void give_to_group(const char *path) {
+/* Returns false if there is no such group, or the socket cannot be given to it. */
+static bool set_socket_group(const char *path) {
     const struct group *group = getgrnam(SOCKET_GROUP);
     struct stat about;
-    bool is_shared = group != NULL && ((stat(path, &about) == 0 && about.st_gid == group->gr_gid) ||
-                                       chown(path, (uid_t)-1, group->gr_gid) == 0);
+    if (group == NULL) {
+        return false;
+    }
+    if (stat(path, &about) == 0 && about.st_gid == group->gr_gid) {
+        return true;
+    }
+    return chown(path, (uid_t)-1, group->gr_gid) == 0;
+}
+
+static void give_to_group(const char *path) {
+    const bool is_shared = set_socket_group(path);
     (void)chmod(path, is_shared ? 0660 : 0600);
 }
 

@@ -51,10 +51,14 @@ static bool check_stays_encrypted(const struct agent *agent, const struct secret
 
 static bool read_secrets(const struct agent *agent, const struct agent_options *options, struct secrets *secrets,
                          struct error *error) {
-    return member_read_keys(options, &secrets->keys, error) &&
-           credential_setting_read(options, &secrets->credential, error) &&
-           (options->credential[0] == '\0' || datagram_size_fits_credential(&agent->options, error)) &&
-           check_stays_encrypted(agent, secrets, error) &&
+    if (!member_read_keys(options, &secrets->keys, error) ||
+        !credential_setting_read(options, &secrets->credential, error)) {
+        return false;
+    }
+    if (options->credential[0] != '\0' && !datagram_size_fits_credential(&agent->options, error)) {
+        return false;
+    }
+    return check_stays_encrypted(agent, secrets, error) &&
            check_first_key(agent, &secrets->keys, options->plaintext, error);
 }
 
@@ -193,21 +197,29 @@ static void follow_credential(struct agent *agent, const struct agent_options *o
     notify_own_data(agent);
 }
 
-/* Applies all changes or none. Changes that other members see at once come last. The node always has a key
- * or a certificate, so a key is added before the certificate goes, and removed after it has come. */
+/* Stops at the first step that fails. Changes that other members see immediately come last. */
+static bool apply_steps(struct agent *agent, const struct agent_options *options, const struct secrets *secrets,
+                        struct error *error) {
+    /* The node always has a key or a certificate, so a key is added before the certificate goes, and removed after it
+     * has come. */
+    const bool needs_key_first = agent->keys.count == 0 && credential_has_certificate(&agent->credential.info);
+    if (needs_key_first && !member_set_keys(agent, &secrets->keys, error)) {
+        return false;
+    }
+    return set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
+           change_credential(agent, options, &secrets->credential, error) &&
+           services_change(&agent->services, options, error) &&
+           member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
+           elections_use_settings(&agent->elections, options, error) && member_set_keys(agent, &secrets->keys, error);
+}
+
+/* Applies all changes or none. */
 static bool change_node(struct agent *agent, const struct agent_options *options, const struct secrets *secrets,
                         struct error *error) {
     struct previous previous = {.secrets = {agent->keys, agent->credential}};
-    const bool needs_key_first = agent->keys.count == 0 && credential_has_certificate(&agent->credential.info);
     member_get_tags(agent, &previous.tags);
     memcpy(previous.seeds, agent->seeds, sizeof previous.seeds);
-    bool good = (!needs_key_first || member_set_keys(agent, &secrets->keys, error)) &&
-                set_plaintext(agent, options->plaintext, error) && set_seeds(agent, options->seeds, error) &&
-                change_credential(agent, options, &secrets->credential, error) &&
-                services_change(&agent->services, options, error) &&
-                member_set_tags(agent, &agent->options.tags, &options->tags, error) &&
-                elections_use_settings(&agent->elections, options, error) &&
-                member_set_keys(agent, &secrets->keys, error);
+    const bool good = apply_steps(agent, options, secrets, error);
     if (!good) {
         roll_back(agent, &previous);
     }
