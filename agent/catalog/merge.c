@@ -101,11 +101,11 @@ static char *set_default_check(struct instance_record *record, void *space, enum
     return end;
 }
 
-static enum check_status status_in_member_data(const struct selkie_node_instance *listed) {
-    if (listed->health == SELKIE_HEALTH_PASSING) {
+static enum check_status status_in_member_data(const struct selkie_node_instance *entry) {
+    if (entry->health == SELKIE_HEALTH_PASSING) {
         return STATUS_PASSING;
     }
-    return listed->health == SELKIE_HEALTH_UNCHECKED ? STATUS_STARTING : STATUS_CRITICAL;
+    return entry->health == SELKIE_HEALTH_UNCHECKED ? STATUS_STARTING : STATUS_CRITICAL;
 }
 
 /* `tags` are separated by commas. */
@@ -123,30 +123,30 @@ static size_t count_tags(const char *tags) {
 }
 
 /* Makes an instance without a record. Its allocation continues with the array of tags, the check, and the texts. */
-static struct catalog_instance *from_member_data(const struct selkie_node_instance *listed,
+static struct catalog_instance *from_member_data(const struct selkie_node_instance *entry,
                                                  const struct selkie_inet *endpoint, const char *id) {
     char ip[SELKIE_INET_TEXT_SIZE];
-    const char *host = listed->has_own_address ? catalog_format_ip(&listed->address, ip) : "";
-    const size_t tag_count = count_tags(listed->tags);
-    const size_t texts_size = strlen(listed->service) + strlen(host) + strlen(listed->tags) + 3;
+    const char *host = entry->has_own_address ? catalog_format_ip(&entry->address, ip) : "";
+    const size_t tag_count = count_tags(entry->tags);
+    const size_t texts_size = strlen(entry->service) + strlen(host) + strlen(entry->tags) + 3;
     struct catalog_instance *instance =
         memory_resize(NULL, sizeof *instance + tag_count * sizeof(char *) + size_of_default_check(id) + texts_size, 1);
     const char **tags = (const char **)(instance + 1);
     *instance = (struct catalog_instance){.record = {.id = id,
-                                                     .port = selkie_inet_port(&listed->address),
-                                                     .weight = listed->weight,
+                                                     .port = selkie_inet_port(&entry->address),
+                                                     .weight = entry->weight,
                                                      .warning_weight = 1,
-                                                     .is_strict = listed->is_strict,
-                                                     .is_draining = listed->is_draining,
+                                                     .is_strict = entry->is_strict,
+                                                     .is_draining = entry->is_draining,
                                                      .drain_reason = "",
                                                      .tags = tags},
                                           .endpoint = *endpoint,
                                           .is_in_member_data = true,
-                                          .is_pending = listed->has_record};
-    char *end = set_default_check(&instance->record, tags + tag_count, status_in_member_data(listed));
-    instance->record.service = append_text(&end, listed->service);
+                                          .is_pending = entry->has_record};
+    char *end = set_default_check(&instance->record, tags + tag_count, status_in_member_data(entry));
+    instance->record.service = append_text(&end, entry->service);
     instance->record.host = append_text(&end, host);
-    char *tag_text = append_text(&end, listed->tags);
+    char *tag_text = append_text(&end, entry->tags);
     char *rest;
     for (char *tag = strtok_r(tag_text, ",", &rest); tag != NULL; tag = strtok_r(NULL, ",", &rest)) {
         tags[instance->record.tag_count++] = tag;
@@ -195,21 +195,21 @@ static struct catalog_instance *override_checks(struct catalog_instance *instanc
 /* Member data decides the health of an instance, because it also arrives while the store lags behind. `is_shared`: the
  * entry stands for several instances. Returns the instance, which may have been reallocated. */
 static struct catalog_instance *apply_entry_health(struct catalog_instance *instance,
-                                                   const struct selkie_node_instance *listed, bool is_shared) {
+                                                   const struct selkie_node_instance *entry, bool is_shared) {
     const struct instance_record *record = instance->source->record;
-    const enum check_status entry_status = status_in_member_data(listed);
+    const enum check_status entry_status = status_in_member_data(entry);
     const enum check_status record_status = record_worst_status(record);
     instance->is_in_member_data = true;
 
     /* A shared entry describes the best of its instances, so it can only make this one worse. */
     const bool is_entry_worse =
-        health_of(entry_status, listed->is_draining) > health_of(record_status, record->is_draining);
+        health_of(entry_status, entry->is_draining) > health_of(record_status, record->is_draining);
     if (is_shared && !is_entry_worse) {
         return instance;
     }
     instance->record = *record; /* undoes an earlier call, if faulty member data repeats the endpoint */
-    instance->record.is_draining = listed->is_draining;
-    if (is_shared && listed->is_draining) {
+    instance->record.is_draining = entry->is_draining;
+    if (is_shared && entry->is_draining) {
         return instance; /* the drain applies to all instances, but the checks may be those of another one */
     }
     if (health_of(record_status, false) == health_of(entry_status, false)) {
@@ -290,7 +290,7 @@ struct merge {
     struct member_records *records; /* may be NULL */
     struct sorted list;             /* instances of the owner that stay, and new ones, which have no member yet */
     struct sorted plain;            /* the new instances without a record, until they join the list */
-    size_t listed_count;            /* at most so many instances are in member data */
+    size_t in_member_data_max;      /* at most so many instances are in member data */
 };
 
 static bool is_new(const struct catalog_instance *instance) {
@@ -437,24 +437,24 @@ static void add_records(struct merge *merge) {
 }
 
 /* Returns true if an entry of member data describes the instance of this record, which sorts at the same endpoint. */
-static bool entry_describes(const struct selkie_node_instance *listed, const char *default_id,
+static bool entry_describes(const struct selkie_node_instance *entry, const char *default_id,
                             const struct known_record *known) {
     const bool has_host_name = known->record->host[0] != '\0' && selkie_inet_is_unspecified(&known->endpoint);
     if (has_host_name) {
         return false; /* it only sorts like an instance at the member's address */
     }
-    if (known->record->port != selkie_inet_port(&listed->address)) {
+    if (known->record->port != selkie_inet_port(&entry->address)) {
         return false;
     }
     /* The first record of an instance can arrive before its entry has `has_record`. Then only the ID connects them. */
-    return listed->has_record || strcmp(known->record->id, default_id) == 0;
+    return entry->has_record || strcmp(known->record->id, default_id) == 0;
 }
 
 /* Returns the slot of the record's instance in merge->list. Returns NULL if the entry does not describe that instance,
  * or if the member's credential does not allow it. */
 static void **find_slot(const struct merge *merge, const struct known_record *known,
-                        const struct selkie_node_instance *listed, const char *default_id) {
-    if (!entry_describes(listed, default_id, known)) {
+                        const struct selkie_node_instance *entry, const char *default_id) {
+    if (!entry_describes(entry, default_id, known)) {
         return NULL;
     }
     const struct sorted *list = &merge->list;
@@ -467,7 +467,7 @@ static void **find_slot(const struct merge *merge, const struct known_record *kn
 }
 
 /* Applies an entry to the instances of its records. Returns false if there are none. */
-static bool apply_entry_to_records(struct merge *merge, const struct selkie_node_instance *listed,
+static bool apply_entry_to_records(struct merge *merge, const struct selkie_node_instance *entry,
                                    const struct instance_id *id, const char *default_id) {
     const struct sorted *all = &merge->records->by_endpoint;
     const size_t first = sorted_search(all->items, all->count, records_order_by_endpoint, id, SORTED_AT);
@@ -475,36 +475,36 @@ static bool apply_entry_to_records(struct merge *merge, const struct selkie_node
 
     /* The first pass only counts, because a shared entry applies differently. */
     for (; end < all->count && records_order_by_endpoint(all->items[end], id) == 0; end++) {
-        if (find_slot(merge, all->items[end], listed, default_id) != NULL) {
+        if (find_slot(merge, all->items[end], entry, default_id) != NULL) {
             count++;
         }
     }
     for (size_t i = first; i < end; i++) {
-        void **slot = find_slot(merge, all->items[i], listed, default_id);
+        void **slot = find_slot(merge, all->items[i], entry, default_id);
         if (slot == NULL) {
             continue;
         }
         if (!is_new(*slot)) {
             *slot = from_record(all->items[i]); /* the previous state shares this instance, so it must not change */
         }
-        *slot = apply_entry_health(*slot, listed, count > 1);
+        *slot = apply_entry_health(*slot, entry, count > 1);
     }
-    merge->listed_count += count;
+    merge->in_member_data_max += count;
     return count > 0;
 }
 
 /* Applies an entry of member data to the instances of its records. Without such records, the entry becomes an
  * instance. */
-static void add_entry(struct merge *merge, const struct selkie_node_instance *listed) {
-    const struct instance_id id = instance_id_of(listed);
+static void add_entry(struct merge *merge, const struct selkie_node_instance *entry) {
+    const struct instance_id id = instance_id_of(entry);
     char text[INSTANCE_ID_SIZE];
-    const struct catalog_instance plain = {.record = {.service = listed->service, .id = instance_id_format(&id, text)}};
-    if (merge->records != NULL && apply_entry_to_records(merge, listed, &id, text)) {
+    const struct catalog_instance plain = {.record = {.service = entry->service, .id = instance_id_format(&id, text)}};
+    if (merge->records != NULL && apply_entry_to_records(merge, entry, &id, text)) {
         return;
     }
     if (sorted_find(&merge->plain, order_in_member, &plain) == NULL) { /* faulty member data can repeat an endpoint */
-        sorted_insert(&merge->plain, order_in_member, &plain, from_member_data(listed, &id.address, text));
-        merge->listed_count++;
+        sorted_insert(&merge->plain, order_in_member, &plain, from_member_data(entry, &id.address, text));
+        merge->in_member_data_max++;
     }
 }
 
@@ -530,11 +530,11 @@ static void finish_instances(const struct merge *merge, struct catalog_member *n
     /* Without records, all instances are in member data, so one list serves as both. */
     const bool has_second_list = merge->records != NULL;
     const size_t count = merge->list.count;
-    const size_t second_max = has_second_list ? merge->listed_count : 0;
+    const size_t second_max = has_second_list ? merge->in_member_data_max : 0;
     const struct catalog_instance **items = memory_resize(NULL, count + second_max + 1, sizeof(void *));
-    const struct catalog_instance **listed = has_second_list ? items + count : items;
+    const struct catalog_instance **second = has_second_list ? items + count : items;
     struct catalog_instances previous = merge->owner->instances;
-    size_t listed_count = 0;
+    size_t second_count = 0;
     for (size_t i = 0; i < count; i++) {
         struct catalog_instance *instance = merge->list.items[i];
         const bool is_next_of_previous = previous.count > 0 && previous.items[0] == instance;
@@ -548,11 +548,11 @@ static void finish_instances(const struct merge *merge, struct catalog_member *n
             items[i] = finish_instance(merge, instance, old);
         }
         if (items[i]->is_in_member_data) {
-            listed[listed_count++] = items[i];
+            second[second_count++] = items[i];
         }
     }
     next->instances = (struct catalog_instances){items, count};
-    next->in_member_data = (struct catalog_instances){listed, listed_count};
+    next->in_member_data = (struct catalog_instances){second, second_count};
 }
 
 void merge_instances(const struct catalog *catalog, const struct catalog_member *owner, struct catalog_member *next,
@@ -560,7 +560,7 @@ void merge_instances(const struct catalog *catalog, const struct catalog_member 
     const struct selkie_node_member data = catalog_describe_member(next);
     struct member_records *records = records_find(catalog, &next->address);
     struct merge merge = {.catalog = catalog, .owner = owner, .next = next, .are_all_incomplete = are_all_incomplete};
-    struct selkie_node_instance listed;
+    struct selkie_node_instance entry;
     if (records != NULL && (next->has_name || next->is_failed)) {
         merge.records = records;
         add_records(&merge);
@@ -568,8 +568,8 @@ void merge_instances(const struct catalog *catalog, const struct catalog_member 
         /* The records have arrived before the data of their live member. They wait for it, and are then all merged. */
         records->merged = (struct merged_records){0};
     }
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&data, &cursor, &listed);) {
-        add_entry(&merge, &listed);
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&data, &cursor, &entry);) {
+        add_entry(&merge, &entry);
     }
     sorted_insert_all(&merge.list, order_in_member, merge.plain.items, merge.plain.count);
     finish_instances(&merge, next);
