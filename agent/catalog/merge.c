@@ -337,7 +337,7 @@ static size_t find_index(struct catalog_instances list, const struct catalog_ins
         return 0;
     }
     const size_t index = sorted_search(list.items, list.count, order_in_member, instance, SORTED_AT);
-    if (index == list.count || list.items[index] != instance) {
+    if (index >= list.count || list.items[index] != instance) {
         return list.count;
     }
     return index;
@@ -460,7 +460,7 @@ static void **find_slot(const struct merge *merge, const struct known_record *kn
     const struct sorted *list = &merge->list;
     const struct catalog_instance like = {.record = *known->record, .has_record = true};
     const size_t index = sorted_search(list->items, list->count, order_in_member, &like, SORTED_AT);
-    if (index == list->count || order_in_member(list->items[index], &like) != 0) {
+    if (index >= list->count || order_in_member(list->items[index], &like) != 0) {
         return NULL;
     }
     return &list->items[index];

@@ -37,7 +37,7 @@ static inline size_t sorted_search(const void *items, size_t count, sorted_order
 
 static inline void *sorted_find(const struct sorted *array, sorted_order *order, const void *key) {
     const size_t index = sorted_search(array->items, array->count, order, key, SORTED_AT);
-    if (index == array->count || order(array->items[index], key) != 0) {
+    if (index >= array->count || order(array->items[index], key) != 0) {
         return NULL;
     }
     return array->items[index];
