@@ -226,7 +226,7 @@ static bool is_exit(int status) {
     return WIFEXITED(status) || WIFSIGNALED(status);
 }
 
-static void check_status(struct supervisor *supervisor, int status) {
+static void record_status(struct supervisor *supervisor, int status) {
     supervisor->suspension = WIFSTOPPED(status) ? WSTOPSIG(status) : 0;
     supervisor->suspension_count += WIFSTOPPED(status) ? 1 : 0;
     if (!is_exit(status)) {
@@ -244,7 +244,7 @@ void supervisor_reap(void) {
     for (pid_t child; (child = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0;) {
         LIST_EACH (supervisor, &active_supervisors, struct supervisor, link) {
             if (child == supervisor->pid && supervisor->is_command_alive) {
-                check_status(supervisor, status);
+                record_status(supervisor, status);
             } else if (child == supervisor->guard.pid && is_exit(status)) {
                 guard_forget(&supervisor->guard);
             }
@@ -297,7 +297,7 @@ static void clean_up_failed_start(struct supervisor *supervisor) {
         return;
     }
     (void)waitpid(supervisor->pid, &status, 0);
-    check_status(supervisor, status);
+    record_status(supervisor, status);
     finish(supervisor);
 }
 
