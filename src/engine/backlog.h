@@ -40,10 +40,10 @@ static inline struct backlog_entry *backlog_entry_at(const struct backlog *backl
     return (struct backlog_entry *)pages_at_sized(&backlog->entries, number, sizeof(struct backlog_entry));
 }
 
-/* Initialises an empty backlog for at most `limit` entries (UINT32_MAX: no limit) of at most `sizes` different sizes.
- * Allocates nothing. */
+/* Initialises an empty backlog for at most `limit` entries (UINT32_MAX: no limit) of at most `size_count` different
+ * sizes. Allocates nothing. */
 void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
-                  uint32_t limit, uint32_t sizes);
+                  uint32_t limit, uint32_t size_count);
 void backlog_free(struct backlog *backlog);
 
 /* Returns the maximum number of arena bytes that a backlog of `limit` entries needs. */

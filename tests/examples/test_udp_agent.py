@@ -354,7 +354,7 @@ class Strangers(AgentTest):
             self.until(lambda: sum(int(line.split()[3].rstrip(",")) for line in told()) == 50)
         self.assertLessEqual(len(told()), time.monotonic() - begin + 1)
         for line in told():
-            self.assertRegex(line, " the last from %s: packet (does not decode|of a format version)" % address)
+            self.assertRegex(line, " the last from %s: packet (does not decode|of an unsupported format)" % address)
 
     def test_packets_of_any_kind_do_no_harm(self):
         target = self.start("target")

@@ -265,10 +265,8 @@ static void the_file_of_another_program_or_a_later_version_is_not_loaded(void **
     crypto_shorthash(bytes + 20, bytes + 8, 12, key);
     assert_int_equal(selkie_node_kv_load(stores_node(0), bytes, sizeof bytes, &loaded), 0);
     assert_int_equal(loaded, SELKIE_KV_FILE_NEWER);
-    memcpy(bytes,
-           "\0\0\0\x18"
-           "ftypmp42",
-           12); /* a video, which begins with a few zeros */
+    static const unsigned char video[] = {0, 0, 0, 0x18, 'f', 't', 'y', 'p', 'm', 'p', '4', '2'};
+    memcpy(bytes, video, sizeof video); /* it begins with a few zeros */
     assert_int_equal(selkie_node_kv_load(stores_node(0), bytes, sizeof bytes, &loaded), 0);
     assert_int_equal(loaded, SELKIE_KV_FILE_FOREIGN);
     memset(bytes, '#', sizeof bytes);
