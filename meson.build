@@ -8,6 +8,14 @@ amalgamation = custom_target('amalgamation',
     depfile: 'amalgamation.d',
     command: [find_program('scripts/amalgamate'), '@OUTDIR@', '@DEPFILE@'])
 
-engine = static_library('selkie', amalgamation, gnu_symbol_visibility: 'hidden')
+# As in CMake: the linker can drop unused functions, and firmware gets no global offset table, which needs a loader.
+compiler = meson.get_compiler('c')
+bare_metal = host_machine.system() != 'windows' and not compiler.has_header('sys/socket.h')
+flags = ['-ffunction-sections', '-fdata-sections'] + (bare_metal ? ['-ffreestanding'] : [])
+
+engine = static_library('selkie', amalgamation,
+    c_args: compiler.get_supported_arguments(flags),
+    pic: get_option('b_staticpic') and not bare_metal,
+    gnu_symbol_visibility: 'hidden')
 selkie_dep = declare_dependency(link_with: engine, include_directories: 'include')
 meson.override_dependency('selkie', selkie_dep)

@@ -63,6 +63,19 @@ function(selkie_freestanding target)
     endif()
 endfunction()
 
+# A firmware project knows only the target selkie, so the options that it sets there apply to each layer. If nothing
+# names the processor, default_processor.h checks whether the compiler's default is plausible.
+function(selkie_use_firmware_options target)
+    set(options "$<TARGET_PROPERTY:selkie,COMPILE_OPTIONS>")
+    target_compile_options(${target} PRIVATE "${options}")
+    set(processor_flag "-m(cpu|arch)=")
+    if(NOT CMAKE_C_FLAGS MATCHES "${processor_flag}")
+        set(is_named "$<BOOL:$<FILTER:${options},INCLUDE,${processor_flag}>>")
+        target_compile_options(${target} PRIVATE
+            "$<$<NOT:${is_named}>:-include${PROJECT_SOURCE_DIR}/cmake/default_processor.h>")
+    endif()
+endfunction()
+
 # On Windows, removes the programs that include a header of POSIX from a list of sources.
 function(selkie_remove_posix_programs list)
     if(NOT WIN32)
@@ -96,6 +109,7 @@ function(selkie_layer layer)
     if(selkie_bare_metal)
         target_compile_definitions(${target} PRIVATE SELKIE_FREESTANDING)
         target_compile_options(${target} PRIVATE -ffreestanding)
+        selkie_use_firmware_options(${target})
     else() # for shared libraries and plugins. Firmware has no loader that would fill in a global offset table
         set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)
     endif()

@@ -10,6 +10,9 @@ function(selkie_join target layers objects)
         return()
     endif()
     selkie_compiler(compiler)
+    if(selkie_bare_metal) # the linker needs the word size and byte order that the layers were compiled for
+        set(machine "$<FILTER:$<TARGET_PROPERTY:${target},COMPILE_OPTIONS>,INCLUDE,^(-m|--target=)>")
+    endif()
     set(localize --localize-hidden)
     if(WIN32) # its objects do not record what is hidden
         set(localize --wildcard --keep-global-symbol=selkie_* --keep-global-symbol=.refptr.selkie_*)
@@ -17,7 +20,7 @@ function(selkie_join target layers objects)
         set(objects "$<FILTER:${objects},EXCLUDE,/parts/panic>")
     endif()
     add_custom_command(OUTPUT ${target}.o
-        COMMAND ${compiler} -r -nostdlib -o ${target}.o "${objects}"
+        COMMAND ${compiler} ${machine} -r -nostdlib -o ${target}.o "${objects}"
         COMMAND ${CMAKE_OBJCOPY} ${localize} ${target}.o
         DEPENDS ${layers} "${objects}"
         COMMENT "Joining the layers into ${target}.o"

@@ -1,6 +1,6 @@
 /* Three engines in one process, with a simulated clock and network, and without malloc. They find each other. Then one
  * crashes, and another member starts at its address. */
-#if __has_include("selkie/codec.h")
+#if __has_include("selkie/codec.h") || defined(INSTALLED_HEADERS) /* tcc has no __has_include */
 #include "selkie/codec.h"
 #include "selkie/schedule.h"
 #else

@@ -32,6 +32,27 @@ target_link_options(firmware PRIVATE -nostdlib -static LINKER:-e,_start,-Ttext=0
 {_manual.block("docs/engine.md", "FetchContent_Declare")}
 target_link_libraries(firmware PRIVATE gcc)
 """
+FLAGS_ON_TARGETS = """
+target_compile_options(firmware PRIVATE -mcpu=cortex-m4 -mthumb)
+target_link_options(firmware PRIVATE -mcpu=cortex-m4 -mthumb)
+"""
+MESON_BOARD = """
+[binaries]
+c = 'arm-none-eabi-gcc'
+ar = 'arm-none-eabi-ar'
+[built-in options]
+c_args = ['-mcpu=cortex-m4', '-mthumb']
+[host_machine]
+system = 'none'
+cpu_family = 'arm'
+cpu = 'cortex-m4'
+endian = 'little'
+"""
+OWN_PANIC = """
+#include <stdlib.h>
+void selkie_panic(const char *what) { exit(0); }
+int main(void) { selkie_panic("test"); return 1; }
+"""
 MESON = f"""
 project('consumer', 'c')
 {_manual.block("docs/engine.md", "selkie = dependency")}
@@ -60,10 +81,10 @@ class OtherBuilds(unittest.TestCase):
         self.assertEqual(done.returncode == 0, succeeds, f"{commands}\n{done.stdout}{done.stderr}")
         return done.stdout.strip() if succeeds else " ".join(done.stderr.split())
 
-    def configure_firmware(self, options="", succeeds=True):
+    def configure_firmware(self, options="", succeeds=True, project=FIRMWARE):
         self.need("arm-none-eabi-gcc")
         (self.work / "board.cmake").write_text(TOOLCHAIN)
-        (self.work / "CMakeLists.txt").write_text(FIRMWARE)
+        (self.work / "CMakeLists.txt").write_text(project)
         (self.work / "selkie").symlink_to(_selkie.SOURCE)
         return self.shell(f"cmake -GNinja -B build -DCMAKE_TOOLCHAIN_FILE=board.cmake {options}", succeeds)
 
@@ -80,6 +101,27 @@ class OtherBuilds(unittest.TestCase):
         (library,) = (self.work / "build").rglob("*.a")
         self.assertEqual(self.public_names(library), self.public_names("selkie.o"))
         self.assertNotIn("-fPIC", self.shell("ninja -C build -t commands"))
+
+    def test_firmware_cannot_keep_the_processor_to_itself(self):
+        self.configure_firmware("-DCMAKE_C_FLAGS=", project=FIRMWARE + FLAGS_ON_TARGETS)
+        error = self.shell("cmake --build build >&2", succeeds=False)
+        self.assertIn("target_compile_options(selkie PRIVATE", error)
+
+    def test_options_of_the_library_reach_the_engine(self):
+        options = _manual.block("docs/engine.md", "target_compile_options(selkie")
+        # The step that joins the layers fails unless it gets the byte order too.
+        options += "\ntarget_compile_options(selkie PRIVATE -mbig-endian $<$<COMPILE_LANGUAGE:C>:-g0>)\n"
+        self.configure_firmware("-DCMAKE_C_FLAGS=", project=FIRMWARE + options)
+        self.shell("cmake --build build --target selkie")
+        (library,) = (self.work / "build").rglob("*.a")
+        attributes = self.shell(f"arm-none-eabi-readelf -hA {library}")
+        self.assertIn("Tag_CPU_arch: v7E-M", attributes)
+        self.assertIn("big endian", attributes)
+        self.assertNotIn("Tag_ARM_ISA_use", attributes)
+
+    def test_firmware_for_the_default_processor_can_name_it(self):
+        self.configure_firmware("-DCMAKE_C_FLAGS=-mcpu=arm7tdmi")
+        self.shell("cmake --build build --target selkie_base")
 
     def test_firmware_cannot_ask_for_a_node(self):
         error = self.configure_firmware("-DSELKIE_BUILD_NODE=ON", succeeds=False)
@@ -100,6 +142,38 @@ class OtherBuilds(unittest.TestCase):
         self.assertIn("no work to do", self.shell("ninja -C build -n"))
         (copy / "src/base/memory.h").touch()
         self.assertIn("amalgamation", self.shell("ninja -C build -n"))
+
+    def test_meson_builds_for_bare_metal_as_cmake_does(self):
+        self.need("meson", "arm-none-eabi-gcc")
+        (self.work / "board.ini").write_text(MESON_BOARD)
+        self.shell(f"meson setup --cross-file board.ini build '{_selkie.SOURCE}'")
+        flags = self.shell("ninja -C build -t commands libselkie.a").split()
+        self.assertNotIn("-fPIC", flags)
+        self.assertLessEqual({"-ffreestanding", "-ffunction-sections", "-fdata-sections"}, set(flags))
+
+    def test_tcc_lets_a_program_replace_the_panic(self):
+        self.need("tcc")
+        (self.work / "main.c").write_text(OWN_PANIC)
+        self.shell(f"'{_selkie.SOURCE}/scripts/amalgamate' . && tcc main.c selkie.c -o program && ./program")
+
+    def test_tcc_can_use_the_installed_headers(self):
+        self.need("tcc")
+        self.shell(f"tcc -Wall -Werror -DINSTALLED_HEADERS -I'{_selkie.SOURCE}/include' -c '{EXAMPLE}' -o example.o")
+
+    def test_clang_needs_only_the_functions_that_the_manual_names(self):
+        self.need("clang", "arm-none-eabi-nm")
+        self.shell(f"'{_selkie.SOURCE}/scripts/amalgamate' .")
+        self.shell("clang --target=arm-none-eabi -mcpu=cortex-m4 -ffreestanding -c selkie.c")
+        manual = (_selkie.SOURCE / "docs/engine.md").read_text()
+        for name in self.shell("arm-none-eabi-nm -uj selkie.o").split():
+            if "mem" in name:
+                self.assertTrue(f"`{name.rstrip('48')}" in manual, name)
+
+    def test_the_engine_can_be_built_alone(self):
+        (self.work / "selkie").symlink_to(_selkie.SOURCE)
+        commands = _manual.block("docs/library.md", "cmake -S selkie")
+        self.shell(f"export CMAKE_GENERATOR=Ninja CMAKE_BUILD_TYPE=None\n{commands}")
+        self.assertEqual([path.name for path in (self.work / "engine").rglob("*.a")], ["libselkie.a"])
 
     def test_tcc_builds_the_amalgamation(self):
         self.need("tcc")

@@ -7,7 +7,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#define PLATFORM_WEAK __attribute__((weak))
+/* glibc defines __attribute__ as nothing for compilers like tcc, but leaves this spelling alone. */
+#define PLATFORM_WEAK __attribute((weak))
 
 static inline bool system_random(void *bytes, size_t size) {
     if (getentropy(bytes, size) == 0) {
