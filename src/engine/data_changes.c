@@ -135,7 +135,9 @@ void data_gossip(selkie *engine, uint32_t members) {
 /* Implements selkie_set_data: stores our own data under the next version, and queues it for gossip. The limit on its
  * size is 0 if this engine cannot have member data. */
 int data_set(selkie *engine, const void *bytes, size_t size) {
-    if (selkie_data_limit(engine) == 0) {
+    /* P18.9: data that was set before the packets became too small can still be removed. */
+    bool removes = size == 0 && state_has_repair(engine) && data_find(engine, DATA_OWN) != INDEX_NONE;
+    if (selkie_data_limit(engine) == 0 && !removes) {
         return SELKIE_E_UNSUPPORTED;
     }
     if (size > selkie_data_limit(engine)) {

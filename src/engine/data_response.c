@@ -18,6 +18,7 @@ struct data_response {
     struct data_request request;
     struct data_list missing; /* the items that the requester is missing */
     bool more;                /* it is missing more items than the list can hold */
+    bool has_too_large;       /* it is missing an item that is too large for our packets */
 };
 
 /* Writes the body of the response that `ctx` points to: the header, which repeats the request's salt and part, the flag
@@ -55,7 +56,10 @@ static void find_missing_items(const selkie *engine, const struct filter *filter
         uint32_t link = engine->data->lists[list];
         for (; link != 0 && examined < DATA_EXAMINED_MAX && !response->more; examined++) {
             const struct data_item *item = data_at(engine, link - 1);
-            if (item->size <= max_item_size && !filter_has(filter, item->item_hash)) {
+            bool is_missing = !filter_has(filter, item->item_hash);
+            if (is_missing && item->size > max_item_size) {
+                response->has_too_large = true;
+            } else if (is_missing) {
                 add_missing_item(response, link - 1);
             }
             link = item->next;
@@ -76,9 +80,11 @@ int data_respond(selkie *engine, const void *requester, struct selkie_reader fie
     struct filter filter = {filter_bytes, (uint32_t)fields.left, response.request.salt};
     response.missing.count = 0;
     response.more = false;
+    response.has_too_large = false;
     find_missing_items(engine, &filter, &response);
     packet_send_body(engine, SELKIE_MEMBER_DATA, requester, write_data_response, &response);
     /* P18.23: if the requester has all our items and the digests still differ, it has an item that we are missing. */
-    *we_miss_data = response.missing.count == 0 && response.request.digest != data_digest(engine);
+    bool has_all = response.missing.count == 0 && !response.has_too_large;
+    *we_miss_data = has_all && response.request.digest != data_digest(engine);
     return SELKIE_OK;
 }
