@@ -8,14 +8,14 @@
  * does not count as an accuser (P7.10). */
 uint32_t accuser_hash(const selkie *engine, const void *suspect, const void *accuser);
 
-/* Records the latest accuser of the suspicion `number`. For a confirmation, increment `confirmations` first, because
+/* Records the latest accuser of the suspicion `entry`. For a confirmation, increment `confirmations` first, because
  * that count is the index at which the hash is stored. */
-void record_accuser(selkie *engine, uint32_t number, uint32_t hash, const void *accuser);
+void record_accuser(selkie *engine, uint32_t entry, uint32_t hash, const void *accuser);
 
-/* Returns true if the accuser with this hash was already recorded for the suspicion `number`. */
-bool has_accused(const selkie *engine, uint32_t number, uint32_t hash);
+/* Returns true if the accuser with this hash was already recorded for the suspicion `entry`. */
+bool has_accused(const selkie *engine, uint32_t entry, uint32_t hash);
 
-/* Returns the number of the running suspicion of this identity at this incarnation, or SUSPICION_NONE. */
+/* Returns the entry of the running suspicion of this identity at this incarnation, or SUSPICION_NONE. */
 uint32_t find_suspicion(const selkie *engine, const struct selkie_member *member);
 
 /* Describes the member in this slot for the application (P7.15). A suspect's accuser is ourselves if we accuse it, and

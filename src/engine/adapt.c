@@ -9,9 +9,9 @@
 #include "engine/state.h"
 
 static void store_configured(struct adapt *adapt, const struct selkie_config *config) {
-    adapt->multiplier = config->adapt_multiplier;
-    adapt->max_transmissions = config->max_transmissions;
-    adapt->suspect_to_down_after_us = config->suspect_to_down_after_us;
+    adapt->configured_multiplier = config->adapt_multiplier;
+    adapt->configured_transmissions = config->max_transmissions;
+    adapt->configured_timeout_us = config->suspect_to_down_after_us;
 }
 
 static uint64_t longer_of(uint64_t a_us, uint64_t b_us) {
@@ -19,7 +19,7 @@ static uint64_t longer_of(uint64_t a_us, uint64_t b_us) {
 }
 
 void adapt_init(struct adapt *adapt, struct selkie_config *config) {
-    adapt->members = 1;
+    adapt->computed_for_members = 1;
     store_configured(adapt, config);
     if (config->adapt_multiplier != 0) {
         config->suspect_to_down_after_us = longer_of(config->suspect_to_down_after_us, config->confirmed_down_after_us);
@@ -39,7 +39,7 @@ static void recompute(selkie *engine, uint32_t members) {
     struct selkie_config *config = &engine->config;
     uint8_t previous_transmissions = config->max_transmissions;
     uint32_t largest_size = 2 * members - 1;
-    engine->adapt.members = members;
+    engine->adapt.computed_for_members = members;
     config->max_transmissions = config_transmissions_for(largest_size);
     config->suspect_to_down_after_us =
         longer_of(config_suspicion_for(largest_size, config->adapt_multiplier, config->probe_period_us),
@@ -55,9 +55,9 @@ void adapt_to_size(selkie *engine) {
     if (engine->config.adapt_multiplier == 0) {
         return;
     }
-    uint32_t active = engine->members.active;
+    uint32_t active = engine->members.active_count;
     uint32_t members = active == 0 ? 1 : active;
-    uint32_t previous = engine->adapt.members;
+    uint32_t previous = engine->adapt.computed_for_members;
     bool is_forced = previous == 0; /* adapt_configure sets 0 to force a new computation */
     bool has_doubled = members / 2 >= previous;
     bool has_halved = members <= previous / 2;
@@ -78,12 +78,12 @@ static bool is_unchanged(uint64_t value, uint64_t in_force, uint64_t given_last)
 void adapt_configure(selkie *engine, struct selkie_config *config) {
     const struct selkie_config *current = &engine->config;
     struct adapt *adapt = &engine->adapt;
-    bool has_new_multiplier = !is_unchanged(config->adapt_multiplier, current->adapt_multiplier, adapt->multiplier);
+    bool has_new_multiplier =
+        !is_unchanged(config->adapt_multiplier, current->adapt_multiplier, adapt->configured_multiplier);
     bool keeps_adapted_values =
         current->adapt_multiplier != 0 &&
-        is_unchanged(config->max_transmissions, current->max_transmissions, adapt->max_transmissions) &&
-        is_unchanged(config->suspect_to_down_after_us, current->suspect_to_down_after_us,
-                     adapt->suspect_to_down_after_us);
+        is_unchanged(config->max_transmissions, current->max_transmissions, adapt->configured_transmissions) &&
+        is_unchanged(config->suspect_to_down_after_us, current->suspect_to_down_after_us, adapt->configured_timeout_us);
     store_configured(adapt, config);
     /* Adaptation ends if the application turned it off, or set one of the two values itself (P22.10). But a new nonzero
      * multiplier always restarts it (P22.11). */
@@ -95,6 +95,6 @@ void adapt_configure(selkie *engine, struct selkie_config *config) {
     config->suspect_to_down_after_us = current->suspect_to_down_after_us;
     /* The adapted timeout depends on both of these settings. */
     if (has_new_multiplier || config->confirmed_down_after_us != current->confirmed_down_after_us) {
-        adapt->members = 0; /* makes the next adapt_to_size recompute the values */
+        adapt->computed_for_members = 0; /* makes the next adapt_to_size recompute the values */
     }
 }

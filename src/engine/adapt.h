@@ -5,12 +5,13 @@
 #include "selkie/selkie.h"
 
 struct adapt {
-    uint32_t members; /* the number of active members at the last computation; 0 forces a new computation */
+    uint32_t
+        computed_for_members; /* the number of active members at the last computation; 0 forces a new computation */
 
     /* The values that the application configured most recently. The engine's config has the adapted values. */
-    uint8_t multiplier;
-    uint8_t max_transmissions;
-    uint64_t suspect_to_down_after_us;
+    uint8_t configured_multiplier;
+    uint8_t configured_transmissions;
+    uint64_t configured_timeout_us;
 };
 
 /* Stores the initial configuration, and adapts it to an empty cluster. */

@@ -23,10 +23,10 @@ struct bucket {
     uint32_t rank;                    /* lower ranks are sent first: see rank_of */
     uint32_t left, right;             /* its children in the treap; `left` also links the free list */
     uint16_t weight;                  /* the random heap priority of the treap; no child has a larger one */
-    uint16_t smallest;                /* the smallest entry size in this subtree */
+    uint16_t smallest_size;           /* the smallest entry size in this subtree */
     uint32_t first, last;             /* its entries; in an empty bucket, both link to the bucket itself */
     uint32_t taken_first, taken_last; /* entries that a fill has taken but not yet committed, or BACKLOG_NONE */
-    uint32_t taken_next;              /* the next bucket from which the same fill took entries */
+    uint32_t next_to_commit;          /* the next bucket from which the same fill took entries */
 };
 
 enum { TRANSMISSIONS_MAX = 255, PRIORITY_MAX = 3, SIZE_MAX_16 = 65535, ENTRIES_MAX = INT32_MAX };
@@ -81,8 +81,8 @@ void backlog_init(struct backlog *backlog, const struct selkie_allocator *alloca
     backlog->free_bucket = BACKLOG_NONE;
     backlog->used_buckets = 0;
     backlog->root = BACKLOG_NONE;
-    backlog->sizes = size_count;
-    backlog->levels = 1;
+    backlog->size_count = size_count;
+    backlog->reserved_levels = 1;
 }
 
 void backlog_free(struct backlog *backlog) {
@@ -104,13 +104,13 @@ bool backlog_grow(struct backlog *backlog, uint32_t more, uint32_t levels) {
     if (more > backlog->entries.limit - backlog->count) {
         return false;
     }
-    levels = levels > backlog->levels ? levels : backlog->levels;
+    levels = levels > backlog->reserved_levels ? levels : backlog->reserved_levels;
     uint32_t entry_capacity = pages_rounded(&backlog->entries, backlog->count + more);
-    if (!pages_reserve(&backlog->buckets, buckets_needed(entry_capacity, backlog->sizes, levels)) ||
+    if (!pages_reserve(&backlog->buckets, buckets_needed(entry_capacity, backlog->size_count, levels)) ||
         !pages_reserve(&backlog->entries, entry_capacity)) {
         return false;
     }
-    backlog->levels = levels;
+    backlog->reserved_levels = levels;
     return true;
 }
 
@@ -122,12 +122,12 @@ bool backlog_reserve_all(struct backlog *backlog) {
 /* ---- the treap of buckets ---- */
 
 static uint32_t smallest_of(const struct backlog *backlog, uint32_t node) {
-    return node == BACKLOG_NONE ? UINT32_MAX : bucket_at(backlog, node)->smallest;
+    return node == BACKLOG_NONE ? UINT32_MAX : bucket_at(backlog, node)->smallest_size;
 }
 
 static void update_smallest(struct backlog *backlog, struct bucket *bucket) {
     uint32_t below = smaller(smallest_of(backlog, bucket->left), smallest_of(backlog, bucket->right));
-    bucket->smallest = (uint16_t)smaller(rank_size(bucket->rank), below);
+    bucket->smallest_size = (uint16_t)smaller(rank_size(bucket->rank), below);
 }
 
 /* Splits the treap with the root `node` into two, and stores their roots: *before has the ranks below `rank`, and
@@ -184,7 +184,7 @@ static void treap_remove(struct backlog *backlog, uint32_t rank) {
 /* Returns the lowest-ranked bucket in the subtree `node` whose rank is at least `min_rank` and whose entries fit into
  * `space` bytes, or BACKLOG_NONE. */
 static uint32_t treap_first_fitting(const struct backlog *backlog, uint32_t node, uint32_t min_rank, size_t space) {
-    if (node == BACKLOG_NONE || bucket_at(backlog, node)->smallest > space) {
+    if (node == BACKLOG_NONE || bucket_at(backlog, node)->smallest_size > space) {
         return BACKLOG_NONE;
     }
     const struct bucket *bucket = bucket_at(backlog, node);
@@ -233,9 +233,9 @@ static uint32_t bucket_new(struct backlog *backlog, uint32_t rank) {
     bucket->rank = rank;
     bucket->left = bucket->right = BACKLOG_NONE;
     bucket->weight = (uint16_t)(random_next(backlog->random) >> 16); /* the upper 16 of 32 random bits */
-    bucket->smallest = (uint16_t)rank_size(rank);
+    bucket->smallest_size = (uint16_t)rank_size(rank);
     bucket->first = bucket->last = number | BACKLOG_BUCKET; /* an empty circular list links to itself */
-    bucket->taken_first = bucket->taken_last = bucket->taken_next = BACKLOG_NONE;
+    bucket->taken_first = bucket->taken_last = bucket->next_to_commit = BACKLOG_NONE;
     return number;
 }
 
@@ -356,13 +356,13 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
     by = by < TRANSMISSIONS_MAX - highest ? by : TRANSMISSIONS_MAX - highest;
     /* As they are sent, the entries will spread over more levels, and so need more buckets. */
     uint32_t levels = (highest + by) * (PRIORITY_MAX + 1);
-    levels = levels > backlog->levels ? levels : backlog->levels;
-    uint32_t buckets = buckets_needed(backlog->entries.capacity, backlog->sizes, levels);
+    levels = levels > backlog->reserved_levels ? levels : backlog->reserved_levels;
+    uint32_t buckets = buckets_needed(backlog->entries.capacity, backlog->size_count, levels);
     buckets = buckets < backlog->buckets.limit ? buckets : backlog->buckets.limit;
     if (!pages_reserve(&backlog->buckets, buckets)) {
         return false;
     }
-    backlog->levels = levels;
+    backlog->reserved_levels = levels;
     for (uint32_t number = 0; number < backlog->used_buckets; number++) {
         struct bucket *bucket = bucket_at(backlog, number);
         if (bucket_has_entries(bucket)) {
@@ -386,7 +386,7 @@ struct backlog_fill backlog_fill_begin(struct backlog *backlog) {
     struct backlog_fill fill;
     fill.backlog = backlog;
     fill.bucket = BACKLOG_NONE;
-    fill.size = 0;
+    fill.entry_size = 0;
     fill.entry = BACKLOG_NONE;
     fill.run_first = fill.run_last = BACKLOG_NONE;
     fill.commit_first = fill.commit_last = BACKLOG_NONE;
@@ -398,7 +398,7 @@ static void add_to_commit_list(struct backlog_fill *fill, uint32_t number) {
     if (fill->commit_first == BACKLOG_NONE) {
         fill->commit_first = number;
     } else {
-        bucket_at(fill->backlog, fill->commit_last)->taken_next = number;
+        bucket_at(fill->backlog, fill->commit_last)->next_to_commit = number;
     }
     fill->commit_last = number;
 }
@@ -444,14 +444,14 @@ static OUTLINE bool fill_next_bucket(struct backlog_fill *fill, size_t space) {
             return false;
         }
         fill->bucket = number;
-        fill->size = rank_size(bucket_at(backlog, number)->rank);
+        fill->entry_size = rank_size(bucket_at(backlog, number)->rank);
         fill->entry = bucket_at(backlog, number)->first;
     } while (!is_entry(fill->entry)); /* `first` of an empty bucket links to the bucket itself */
     return true;
 }
 
 uint32_t backlog_fill_next(struct backlog_fill *fill, size_t space) {
-    bool current_fits = is_entry(fill->entry) && fill->size <= space;
+    bool current_fits = is_entry(fill->entry) && fill->entry_size <= space;
     if (!current_fits && !fill_next_bucket(fill, space)) {
         return BACKLOG_NONE;
     }
@@ -476,8 +476,8 @@ void backlog_fill_skip(struct backlog_fill *fill) {
 static void pop_commit_list(struct backlog_fill *fill) {
     struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
     uint32_t number = fill->commit_first;
-    fill->commit_first = bucket->taken_next;
-    bucket->taken_first = bucket->taken_last = bucket->taken_next = BACKLOG_NONE;
+    fill->commit_first = bucket->next_to_commit;
+    bucket->taken_first = bucket->taken_last = bucket->next_to_commit = BACKLOG_NONE;
     bucket_release_if_empty(fill->backlog, number);
 }
 

@@ -31,9 +31,9 @@ struct backlog {
     uint32_t used_entries; /* the number of entries that were ever used */
     uint32_t free_bucket;
     uint32_t used_buckets;
-    uint32_t root;   /* root of the treap */
-    uint32_t sizes;  /* the number of different sizes that entries can have */
-    uint32_t levels; /* the number of (priority, transmissions) pairs that memory is reserved for */
+    uint32_t root;            /* root of the treap */
+    uint32_t size_count;      /* the number of different sizes that entries can have */
+    uint32_t reserved_levels; /* the number of (priority, transmissions) pairs that memory is reserved for */
 };
 
 static inline struct backlog_entry *backlog_entry_at(const struct backlog *backlog, uint32_t number) {
@@ -54,7 +54,7 @@ uint64_t backlog_bytes(uint32_t limit, uint32_t sizes);
  * backlog_grow is its slow path. */
 bool backlog_grow(struct backlog *backlog, uint32_t more, uint32_t levels);
 static inline bool backlog_has_capacity(const struct backlog *backlog, uint32_t more, uint32_t levels) {
-    return more <= backlog->entries.capacity - backlog->count && levels <= backlog->levels;
+    return more <= backlog->entries.capacity - backlog->count && levels <= backlog->reserved_levels;
 }
 static inline bool backlog_reserve(struct backlog *backlog, uint32_t more, uint32_t levels) {
     return backlog_has_capacity(backlog, more, levels) || backlog_grow(backlog, more, levels);
@@ -88,7 +88,7 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by);
 struct backlog_fill {
     struct backlog *backlog;
     uint32_t bucket;              /* the bucket of the next candidate */
-    uint32_t size;                /* the size of its entries */
+    uint32_t entry_size;          /* the size of its entries */
     uint32_t entry;               /* the next candidate */
     uint32_t run_first, run_last; /* the current run: consecutive taken entries that are still linked in the bucket */
     uint32_t commit_first, commit_last; /* the list of buckets from which entries were taken */

@@ -24,8 +24,8 @@ struct chunk {
 };
 
 struct broadcast {
-    uint32_t entry; /* its backlog entry plus 1; 0 if this item is free */
-    uint32_t chunk; /* the first chunk of the payload; in a free item, the next free item */
+    uint32_t entry_link;  /* its backlog entry plus 1; 0 if this item is free */
+    uint32_t first_chunk; /* the first chunk of the payload; in a free item, the next free item */
     uint32_t size;
 };
 
@@ -79,7 +79,7 @@ void broadcasts_init(struct broadcasts *broadcasts, const struct selkie_broadcas
     broadcasts->free_item = BACKLOG_NONE;
     broadcasts->free_chunk = BACKLOG_NONE;
     broadcasts->max_bytes = max_bytes;
-    broadcasts->largest =
+    broadcasts->size_limit =
         BROADCAST_SIZE_COUNT - 1; /* until broadcasts_set_size_limit lowers it to what fits a packet */
 }
 
@@ -104,7 +104,7 @@ uint64_t broadcasts_bytes(const struct selkie_broadcasts *handler, uint32_t max_
 
 bool broadcasts_full(const struct broadcasts *broadcasts, size_t size) {
     return broadcasts->backlog.count == broadcasts->backlog.entries.limit ||
-           size > broadcasts->max_bytes - broadcasts->bytes;
+           size > broadcasts->max_bytes - broadcasts->queued_bytes;
 }
 
 static bool reserve_index(struct broadcasts *broadcasts) {
@@ -116,7 +116,7 @@ static bool reserve_index(struct broadcasts *broadcasts) {
 bool broadcasts_reserve(struct broadcasts *broadcasts, size_t size, unsigned transmissions) {
     uint32_t items = broadcasts->backlog.count + 1;
     /* An upper bound: each queued broadcast may have one chunk that is only partly used. */
-    uint32_t chunks = chunks_for(broadcasts->bytes) + broadcasts->backlog.count + chunks_for((uint32_t)size);
+    uint32_t chunks = chunks_for(broadcasts->queued_bytes) + broadcasts->backlog.count + chunks_for((uint32_t)size);
     if (broadcasts->backlog.count == broadcasts->items.limit) {
         return true; /* the queue is at its limit, so more memory would not help */
     }
@@ -183,7 +183,7 @@ static void chunks_write(const struct broadcasts *broadcasts, uint32_t number, u
 static uint32_t allocate_item(struct broadcasts *broadcasts) {
     uint32_t item = broadcasts->free_item;
     if (item != BACKLOG_NONE) {
-        broadcasts->free_item = broadcast_at(broadcasts, item)->chunk; /* `chunk` links the free items */
+        broadcasts->free_item = broadcast_at(broadcasts, item)->first_chunk; /* it links the free items */
         return item;
     }
     SELKIE_ASSERT(broadcasts->used_items < broadcasts->items.capacity);
@@ -194,7 +194,7 @@ static uint32_t allocate_item(struct broadcasts *broadcasts) {
  * removed from the backlog. */
 static void release_item(struct broadcasts *broadcasts, uint32_t item) {
     struct broadcast *broadcast = broadcast_at(broadcasts, item);
-    uint32_t number = broadcast->chunk;
+    uint32_t number = broadcast->first_chunk;
     for (uint32_t chunks_left = chunks_for(broadcast->size); chunks_left > 0; chunks_left--) {
         uint32_t next_link = chunk_at(broadcasts, number)->next;
         chunk_release(broadcasts, number);
@@ -203,9 +203,9 @@ static void release_item(struct broadcasts *broadcasts, uint32_t item) {
     if (replaces_equal_keys(&broadcasts->handler)) {
         index_remove(&broadcasts->index, item);
     }
-    broadcasts->bytes -= broadcast->size;
-    broadcast->entry = 0;                     /* marks the item as free */
-    broadcast->chunk = broadcasts->free_item; /* `chunk` links the free items */
+    broadcasts->queued_bytes -= broadcast->size;
+    broadcast->entry_link = 0;                      /* marks the item as free */
+    broadcast->first_chunk = broadcasts->free_item; /* in a free item, this field links the free list */
     broadcasts->free_item = item;
 }
 
@@ -219,7 +219,7 @@ static void finish_item(struct broadcasts *broadcasts, uint32_t item, enum selki
     release_item(broadcasts, item);
     if (broadcasts->backlog.count == 0) {
         /* Packets save up space for a large broadcast, but none is waiting any more (P14.15). */
-        broadcasts->carried_over = 0;
+        broadcasts->carried_over_bytes = 0;
     }
     if (broadcasts->handler.done) {
         broadcasts->handler.done(broadcasts->handler.ctx, key, reason);
@@ -227,7 +227,7 @@ static void finish_item(struct broadcasts *broadcasts, uint32_t item, enum selki
 }
 
 static void replace_item(struct broadcasts *broadcasts, uint32_t item) {
-    backlog_remove(&broadcasts->backlog, broadcast_at(broadcasts, item)->entry - 1);
+    backlog_remove(&broadcasts->backlog, broadcast_at(broadcasts, item)->entry_link - 1);
     broadcasts->replaced++;
     finish_item(broadcasts, item, SELKIE_BROADCAST_REPLACED);
 }
@@ -235,13 +235,13 @@ static void replace_item(struct broadcasts *broadcasts, uint32_t item) {
 /* Sets the largest size that fits into a packet. If that is lower than before, drops the queued broadcasts that are
  * larger, because they could never be sent (P14.19). */
 void broadcasts_set_size_limit(struct broadcasts *broadcasts, size_t largest) {
-    bool shrinks = largest < broadcasts->largest;
-    broadcasts->largest = largest;
+    bool shrinks = largest < broadcasts->size_limit;
+    broadcasts->size_limit = largest;
     for (uint32_t item = 0; shrinks && broadcasts->backlog.count > 0 && item < broadcasts->used_items; item++) {
         const struct broadcast *broadcast = broadcast_at(broadcasts, item);
-        bool is_queued = broadcast->entry != 0;
+        bool is_queued = broadcast->entry_link != 0;
         if (is_queued && broadcast->size > largest) {
-            backlog_remove(&broadcasts->backlog, broadcast->entry - 1);
+            backlog_remove(&broadcasts->backlog, broadcast->entry_link - 1);
             broadcasts->dropped++;
             finish_item(broadcasts, item, SELKIE_BROADCAST_DROPPED);
         }
@@ -265,7 +265,7 @@ static void remove_invalidated(struct broadcasts *broadcasts, const void *key) {
         return;
     }
     for (uint32_t item = 0; item < broadcasts->used_items; item++) {
-        bool is_queued = broadcast_at(broadcasts, item)->entry != 0;
+        bool is_queued = broadcast_at(broadcasts, item)->entry_link != 0;
         if (is_queued && is_invalidated(broadcasts, key, item)) {
             replace_item(broadcasts, item);
         }
@@ -278,9 +278,9 @@ static void enqueue_broadcast(struct broadcasts *broadcasts, const void *key, co
     uint32_t item = allocate_item(broadcasts);
     struct broadcast *broadcast = broadcast_at(broadcasts, item);
     broadcast->size = size;
-    broadcast->chunk = chunks_store(broadcasts, (const unsigned char *)bytes, size);
-    broadcast->entry = backlog_push(&broadcasts->backlog, item, priority, transmissions, size) + 1;
-    broadcasts->bytes += size;
+    broadcast->first_chunk = chunks_store(broadcasts, (const unsigned char *)bytes, size);
+    broadcast->entry_link = backlog_push(&broadcasts->backlog, item, priority, transmissions, size) + 1;
+    broadcasts->queued_bytes += size;
     memcpy(pages_at(&broadcasts->keys, item), key, broadcasts->handler.key_size);
     if (replaces_equal_keys(&broadcasts->handler)) {
         index_insert(&broadcasts->index, item);
@@ -304,7 +304,7 @@ enum selkie_verdict broadcasts_offer(struct broadcasts *broadcasts, const void *
     remove_invalidated(broadcasts, key);
     /* P14.19, P25.4: a broadcast that is too large, or finds the queue full, is still new to the handler, but is not
      * forwarded. */
-    if (size <= broadcasts->largest && !broadcasts_full(broadcasts, size) &&
+    if (size <= broadcasts->size_limit && !broadcasts_full(broadcasts, size) &&
         broadcasts_reserve(broadcasts, size, transmissions)) {
         enqueue_broadcast(broadcasts, key, bytes, (uint32_t)size, priority, transmissions);
         *queued = true;
@@ -332,7 +332,7 @@ void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *
            (item = backlog_fill_next(fill, writer->left - LENGTH_BYTES)) != BACKLOG_NONE) {
         const struct broadcast *broadcast = broadcast_at(broadcasts, item);
         writer_put_big16(writer, broadcast->size);
-        chunks_write(broadcasts, broadcast->chunk, broadcast->size, writer);
+        chunks_write(broadcasts, broadcast->first_chunk, broadcast->size, writer);
         backlog_fill_take(fill);
     }
 }
@@ -346,22 +346,22 @@ void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill)
 }
 
 /* Returns how many bytes of this packet to reserve for broadcasts, so that updates cannot starve them (P14.13). That is
- * `percent` of the maximum packet size, plus what earlier packets saved up (`carried_over`), but at most the `space`
+ * `percent` of the maximum packet size, plus what earlier packets saved up , but at most the `space`
  * that is free in this packet. */
 size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t max_packet_size, size_t space,
                                  unsigned percent) {
-    uint64_t reserved = broadcasts->carried_over + (uint64_t)max_packet_size * percent / 100;
+    uint64_t reserved = broadcasts->carried_over_bytes + (uint64_t)max_packet_size * percent / 100;
     size_t first_size = backlog_first_size(&broadcasts->backlog) + LENGTH_BYTES;
     /* P14.15: the first broadcast is too large for the reserved space, but would fit into this packet. The space is
      * carried over to the next packet, and so grows until the broadcast fits. */
     if (first_size > reserved && first_size <= space) {
-        broadcasts->carried_over = (size_t)reserved;
+        broadcasts->carried_over_bytes = (size_t)reserved;
         return 0;
     }
     /* The first broadcast is sent now, which uses up the carried-over space. If it cannot fit into this packet at all,
      * the carried-over space is kept for a later packet (P14.16). */
     if (first_size <= space) {
-        broadcasts->carried_over = 0;
+        broadcasts->carried_over_bytes = 0;
     }
     return reserved < space ? (size_t)reserved : space;
 }

@@ -21,10 +21,10 @@ struct broadcasts {
     uint32_t free_item;
     uint32_t used_chunks;
     uint32_t free_chunk;
-    uint32_t bytes;      /* the number of queued bytes */
-    uint32_t max_bytes;  /* UINT32_MAX: no limit */
-    size_t carried_over; /* reserved space that earlier packets left unused: see broadcasts_reserved_space */
-    size_t largest;      /* the size of the largest broadcast that fits into a packet */
+    uint32_t queued_bytes;     /* the number of queued bytes */
+    uint32_t max_bytes;        /* UINT32_MAX: no limit */
+    size_t carried_over_bytes; /* reserved space that earlier packets left unused: see broadcasts_reserved_space */
+    size_t size_limit;         /* the size of the largest broadcast that fits into a packet */
     uint64_t sent, replaced, dropped; /* counters of the ways in which broadcasts left the queue */
 };
 

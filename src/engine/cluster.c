@@ -29,19 +29,19 @@ size_t selkie_cluster_prefix(const char *name, unsigned char prefix[SELKIE_CLUST
 struct cluster cluster_named(const char *name) {
     struct cluster cluster;
     memset(&cluster, 0, sizeof cluster);
-    cluster.size = (uint8_t)selkie_cluster_prefix(name, cluster.prefix);
+    cluster.prefix_size = (uint8_t)selkie_cluster_prefix(name, cluster.prefix);
     return cluster;
 }
 
 bool cluster_put_prefix(const struct cluster *cluster, struct selkie_writer *writer) {
-    unsigned char *prefix = writer_take(writer, cluster->size);
+    unsigned char *prefix = writer_take(writer, cluster->prefix_size);
     if (prefix) {
-        memcpy(prefix, cluster->prefix, cluster->size);
+        memcpy(prefix, cluster->prefix, cluster->prefix_size);
     }
     return prefix != NULL;
 }
 
 bool cluster_get_prefix(const struct cluster *cluster, struct selkie_reader *reader) {
-    const unsigned char *prefix = reader_take(reader, cluster->size);
-    return prefix && memcmp(prefix, cluster->prefix, cluster->size) == 0;
+    const unsigned char *prefix = reader_take(reader, cluster->prefix_size);
+    return prefix && memcmp(prefix, cluster->prefix, cluster->prefix_size) == 0;
 }

@@ -6,7 +6,7 @@
 
 struct cluster {
     unsigned char prefix[SELKIE_CLUSTER_PREFIX];
-    uint8_t size; /* the size of the prefix; 0 if the cluster has no name */
+    uint8_t prefix_size; /* the size of the prefix; 0 if the cluster has no name */
 };
 
 /* Returns the cluster with this name. NULL and "" mean that it has no name. */
@@ -18,12 +18,12 @@ bool cluster_get_prefix(const struct cluster *cluster, struct selkie_reader *rea
 
 /* Writes the prefix, if there is one. Returns false if it does not fit. */
 static inline bool cluster_put(const struct cluster *cluster, struct selkie_writer *writer) {
-    return cluster->size == 0 || cluster_put_prefix(cluster, writer);
+    return cluster->prefix_size == 0 || cluster_put_prefix(cluster, writer);
 }
 
 /* Reads the prefix, if there is one. Returns false if the packet belongs to another cluster. */
 static inline bool cluster_get(const struct cluster *cluster, struct selkie_reader *reader) {
-    return cluster->size == 0 || cluster_get_prefix(cluster, reader);
+    return cluster->prefix_size == 0 || cluster_get_prefix(cluster, reader);
 }
 
 #endif

@@ -44,20 +44,20 @@ uint64_t config_suspicion_for(uint32_t members, uint8_t multiplier, uint64_t per
  * `multiplier` is the minimum timeout of a suspicion in a small cluster, in probe periods. */
 static void preset_extensions(struct selkie_config *config, uint8_t multiplier, uint64_t confirmed_down_after_us) {
     config->num_indirect_probes = 5;
-    config->awareness_max = 8;
+    config->awareness_max = 8; /* the highest health score */
     config->suspicion_max_factor = 6;
     config->suspicion_confirmations = 3;
-    config->suspects_hear_first = true;
+    config->suspects_hear_first = true; /* a Ping to a suspect carries the suspicion */
     config->broadcast_share_percent = 25;
-    config->announce_while_idle = true;
+    config->announce_while_idle = true; /* look for Down members while Disconnected */
     config->reconnect_at_once = true;
     config->adapt_multiplier = multiplier;
     config->refutable_down = true;
     config->repair = true;
     config->confirmed_down_after_us = confirmed_down_after_us;
-    config->confirmed_most_percent = 2;
+    config->confirmed_most_percent = 2; /* no early expiry while more of the cluster than this is failing */
     config->neighbour_probes = 1;
-    config->refusal_checks = 12;
+    config->refusal_checks = 12; /* about this many members test whether a new suspect refuses packets */
 }
 
 /* Fills *config with the preset `simple`: plain SWIM with fixed timeouts. All extensions stay 0, which is off. */
@@ -220,7 +220,7 @@ const char *config_validate_change(const struct selkie_config *from, const struc
 }
 
 size_t config_header_max(const struct selkie_codec *codec, const struct cluster *cluster) {
-    return (size_t)cluster->size + codec->header_max;
+    return (size_t)cluster->prefix_size + codec->header_max;
 }
 
 size_t config_update_limit(const struct selkie_config *config, size_t header_max) {
@@ -330,8 +330,8 @@ static const char *load_seed_and_limits(struct settings *settings, const struct 
 
 /* Returns true if an update about our own identity, `ours`, fits into a packet. If not, we could never even announce
  * that we leave (P22.5). To find out, it encodes a Down update into a scratch buffer. */
-bool config_fits(const struct selkie_config *config, const struct selkie_codec *codec, const struct cluster *cluster,
-                 const struct selkie_identity_type *type, const void *ours) {
+bool config_fits_own_update(const struct selkie_config *config, const struct selkie_codec *codec,
+                            const struct cluster *cluster, const struct selkie_identity_type *type, const void *ours) {
     enum { SCRATCH = 1024 };
     size_t space_for_updates = config_update_limit(config, config_header_max(codec, cluster));
     if (codec->member_max <= space_for_updates) {
@@ -397,7 +397,8 @@ const char *settings_load(struct settings *settings, const struct selkie_options
     }
     settings->identity = options.identity;
     settings->cluster = cluster_named(options.cluster);
-    if (!config_fits(&settings->config, &settings->codec, &settings->cluster, &settings->type, settings->identity)) {
+    if (!config_fits_own_update(&settings->config, &settings->codec, &settings->cluster, &settings->type,
+                                settings->identity)) {
         return "config.max_packet_size is too small for this identity";
     }
     return NULL;

@@ -46,8 +46,8 @@ size_t config_header_max(const struct selkie_codec *codec, const struct cluster 
 size_t config_update_limit(const struct selkie_config *config, size_t header_max);
 
 /* Returns true if an update of our own identity, `ours`, fits into a packet (P22.5). */
-bool config_fits(const struct selkie_config *config, const struct selkie_codec *codec, const struct cluster *cluster,
-                 const struct selkie_identity_type *type, const void *ours);
+bool config_fits_own_update(const struct selkie_config *config, const struct selkie_codec *codec,
+                            const struct cluster *cluster, const struct selkie_identity_type *type, const void *ours);
 
 /* Returns an error message if a running engine cannot change to the configuration `to` (P22.3), or NULL if it can. */
 const char *config_validate_change(const struct selkie_config *from, const struct selkie_config *to);

@@ -10,7 +10,7 @@ void connection_change(selkie *engine);
 /* P5.2: becomes Connected if we are Disconnected and know an active member, or Disconnected if we are Connected and
  * know none. The state Undead does not change. */
 static inline void connection_adjust(selkie *engine) {
-    bool has_others = engine->members.active > 0;
+    bool has_others = engine->members.active_count > 0;
     if (engine->connection == (has_others ? SELKIE_DISCONNECTED : SELKIE_CONNECTED)) {
         connection_change(engine);
     }

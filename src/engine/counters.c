@@ -72,7 +72,7 @@ static void fill_stats(const selkie *engine, struct selkie_stats *stats) {
            ERROR_COUNTERS * sizeof *counters);
     memcpy(to + offsetof(struct selkie_stats, packets_not_for_us), counters + MESSAGE_COUNTERS + ERROR_COUNTERS,
            EVENT_COUNTERS * sizeof *counters);
-    stats->awareness = engine->awareness; /* the health score */
+    stats->awareness = engine->health_score;
     stats->broadcasts_sent = engine->broadcasts.sent;
     stats->broadcasts_replaced = engine->broadcasts.replaced;
     stats->broadcasts_dropped = engine->broadcasts.dropped;

@@ -26,12 +26,12 @@ static uint32_t suspicions_limit(const struct settings *settings) {
     return suspicion_limit(settings->max_members, settings->max_suspicions);
 }
 
-uint32_t accusers_for(uint8_t required_confirmations) {
+uint32_t max_accusers_for(uint8_t required_confirmations) {
     return required_confirmations == 0 ? 0 : required_confirmations + 1u;
 }
 
 static uint32_t accusers_per_suspicion(const struct settings *settings) {
-    return accusers_for(settings->config.suspicion_confirmations);
+    return max_accusers_for(settings->config.suspicion_confirmations);
 }
 
 /* Returns the number of different sizes that an encoded member can have. */
@@ -56,7 +56,7 @@ static void init_parts(selkie *engine, const struct settings *settings) {
     struct hash_key random_key = hash_key_derive(settings->seed, PURPOSE_CHOICES);
     struct hash_key broadcast_key = hash_key_derive(settings->seed, PURPOSE_BROADCAST_KEYS);
     struct hash_key suspect_key = hash_key_derive(settings->seed, PURPOSE_SUSPECTS);
-    engine->identity_key = hash_key_derive(settings->seed, PURPOSE_IDENTITIES);
+    engine->identity_hash_seed = hash_key_derive(settings->seed, PURPOSE_IDENTITIES);
     random_init(&engine->random, &random_key);
     members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, &address_key,
                  member_limit(settings));
@@ -69,7 +69,7 @@ static void init_parts(selkie *engine, const struct settings *settings) {
                          suspicions_limit(settings), accusers_per_suspicion(settings));
     adapt_init(&engine->adapt, &engine->config);
     neighbour_reset(engine);
-    engine->members.refutable = engine->config.refutable_down && (engine->codec.can & SELKIE_CAN_SYNC) != 0;
+    engine->members.refutable_down = engine->config.refutable_down && (engine->codec.can & SELKIE_CAN_SYNC) != 0;
     repair_init(&engine->repair);
 }
 
@@ -88,8 +88,8 @@ static void copy_settings(selkie *engine, const struct settings *settings) {
     engine->has_packed_codec = is_packed(&engine->codec);
     engine->config = settings->config;
     engine->cluster = settings->cluster;
-    engine->bounded = settings->max_members != 0;
-    engine->data_space = settings->max_data_size;
+    engine->has_max_members = settings->max_members != 0;
+    engine->data_bytes_per_item = settings->max_data_size;
     identity_copy(&engine->type, &engine->identity, settings->identity);
     /* A runtime that copies identities can ask to be told their size. */
     if (engine->runtime.identity_size) {
@@ -217,7 +217,7 @@ int selkie_new_in(selkie **out, void *memory, size_t size, const struct selkie_o
     engine->arena.next = (unsigned char *)memory + engine_bytes;
     engine->arena.left = size - engine_bytes;
     engine->allocator = arena_allocator(&engine->arena);
-    engine->fixed_memory = true;
+    engine->in_caller_memory = true;
     copy_settings(engine, &settings);
     init_parts(engine, &settings);
     if (!allocate_parts(engine, &settings) || !allocate_to_limits(engine, &settings)) {
@@ -244,8 +244,8 @@ uint32_t selkie_timers_max(const struct selkie_options *options) {
     };
     uint32_t nacks = settings.codec.can & SELKIE_CAN_NACK ? RELAYS_MAX : 0; /* one for each probe that we relay */
     uint32_t timers_per_suspicion = settings.config.refutable_down ? 2 : 1; /* the grace period has its own timer */
-    uint32_t repair = settings_have_repair(&settings) ? (uint32_t)REPAIR_TIMERS + REPAIR_SCAN_TIMERS : 0;
-    uint64_t maximum = REPEATING_TIMERS + SEND_INDIRECT_PROBES + JOIN_TIMERS + nacks + repair +
+    uint32_t repair = settings_have_repair(&settings) ? (uint32_t)REPAIR_TIMERS_MAX + REPAIR_SCAN_TIMERS : 0;
+    uint64_t maximum = REPEATING_TIMERS + SEND_INDIRECT_PROBES + JOIN_TIMERS_MAX + nacks + repair +
                        (uint64_t)timers_per_suspicion * suspicions_limit(&settings) +
                        (uint64_t)TIMERS_PER_SLOT * settings.max_members;
     return maximum < UINT32_MAX ? (uint32_t)maximum : UINT32_MAX;

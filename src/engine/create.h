@@ -5,7 +5,7 @@
 #include "engine/state.h"
 
 /* Returns how many accusers a suspicion stores: the first accuser, and one for each confirmation. */
-uint32_t accusers_for(uint8_t required_confirmations);
+uint32_t max_accusers_for(uint8_t required_confirmations);
 
 /* Frees an engine that was created with an allocator, including one whose creation failed halfway. */
 void free_engine(selkie *engine);

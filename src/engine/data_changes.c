@@ -101,7 +101,7 @@ static void switch_to_requests(selkie *engine, const void *peer) {
     /* Act as if the data digest of `peer` differed from ours, so that the next gossip period sends a request. */
     data->has_mismatch = true;
     data->skip_backoff = true;
-    identity_copy(&engine->type, &data->peer, peer);
+    identity_copy(&engine->type, &data->mismatch_peer, peer);
     for (uint32_t i = 0; i < data->change_count; i++) {
         if (data_at(engine, data->changes[i].item)->slot != DATA_OWN) {
             data->changes[i].transmissions_left = 1;

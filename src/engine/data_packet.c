@@ -2,8 +2,8 @@
  * same *header*: the sender's data digest, the salt of the request's Bloom filter, and the part.
  *
  * A request covers one *part* of the items: those whose owner's identity hash starts with a given prefix. The part's
- * `depth` is the length of that prefix, and `bits` is its value. The last argument of writer_put_number and
- * reader_get_number is the field's size in bytes. */
+ * `depth` is the length of its `prefix` in bits. The last argument of writer_put_number and reader_get_number is the
+ * field's size in bytes. */
 #include "engine/data.h"
 
 #include "base/cursor.h"
@@ -28,7 +28,7 @@ size_t selkie_data_limit(const selkie *engine) {
     size_t overhead = (size_t)DATA_REQUEST_FIELDS + MORE_FLAG_BYTES + owner_bytes + VERSION_AND_SIZE_BYTES;
     size_t space = data_packet_space(engine);
     /* In caller-provided memory, each item has a fixed space for its bytes. */
-    size_t limit = engine->fixed_memory ? engine->data_space : SELKIE_DATA_MAX;
+    size_t limit = engine->in_caller_memory ? engine->data_bytes_per_item : SELKIE_DATA_MAX;
     if (!state_has_repair(engine) || space <= overhead) {
         return 0;
     }
@@ -49,22 +49,22 @@ void data_put_request_header(const selkie *engine, struct selkie_writer *writer,
     writer_put_number(writer, data_digest(engine), 8);
     writer_put_number(writer, salt, 4);
     writer_put_number(writer, part.depth, 1);
-    writer_put_number(writer, part.bits, 1);
+    writer_put_number(writer, part.prefix, 1);
 }
 
 /* Reads the header of a request or a response. Returns false if it is cut off, or names a part that does not exist. */
 bool data_get_request_header(struct selkie_reader *fields, struct data_request *request) {
-    uint64_t salt = 0, depth = 0, bits = 0;
+    uint64_t salt = 0, depth = 0, prefix = 0;
     if (!reader_get_number(fields, &request->digest, 8) || !reader_get_number(fields, &salt, 4) ||
-        !reader_get_number(fields, &depth, 1) || !reader_get_number(fields, &bits, 1)) {
+        !reader_get_number(fields, &depth, 1) || !reader_get_number(fields, &prefix, 1)) {
         return false;
     }
-    if (depth > DATA_DEPTH_MAX || bits >> depth != 0) {
+    if (depth > DATA_DEPTH_MAX || prefix >> depth != 0) {
         return false; /* the prefix is too long, or its value does not fit into `depth` bits (P18.6) */
     }
     request->salt = (uint32_t)salt;
     request->part.depth = (uint8_t)depth;
-    request->part.bits = (uint8_t)bits;
+    request->part.prefix = (uint8_t)prefix;
     return true;
 }
 

@@ -3,8 +3,8 @@
  * so that an item is not hidden by the same false positive twice.
  *
  * A request covers one *part* of the items: those whose owner's identity hash starts with a given prefix. The part's
- * `depth` is the length of that prefix, and `bits` is its value. Items are stored in 256 linked *lists*, by the top
- * byte of that hash, so a part is a range of lists. A link is an item's index plus 1, and 0 ends a list. */
+ * `depth` is the length of its `prefix` in bits. Items are stored in 256 linked *lists*, by the top byte of that hash,
+ * so a part is a range of lists. A link is an item's index plus 1, and 0 ends a list. */
 #include "engine/data.h"
 
 #include "base/cursor.h"
@@ -20,7 +20,7 @@ enum {
 
 static void fill_data_filter(const selkie *engine, const struct filter *filter, struct data_list_range lists) {
     for (uint32_t list = lists.first; list < lists.end; list++) {
-        for (uint32_t link = engine->data->lists[list]; link != 0; link = data_at(engine, link - 1)->next) {
+        for (uint32_t link = engine->data->list_heads[list]; link != 0; link = data_at(engine, link - 1)->next_link) {
             filter_add(filter, data_at(engine, link - 1)->item_hash);
         }
     }
@@ -29,7 +29,7 @@ static void fill_data_filter(const selkie *engine, const struct filter *filter, 
 static uint32_t count_items(const selkie *engine, struct data_list_range lists) {
     uint32_t items = 0;
     for (uint32_t list = lists.first; list < lists.end; list++) {
-        for (uint32_t link = engine->data->lists[list]; link != 0; link = data_at(engine, link - 1)->next) {
+        for (uint32_t link = engine->data->list_heads[list]; link != 0; link = data_at(engine, link - 1)->next_link) {
             items++;
         }
     }
@@ -55,8 +55,8 @@ static void write_data_request(selkie *engine, struct selkie_writer *writer, con
     }
 }
 
-static void request_part(selkie *engine, const void *to, uint32_t depth, uint32_t bits) {
-    struct data_part part = {(uint8_t)depth, (uint8_t)bits};
+static void request_part(selkie *engine, const void *to, uint32_t depth, uint32_t prefix) {
+    struct data_part part = {(uint8_t)depth, (uint8_t)prefix};
     packet_send_body(engine, SELKIE_MEMBER_DATA, to, write_data_request, &part);
 }
 
@@ -97,6 +97,6 @@ void data_send_request(selkie *engine, const void *to) {
 void data_request_rest(selkie *engine, const void *to, struct data_part part) {
     uint32_t deeper = part.depth < DATA_PARALLEL_DEPTH ? (uint32_t)DATA_PARALLEL_DEPTH - part.depth : 0;
     for (uint32_t i = 0; i < 1u << deeper; i++) {
-        request_part(engine, to, part.depth + deeper, (uint32_t)part.bits << deeper | i);
+        request_part(engine, to, part.depth + deeper, (uint32_t)part.prefix << deeper | i);
     }
 }

@@ -53,7 +53,7 @@ static void find_missing_items(const selkie *engine, const struct filter *filter
     uint32_t start = engine->hooks.check ? response->request.salt % list_count : 0;
     for (uint32_t i = 0; i < list_count; i++) {
         uint32_t list = lists.first + ((start + i) & (list_count - 1)); /* modulo list_count, a power of two */
-        uint32_t link = engine->data->lists[list];
+        uint32_t link = engine->data->list_heads[list];
         for (; link != 0 && examined < DATA_EXAMINED_MAX && !response->more; examined++) {
             const struct data_item *item = data_at(engine, link - 1);
             bool is_missing = !filter_has(filter, item->item_hash);
@@ -62,7 +62,7 @@ static void find_missing_items(const selkie *engine, const struct filter *filter
             } else if (is_missing) {
                 add_missing_item(response, link - 1);
             }
-            link = item->next;
+            link = item->next_link;
         }
     }
 }

@@ -2,19 +2,19 @@
 #include "engine/health.h"
 
 void health_decrease_score(selkie *engine) {
-    if (engine->awareness > 0) {
-        engine->awareness--;
+    if (engine->health_score > 0) {
+        engine->health_score--;
     }
 }
 
 void health_increase_score(selkie *engine, uint64_t by) {
-    unsigned space = (unsigned)(engine->config.awareness_max - engine->awareness);
-    engine->awareness = (uint8_t)(engine->awareness + (by < space ? by : space));
+    unsigned space = (unsigned)(engine->config.awareness_max - engine->health_score);
+    engine->health_score = (uint8_t)(engine->health_score + (by < space ? by : space));
 }
 
 void health_clamp_score(selkie *engine) {
-    if (engine->awareness > engine->config.awareness_max) {
-        engine->awareness = engine->config.awareness_max;
+    if (engine->health_score > engine->config.awareness_max) {
+        engine->health_score = engine->config.awareness_max;
     }
 }
 

@@ -19,39 +19,39 @@ static uint8_t previous_window(const selkie *engine) {
 
 void instability_next_cycle(selkie *engine) {
     struct instability *instability = &engine->instability;
-    instability->failed[engine->probe.cycle % FAILURE_WINDOW] = 0;
+    instability->failures_by_cycle[engine->probe.cycle % FAILURE_WINDOW] = 0;
     if (engine->probe.cycle % REFUTATION_WINDOW == 0) {
-        instability->refuted_before = instability->refuted;
-        instability->refuted = 0;
+        instability->previous_refutations = instability->refutations;
+        instability->refutations = 0;
     }
 }
 
 void instability_count_failure(selkie *engine) {
-    engine->instability.failed[engine->probe.cycle % FAILURE_WINDOW]++;
+    engine->instability.failures_by_cycle[engine->probe.cycle % FAILURE_WINDOW]++;
 }
 
 void instability_count_refutation(selkie *engine, uint32_t slot) {
-    engine->instability.refuted++;
+    engine->instability.refutations++;
     members_set_last_refutation(&engine->members, slot, current_window(engine));
 }
 
 /* Returns true if more than one member, and more than confirmed_most_percent of the cluster, is Suspect or failed
  * recently. A network fault is then more likely than that many crashes. */
 static bool many_members_fail(const selkie *engine) {
-    uint32_t failing = engine->members.suspects;
+    uint32_t failing = engine->members.suspect_count;
     for (uint32_t i = 0; i < FAILURE_WINDOW; i++) {
-        failing += engine->instability.failed[i];
+        failing += engine->instability.failures_by_cycle[i];
     }
     uint64_t percent = engine->config.confirmed_most_percent;
-    uint32_t cluster_size = engine->members.active + 1u; /* including us */
+    uint32_t cluster_size = engine->members.active_count + 1u; /* including us */
     return failing > 1 && (uint64_t)failing * 100 > percent * cluster_size;
 }
 
 /* Returns true if the last two windows had more than 8 refutations, and more than one for every two active members.
  * That many false suspicions indicate widespread packet loss. */
 static bool many_members_refute(const selkie *engine) {
-    uint64_t refuted = (uint64_t)engine->instability.refuted + engine->instability.refuted_before;
-    return refuted > 8 && refuted * 2 > engine->members.active;
+    uint64_t refuted = (uint64_t)engine->instability.refutations + engine->instability.previous_refutations;
+    return refuted > 8 && refuted * 2 > engine->members.active_count;
 }
 
 /* Returns true if this member refuted a suspicion in the current or the previous window, and so is known to be
@@ -62,6 +62,6 @@ static bool refuted_recently(const selkie *engine, uint32_t slot) {
 }
 
 bool is_unstable(const selkie *engine, uint32_t slot) {
-    return engine->awareness > 0 || many_members_fail(engine) || many_members_refute(engine) ||
+    return engine->health_score > 0 || many_members_fail(engine) || many_members_refute(engine) ||
            refuted_recently(engine, slot);
 }

@@ -12,8 +12,10 @@ enum {
 };
 
 struct instability {
-    uint32_t failed[FAILURE_WINDOW];  /* a ring buffer: the number of members that failed in each probe cycle */
-    uint32_t refuted, refuted_before; /* the number of refutations in the current and in the previous window */
+    uint32_t
+        failures_by_cycle[FAILURE_WINDOW]; /* a ring buffer: the number of members that failed in each probe cycle */
+    uint32_t refutations,
+        previous_refutations; /* the number of refutations in the current and in the previous window */
 };
 
 /* Record that a probe cycle begins, that a member failed, or that the member in this slot refuted a suspicion. */

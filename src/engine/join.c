@@ -2,8 +2,9 @@
  * only go to the seeds that are not active, because a seed that restarted or started late knows no member and cannot
  * find us. The delay between attempts doubles. It is reset when we become Disconnected, or when a seed goes Down.
  *
- * Timers cannot be cancelled, so each Join timer has a serial number, and only the latest one counts. `waiting` says
- * that this one is pending, and `pending_delay_us` is its delay. `timers` also counts the superseded ones. */
+ * Timers cannot be cancelled, so each Join timer has a serial number, and only the latest one counts. The earlier ones
+ * are *superseded*, but count in `pending_timers` until they fire. `backoff_us` is the delay for the next timer, and
+ * `latest_delay_us` that of the latest one. */
 #include "engine/join.h"
 
 #include "base/memory.h"
@@ -23,7 +24,7 @@ size_t join_bytes(const struct selkie_identity_type *type) {
  * replaces them all. Returns false, and changes nothing, if there is no memory. */
 static bool reserve_seeds(selkie *engine, size_t capacity) {
     struct join *join = &engine->join;
-    if (capacity <= join->capacity) {
+    if (capacity <= join->capacity_bytes) {
         return true;
     }
     unsigned char *seeds = (unsigned char *)memory_allocate(&engine->allocator, capacity);
@@ -32,7 +33,7 @@ static bool reserve_seeds(selkie *engine, size_t capacity) {
     }
     join_free(engine);
     join->seeds = seeds;
-    join->capacity = capacity;
+    join->capacity_bytes = capacity;
     return true;
 }
 
@@ -41,7 +42,7 @@ bool join_reserve(selkie *engine) {
 }
 
 void join_free(selkie *engine) {
-    memory_free(&engine->allocator, engine->join.seeds, engine->join.capacity);
+    memory_free(&engine->allocator, engine->join.seeds, engine->join.capacity_bytes);
 }
 
 /* ---- attempts ---- */
@@ -68,7 +69,7 @@ static bool announce_to_seeds(selkie *engine) {
     }
     bool to_all_seeds = !has_joined(engine);
     bool announced = false;
-    for (uint32_t i = 0; i < engine->join.count; i++) {
+    for (uint32_t i = 0; i < engine->join.seed_count; i++) {
         const void *seed = seed_at(engine, i);
         if (state_has_our_address(engine, seed)) {
             continue;
@@ -85,36 +86,36 @@ static bool announce_to_seeds(selkie *engine) {
  * (P16.2). The maximum is lower while we are not Connected, because only a seed can connect us. */
 static void schedule_join_attempt(selkie *engine) {
     struct join *join = &engine->join;
-    if (join->timers >= JOIN_TIMERS) {
+    if (join->pending_timers >= JOIN_TIMERS_MAX) {
         return; /* too many timers are pending; the new delay takes effect after the latest one has fired */
     }
     struct timer timer = {TIMER_JOIN, 0, 0, 0, {0}};
-    timer.serial = ++join->serial; /* supersedes the pending timers */
-    uint64_t jitter_us = random_below(&engine->random, (uint32_t)(join->delay_us / 4));
+    timer.serial = ++join->latest_serial; /* supersedes the pending timers */
+    uint64_t jitter_us = random_below(&engine->random, (uint32_t)(join->backoff_us / 4));
     uint64_t max_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_MAX : JOIN_DELAY_MAX_DISCONNECTED;
-    join->waiting = timer_submit(engine, timer, join->delay_us + jitter_us);
-    if (join->waiting) {
-        join->timers++;
+    join->latest_timer_pending = timer_submit(engine, timer, join->backoff_us + jitter_us);
+    if (join->latest_timer_pending) {
+        join->pending_timers++;
     }
-    join->pending_delay_us = join->delay_us;
-    join->delay_us = 2 * join->delay_us < max_us ? 2 * join->delay_us : max_us;
+    join->latest_delay_us = join->backoff_us;
+    join->backoff_us = 2 * join->backoff_us < max_us ? 2 * join->backoff_us : max_us;
 }
 
 /* Handles the timer Join: makes the next attempt, and schedules another as long as there are seeds to announce to. */
 void join_timeout(selkie *engine, const struct timer *timer) {
     struct join *join = &engine->join;
-    if (join->timers > 0) {
-        join->timers--;
+    if (join->pending_timers > 0) {
+        join->pending_timers--;
     }
-    if (!join->waiting || timer->serial != join->serial) {
+    if (!join->latest_timer_pending || timer->serial != join->latest_serial) {
         return; /* a newer timer has superseded this one */
     }
-    join->waiting = false;
+    join->latest_timer_pending = false;
     /* Only a timer that was scheduled while we were not Connected can have a delay below JOIN_DELAY_FIRST. */
-    bool just_connected = engine->connection == SELKIE_CONNECTED && join->pending_delay_us < JOIN_DELAY_FIRST;
+    bool just_connected = engine->connection == SELKIE_CONNECTED && join->latest_delay_us < JOIN_DELAY_FIRST;
     if (just_connected) {
         /* P16.2: a seed has just replied. Allow time for the initial sync before announcing again. */
-        join->delay_us = JOIN_DELAY_FIRST;
+        join->backoff_us = JOIN_DELAY_FIRST;
         schedule_join_attempt(engine);
     } else if (announce_to_seeds(engine)) {
         schedule_join_attempt(engine);
@@ -125,16 +126,16 @@ void join_timeout(selkie *engine, const struct timer *timer) {
  * short. */
 void join_reset_backoff(selkie *engine) {
     struct join *join = &engine->join;
-    if (join->count > 0) {
-        join->delay_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_FIRST : JOIN_DELAY_FIRST_DISCONNECTED;
-        if (!join->waiting || join->pending_delay_us > join->delay_us) {
+    if (join->seed_count > 0) {
+        join->backoff_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_FIRST : JOIN_DELAY_FIRST_DISCONNECTED;
+        if (!join->latest_timer_pending || join->latest_delay_us > join->backoff_us) {
             schedule_join_attempt(engine);
         }
     }
 }
 
 void join_on_member_down(selkie *engine, const void *identity) {
-    for (uint32_t i = 0; i < engine->join.count; i++) {
+    for (uint32_t i = 0; i < engine->join.seed_count; i++) {
         if (identity_same_address(&engine->type, identity, seed_at(engine, i))) {
             join_reset_backoff(engine);
             return;
@@ -143,8 +144,8 @@ void join_on_member_down(selkie *engine, const void *identity) {
 }
 
 void join_restart_timers(selkie *engine) {
-    engine->join.timers = 0;
-    engine->join.waiting = false;
+    engine->join.pending_timers = 0;
+    engine->join.latest_timer_pending = false;
     join_reset_backoff(engine);
 }
 
@@ -155,7 +156,7 @@ void join_restart_timers(selkie *engine) {
 int join_seeds(selkie *engine, const void *identities, size_t count) {
     struct join *join = &engine->join;
     size_t identity_size = engine->type.size;
-    if (engine->fixed_memory && count > SELKIE_SEEDS_MAX) {
+    if (engine->in_caller_memory && count > SELKIE_SEEDS_MAX) {
         return SELKIE_E_INVALID_CONFIG; /* P16.5: caller-provided memory has space for no more */
     }
     if (count > 0 && !identities) {
@@ -175,7 +176,7 @@ int join_seeds(selkie *engine, const void *identities, size_t count) {
     if (count > 0) {
         memcpy(join->seeds, identities, count * identity_size);
     }
-    join->count = (uint32_t)count;
+    join->seed_count = (uint32_t)count;
     if (announce_to_seeds(engine)) {
         join_reset_backoff(engine);
     }

@@ -5,17 +5,17 @@
 #include "engine/identity.h"
 #include "engine/timer.h"
 
-enum { JOIN_TIMERS = 2 }; /* the maximum number of pending Join timers */
+enum { JOIN_TIMERS_MAX = 2 }; /* the maximum number of pending Join timers */
 
 struct join {
-    unsigned char *seeds; /* an array of `count` identities */
-    size_t capacity;      /* the allocated size of `seeds`, in bytes */
-    uint32_t count;
-    uint64_t delay_us;         /* the backoff delay for the next timer */
-    uint64_t pending_delay_us; /* the delay of the current timer, if `waiting` */
-    bool waiting;              /* the timer with this `serial` is pending; all others are outdated */
-    uint32_t serial;
-    uint32_t timers; /* the number of pending timers, including outdated ones */
+    unsigned char *seeds;  /* an array of `seed_count` identities */
+    size_t capacity_bytes; /* the allocated size of `seeds`, in bytes */
+    uint32_t seed_count;
+    uint64_t backoff_us;       /* the backoff delay for the next timer */
+    uint64_t latest_delay_us;  /* the delay of the latest timer */
+    bool latest_timer_pending; /* the timer with `latest_serial` is pending; all others are outdated */
+    uint32_t latest_serial;
+    uint32_t pending_timers; /* the number of pending timers, including outdated ones */
 };
 
 /* Allocates memory for SELKIE_SEEDS_MAX seeds, for an engine that cannot allocate later. Returns false if there is no

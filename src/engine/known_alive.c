@@ -5,17 +5,17 @@
 
 #include "engine/state.h"
 
-void known_alive_begin(selkie *engine) {
+void known_alive_restrict_lists(selkie *engine) {
     engine->known_alive.view_outdated = true;
-    engine->known_alive.count = 0;
+    engine->known_alive.added_count = 0;
 }
 
-void known_alive_end(selkie *engine) {
+void known_alive_lift_restriction(selkie *engine) {
     engine->known_alive.view_outdated = false;
 }
 
 uint32_t known_alive_count(const selkie *engine) {
-    uint32_t count = engine->known_alive.count;
+    uint32_t count = engine->known_alive.added_count;
     return count < KNOWN_ALIVE_MAX ? count : (uint32_t)KNOWN_ALIVE_MAX;
 }
 
@@ -41,7 +41,7 @@ void known_alive_add(selkie *engine, const void *identity) {
     uint32_t position = find_known_alive(engine, hash);
     bool is_listed = position != KNOWN_ALIVE_MAX;
     if (!is_listed) {
-        position = known_alive->count++ % KNOWN_ALIVE_MAX; /* if the list is full, the oldest entry */
+        position = known_alive->added_count++ % KNOWN_ALIVE_MAX; /* if the list is full, the oldest entry */
     }
     known_alive->members[position].identity_hash = hash;
     known_alive->members[position].slot = slot;
@@ -55,7 +55,7 @@ bool known_alive_allows(const selkie *engine, const void *identity) {
 /* Returns the slot of the nth member of the list, or SELKIE_NO_SLOT if that member is no longer active. */
 uint32_t known_alive_at(const selkie *engine, uint32_t nth) {
     const struct known_alive_member *member = &engine->known_alive.members[nth];
-    if (!members_has(&engine->members, member->slot) || !members_is_active(&engine->members, member->slot)) {
+    if (!members_slot_in_use(&engine->members, member->slot) || !members_is_active(&engine->members, member->slot)) {
         return SELKIE_NO_SLOT;
     }
     if (state_identity_hash(engine, members_identity(&engine->members, member->slot)) != member->identity_hash) {

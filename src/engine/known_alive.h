@@ -16,16 +16,16 @@ struct known_alive_member {
 };
 
 struct known_alive {
-    bool view_outdated; /* Feeds and Shares may list only the members below */
-    uint32_t count;     /* the number of members added so far; the ring buffer `members` has the latest */
+    bool view_outdated;   /* Feeds and Shares may list only the members below */
+    uint32_t added_count; /* the number of members added so far; the ring buffer `members` has the latest */
     struct known_alive_member members[KNOWN_ALIVE_MAX];
 };
 
 /* Marks our view as outdated, and empties the list of members that are known to be alive. */
-void known_alive_begin(selkie *engine);
+void known_alive_restrict_lists(selkie *engine);
 
 /* Lifts the restriction, because our digest matched that of another member, or because we are no longer Connected. */
-void known_alive_end(selkie *engine);
+void known_alive_lift_restriction(selkie *engine);
 
 /* Adds a member that replied to us or became active. Does nothing unless our view is outdated. */
 void known_alive_add(selkie *engine, const void *identity);

@@ -27,22 +27,22 @@ struct members {
      * members are roughly ordered from the most recent failure to the oldest. */
     struct pages order;
 
-    struct pages position; /* for each slot, its index in `order`; for a free slot, the next free slot */
-    struct index index;    /* finds a slot by address */
-    uint32_t probed;       /* end of the first part of `order` */
-    uint8_t round;         /* number of the probing round, modulo 256 */
-    uint32_t active;       /* end of the second part: the number of active members */
-    uint32_t not_final;    /* end of the third part: the number of active and failed members */
-    uint32_t count;        /* the number of members */
-    uint32_t suspects;     /* the number of suspects */
-    uint32_t used_slots;   /* the number of slots that were ever used */
-    uint32_t free_slot;    /* the head of the list of free slots, or SELKIE_NO_SLOT */
-    uint32_t limit;        /* the maximum number of members, or MEMBERS_NO_LIMIT */
-    bool refutable;        /* refutable_down is in force; the engine sets this after members_init */
+    struct pages position;  /* for each slot, its index in `order`; for a free slot, the next free slot */
+    struct index index;     /* finds a slot by address */
+    uint32_t probed_end;    /* end of the first part of `order` */
+    uint8_t probe_round;    /* number of the probing round, modulo 256 */
+    uint32_t active_count;  /* end of the second part: the number of active members */
+    uint32_t failed_end;    /* end of the third part: the number of active and failed members */
+    uint32_t count;         /* the number of members */
+    uint32_t suspect_count; /* the number of suspects */
+    uint32_t used_slots;    /* the number of slots that were ever used */
+    uint32_t free_slot;     /* the head of the list of free slots, or SELKIE_NO_SLOT */
+    uint32_t limit;         /* the maximum number of members, or MEMBERS_NO_LIMIT */
+    bool refutable_down;    /* refutable_down is in force; the engine sets this after members_init */
 };
 
 /* The incarnation of a final Down member. No higher incarnation exists, so the member cannot refute (P2.2). */
-#define MEMBERS_FINAL UINT16_MAX
+#define FINAL_INCARNATION UINT16_MAX
 
 /* How an update relates to the record in the table. */
 enum members_precedence {
@@ -59,7 +59,7 @@ struct members_change {
     bool was_active; /* false if the member was unknown */
     bool had_left;   /* the previous record had the flag SELKIE_LEFT */
     bool is_active;
-    bool renamed; /* the update replaced another identity, which members_apply copied to *replaced */
+    bool identity_replaced; /* the update replaced another identity, which members_apply copied to *replaced */
     bool was_suspect, is_suspect;
 };
 
@@ -72,7 +72,7 @@ static inline struct members_change members_no_change(uint32_t slot) {
 
 /* Returns true if the change is a refutation: a suspect became Alive under the same identity. */
 static inline bool members_is_refutation(const struct members_change *change) {
-    return change->was_suspect && change->is_active && !change->renamed && !change->is_suspect;
+    return change->was_suspect && change->is_active && !change->identity_replaced && !change->is_suspect;
 }
 
 /* Returns true if the table is so large that prefetching pays off. */
@@ -119,10 +119,10 @@ static inline void members_prefetch(const struct members *members, const void *c
 }
 
 /* Returns true if there is a member in this slot. */
-bool members_has(const struct members *members, uint32_t slot);
+bool members_slot_in_use(const struct members *members, uint32_t slot);
 
 /* Returns true if the member in this slot has this address. */
-bool members_is_at(const struct members *members, uint32_t slot, const void *address);
+bool members_slot_has_address(const struct members *members, uint32_t slot, const void *address);
 
 /* Accessors for the member in this slot. Identities point into the table, and are not aligned. members_write encodes
  * the member in the packed format by copying its record, and returns false if it does not fit. */
@@ -171,8 +171,8 @@ uint32_t members_random_down(const struct members *members);
 
 /* Return the number of failed members (Down, but not final), and the slot of the nth of them. Recent failures come
  * first. */
-static inline uint32_t members_failed(const struct members *members) {
-    return members->not_final - members->active;
+static inline uint32_t members_failed_count(const struct members *members) {
+    return members->failed_end - members->active_count;
 }
 uint32_t members_failed_at(const struct members *members, uint32_t nth);
 

@@ -12,6 +12,7 @@ const char *selkie_version(void) {
     return STRINGIFY(SELKIE_VERSION_MAJOR) "." STRINGIFY(SELKIE_VERSION_MINOR) "." STRINGIFY(SELKIE_VERSION_PATCH);
 }
 
+/* Returns the description of an error code. SELKIE_ERRORS expands SELKIE_X to one `case` for each error. */
 const char *selkie_strerror(int error) {
     switch (error) {
     case SELKIE_OK:
@@ -26,6 +27,7 @@ const char *selkie_strerror(int error) {
     }
 }
 
+/* Returns the name of an error code. SELKIE_ERRORS expands SELKIE_X to one `case` for each error. */
 const char *selkie_error_name(int error) {
     switch (error) {
     case SELKIE_OK:
@@ -40,6 +42,8 @@ const char *selkie_error_name(int error) {
     }
 }
 
+/* Returns the class of an error code, or SELKIE_CLASS_NONE for any other number. SELKIE_ERRORS expands SELKIE_X to one
+ * `case` for each error. */
 enum selkie_error_class selkie_error_class(int error) {
     switch (error) {
 #define SELKIE_X(name, value, class_, text)                                                                            \
@@ -52,6 +56,7 @@ enum selkie_error_class selkie_error_class(int error) {
     }
 }
 
+/* Returns the name of a message. SELKIE_MESSAGES expands SELKIE_X to one `case` for each message. */
 const char *selkie_message_name(int message) {
     switch (message) {
 #define SELKIE_X(name, value, text)                                                                                    \
@@ -64,6 +69,7 @@ const char *selkie_message_name(int message) {
     }
 }
 
+/* Returns the name of a notification. SELKIE_NOTIFICATIONS expands SELKIE_X to one `case` for each kind. */
 const char *selkie_notification_name(enum selkie_notification_kind kind) {
     switch (kind) {
 #define SELKIE_X(name, text)                                                                                           \

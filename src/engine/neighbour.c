@@ -9,11 +9,11 @@
 void neighbour_reset(selkie *engine) {
     engine->neighbour.slot = SELKIE_NO_SLOT;
     engine->neighbour.distance = UINT64_MAX;
-    engine->neighbour.searched = 0;
+    engine->neighbour.next_slot = 0;
 }
 
 static bool is_alive(const selkie *engine, uint32_t slot) {
-    return members_has(&engine->members, slot) && members_state(&engine->members, slot) == SELKIE_ALIVE;
+    return members_slot_in_use(&engine->members, slot) && members_state(&engine->members, slot) == SELKIE_ALIVE;
 }
 
 /* Makes the member in this slot our neighbour, if it is nearer on the ring than the current neighbour. */
@@ -38,20 +38,20 @@ void neighbour_member_changed(selkie *engine, uint32_t slot) {
     }
 }
 
-/* Continues the search at the slot `searched`, and returns the slot of the nearest member so far, or SELKIE_NO_SLOT.
+/* Continues the search at `next_slot`, and returns the slot of the nearest member so far, or SELKIE_NO_SLOT.
  * Each call covers a limited number of slots, so that a large table does not delay a probe. */
 uint32_t neighbour_find(selkie *engine) {
     enum { MAX_SLOTS_PER_CALL = 1000 };
     struct neighbour *neighbour = &engine->neighbour;
-    uint32_t end = neighbour->searched + MAX_SLOTS_PER_CALL;
+    uint32_t end = neighbour->next_slot + MAX_SLOTS_PER_CALL;
     if (end > engine->members.used_slots) {
         end = engine->members.used_slots;
     }
-    bool has_slots_to_search = neighbour->searched < end; /* if not, we save computing the hash */
+    bool has_slots_to_search = neighbour->next_slot < end; /* if not, we save computing the hash */
     uint64_t our_hash = has_slots_to_search ? view_hash(engine, engine->identity.as.bytes) : 0;
-    for (; neighbour->searched < end; neighbour->searched++) {
-        if (is_alive(engine, neighbour->searched)) {
-            consider_as_neighbour(engine, our_hash, neighbour->searched);
+    for (; neighbour->next_slot < end; neighbour->next_slot++) {
+        if (is_alive(engine, neighbour->next_slot)) {
+            consider_as_neighbour(engine, our_hash, neighbour->next_slot);
         }
     }
     return neighbour->slot;

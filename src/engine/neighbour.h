@@ -7,9 +7,9 @@
 #include "selkie/selkie.h"
 
 struct neighbour {
-    uint32_t slot;     /* the nearest member found so far, or SELKIE_NO_SLOT */
-    uint64_t distance; /* its hash minus ours, modulo 2^64 */
-    uint32_t searched; /* the search has covered all slots below this one */
+    uint32_t slot;      /* the nearest member found so far, or SELKIE_NO_SLOT */
+    uint64_t distance;  /* its hash minus ours, modulo 2^64 */
+    uint32_t next_slot; /* the search has covered all slots below this one */
 };
 
 /* Restarts the search. Needed when our identity or the configuration changes. */

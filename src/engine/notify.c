@@ -76,7 +76,7 @@ void notify_probe_failed(selkie *engine) {
     bool removed_or_replaced =
         slot == SELKIE_NO_SLOT || !identity_equal(&engine->type, notification.member.identity, target);
     if (removed_or_replaced) { /* report the incarnation that the target had when the probe began */
-        notification.member.incarnation = engine->probe.incarnation;
+        notification.member.incarnation = engine->probe.target_incarnation;
         notification.member.slot = SELKIE_NO_SLOT;
     }
     notification.member.identity = target;

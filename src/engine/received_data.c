@@ -24,8 +24,9 @@ struct received_data {
  * truncated, too large, or has version 0, since versions start at 1 (P18.6). */
 static bool read_data(const selkie *engine, struct selkie_reader *fields, struct received_data *received) {
     uint64_t version = 0, size = 0;
-    if (receive_member(engine, fields, &received->owner) != SELKIE_OK || !reader_get_number(fields, &version, 4) ||
-        !reader_get_number(fields, &size, 2) || version == 0 || size > SELKIE_DATA_MAX) {
+    if (decode_received_member(engine, fields, &received->owner) != SELKIE_OK ||
+        !reader_get_number(fields, &version, 4) || !reader_get_number(fields, &size, 2) || version == 0 ||
+        size > SELKIE_DATA_MAX) {
         return false;
     }
     received->version = (uint32_t)version;
@@ -143,7 +144,7 @@ static void receive_item(selkie *engine, const struct received_data *received, b
         } else if (slot == DATA_OWN) {
             supersede_version(engine, received->version);
         } else if (store_received_data(engine, slot, received, requested)) {
-            result->count++;
+            result->stored_count++;
         }
         break;
     }
@@ -167,8 +168,8 @@ struct data_result data_store_items(selkie *engine, const void *source, struct s
         data_send_changes(engine, source, &corrections);
     }
     /* P18.14: the first new change in each gossip period is forwarded immediately, to speed up its propagation. */
-    if (result.count > 0 && !requested && !engine->data->has_forwarded) {
-        engine->data->has_forwarded = true;
+    if (result.stored_count > 0 && !requested && !engine->data->forwarded_this_period) {
+        engine->data->forwarded_this_period = true;
         data_gossip(engine, engine->config.periodic_gossip.members);
     }
     return result;

@@ -36,7 +36,7 @@ static int decode_group(const selkie *engine, struct selkie_reader *reader, uint
     return error;
 }
 
-static void find_group(const selkie *engine, struct group *group) {
+static void find_group_slots(const selkie *engine, struct group *group) {
     const void *addresses[MEMBERS_BATCH];
     for (uint32_t i = 0; i < group->count; i++) {
         addresses[i] = group->updates[i].identity;
@@ -55,7 +55,7 @@ static bool is_redundant_update(const selkie *engine, uint32_t slot, const struc
 
 static bool is_group_redundant(const selkie *engine, struct group *group) {
     bool redundant = true;
-    find_group(engine, group);
+    find_group_slots(engine, group);
     for (uint32_t i = 0; i < group->count && redundant; i++) {
         redundant = is_redundant_update(engine, group->slots[i], &group->updates[i]);
     }
@@ -127,7 +127,7 @@ void apply_received_updates(selkie *engine, struct selkie_reader reader, uint32_
     int error = SELKIE_OK;
     for (; count > 0 && error == SELKIE_OK; count -= group.count) {
         error = decode_group(engine, &reader, count, &group);
-        find_group(engine, &group);
+        find_group_slots(engine, &group);
         if (members_is_large(&engine->members)) {
             update_queue_prefetch(&engine->update_queue, group.slots, group.count);
         }

@@ -26,23 +26,23 @@ void send_notice(selkie *engine, const void *identity) {
 
 void send_limited_notice(selkie *engine, const void *identity) {
     if (state_refutable_down(engine)) {
-        if (engine->recovery.notices >= RECOVERY_NOTICES_MAX) {
+        if (engine->recovery.limited_notices_sent >= RECOVERY_NOTICES_MAX) {
             return;
         }
-        engine->recovery.notices++;
+        engine->recovery.limited_notices_sent++;
     }
     send_notice(engine, identity);
 }
 
 void recovery_correct_sender(selkie *engine, uint32_t slot) {
-    if (engine->source && engine->recovery.notices < RECOVERY_NOTICES_MAX) {
-        engine->recovery.notices++;
-        packet_send_update(engine, engine->source, slot);
+    if (engine->update_sender && engine->recovery.limited_notices_sent < RECOVERY_NOTICES_MAX) {
+        engine->recovery.limited_notices_sent++;
+        packet_send_update(engine, engine->update_sender, slot);
     }
 }
 
 void recovery_reset_notice_limit(selkie *engine) {
-    engine->recovery.notices = 0;
+    engine->recovery.limited_notices_sent = 0;
 }
 
 void recovery_confirm_leave(selkie *engine, const void *identity) {
@@ -58,12 +58,12 @@ void recovery_begin(selkie *engine) {
         return;
     }
     recovery_reset_notice_limit(engine); /* suspects may be reachable again, so allow more notices in this cycle */
-    uint32_t failed_count = members_failed(&engine->members);
+    uint32_t failed_count = members_failed_count(&engine->members);
     bool covers_all = failed_count <= RECOVERY_FAILED_MAX;
     engine->recovery.failed_remaining = covers_all ? failed_count : (uint32_t)RECOVERY_FAILED_MAX;
     /* If we cannot cover all failed members, we start at a random one. The other members on our side of the partition
      * do the same, so together we reach them all. */
-    engine->recovery.offset = covers_all ? 0 : random_below(&engine->random, failed_count);
+    engine->recovery.failed_offset = covers_all ? 0 : random_below(&engine->random, failed_count);
     engine->recovery.suspects_remain = true;
     engine->recovery.next_suspect = 0;
 }
@@ -71,14 +71,14 @@ void recovery_begin(selkie *engine) {
 /* Sends notices to the next `count` failed members of the recovery, or to as many as remain. */
 static void send_notices_to_failed(selkie *engine, uint32_t count) {
     struct recovery *recovery = &engine->recovery;
-    uint32_t failed_count = members_failed(&engine->members);
+    uint32_t failed_count = members_failed_count(&engine->members);
     if (recovery->failed_remaining > failed_count) {
         recovery->failed_remaining = failed_count; /* members have returned or were removed meanwhile */
     }
     for (; count > 0 && recovery->failed_remaining > 0; count--) {
-        /* The recovery covers the last members of the list, shifted by `offset` and wrapping around. The position moves
-         * forward as failed_remaining counts down. */
-        uint32_t nth = failed_count - recovery->failed_remaining + recovery->offset;
+        /* The recovery covers the last members of the list, shifted by `failed_offset` and wrapping around. The
+         * position moves forward as failed_remaining counts down. */
+        uint32_t nth = failed_count - recovery->failed_remaining + recovery->failed_offset;
         recovery->failed_remaining--;
         uint32_t slot = members_failed_at(&engine->members, nth % failed_count);
         send_notice(engine, members_identity(&engine->members, slot));
@@ -116,8 +116,8 @@ void recovery_continue(selkie *engine, uint32_t count) {
 /* Sends an Announce to a random failed member, and prefers recent failures, which are the most likely to return (P6.4).
  * It first draws a power of two (1, 2, 4 and so on, until it covers all failed members), and then one of that many most
  * recent failures. */
-void recovery_announce(selkie *engine) {
-    uint32_t failed_count = members_failed(&engine->members), log2_failed = 0;
+void announce_to_recent_failure(selkie *engine) {
+    uint32_t failed_count = members_failed_count(&engine->members), log2_failed = 0;
     if (failed_count == 0) {
         return;
     }

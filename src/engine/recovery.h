@@ -17,10 +17,10 @@ enum {
  * period. */
 struct recovery {
     uint32_t failed_remaining; /* failed members that still have to get a notice */
-    uint32_t offset;           /* a random offset into the failed members, if there are too many */
+    uint32_t failed_offset;    /* a random offset into the failed members, if there are too many */
     bool suspects_remain;      /* the suspicions from `next_suspect` on still have to be visited */
     uint32_t next_suspect;
-    uint32_t notices; /* rate-limited notices since recovery_reset_notice_limit */
+    uint32_t limited_notices_sent; /* rate-limited notices since recovery_reset_notice_limit */
 };
 
 /* Tells a member that we consider it Suspect or Down, or that its address has another identity (P4.8). If the member
@@ -51,6 +51,6 @@ void recovery_continue(selkie *engine, uint32_t count);
 
 /* Sends an Announce to a random failed member (P6.4). Prefers recent failures, because those members are the most
  * likely to return. */
-void recovery_announce(selkie *engine);
+void announce_to_recent_failure(selkie *engine);
 
 #endif

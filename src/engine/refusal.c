@@ -14,7 +14,7 @@ int refusal_received(selkie *engine, const void *identity) {
     if (slot == SELKIE_NO_SLOT || !members_is_active(&engine->members, slot)) {
         return SELKIE_OK;
     }
-    if (!apply_reserve(engine, 1, 0)) { /* for one update, and no new member */
+    if (!reserve_updates_and_members(engine, 1, 0)) {
         return SELKIE_E_NO_MEMORY;
     }
     accuse_member(engine, refused.as.bytes, members_incarnation(&engine->members, slot));

@@ -35,7 +35,7 @@ void relays_free(selkie *engine) {
 
 void relays_clear(selkie *engine) {
     for (uint32_t position = 0; position < RELAYS_MAX; position++) {
-        engine->relays.entries[position].is_pending = false;
+        engine->relays.entries[position].timer_pending = false;
     }
 }
 
@@ -48,8 +48,8 @@ uint64_t relay_nack_after_us(uint64_t probe_rtt_us) {
  * as possible. */
 static uint32_t find_free_relay(const struct relays *relays) {
     for (uint32_t i = 0; i < RELAYS_MAX; i++) {
-        uint32_t position = (relays->serial + i) % RELAYS_MAX;
-        if (!relays->entries[position].is_pending) {
+        uint32_t position = (relays->next_serial + i) % RELAYS_MAX;
+        if (!relays->entries[position].timer_pending) {
             return position;
         }
     }
@@ -65,22 +65,22 @@ void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t
     }
     struct relay *relay = &engine->relays.entries[position];
     struct timer timer = {TIMER_SEND_NACK, 0, 0, 0, {0}};
-    timer.number = position;
-    timer.serial = engine->relays.serial++;
+    timer.number = position;                     /* tells the handler which entry the timer belongs to */
+    timer.serial = engine->relays.next_serial++; /* entries are reused, so this identifies the probe */
     relay->serial = timer.serial;
     relay->answered = false;
     relay->nack_requested = nack_requested;
-    relay->number = probe_number;
-    relay->unanswered_until = 0; /* forgets the unanswered probe that the entry may have recorded */
+    relay->probe_number = probe_number;
+    relay->forget_at_cycle = 0; /* forgets the unanswered probe that the entry may have recorded */
     memcpy(origin_of(engine, position), origin, engine->type.size);
     memcpy(target_of(engine, position), target, engine->type.size);
-    relay->is_pending = timer_submit(engine, timer, relay_nack_after_us(engine->config.probe_rtt_us));
+    relay->timer_pending = timer_submit(engine, timer, relay_nack_after_us(engine->config.probe_rtt_us));
 }
 
 void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t probe_number) {
     for (uint32_t position = 0; position < RELAYS_MAX; position++) {
         struct relay *relay = &engine->relays.entries[position];
-        if (relay->is_pending && relay->number == probe_number &&
+        if (relay->timer_pending && relay->probe_number == probe_number &&
             identity_equal(&engine->type, target_of(engine, position), target) &&
             identity_equal(&engine->type, origin_of(engine, position), origin)) {
             relay->answered = true;
@@ -93,29 +93,29 @@ void relay_answered(selkie *engine, const void *origin, const void *target, uint
 bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct identity *target) {
     uint32_t position = timer->number % RELAYS_MAX; /* stays in bounds even if the timer is damaged */
     struct relay *relay = &engine->relays.entries[position];
-    if (!relay->is_pending || relay->serial != timer->serial) {
+    if (!relay->timer_pending || relay->serial != timer->serial) {
         return false; /* the runtime delivered the timer twice */
     }
-    relay->is_pending = false;
+    relay->timer_pending = false;
     if (stale || relay->answered) {
         return false;
     }
-    relay->unanswered_until = engine->probe.cycle + RELAY_UNANSWERED_CYCLES;
-    engine->relays.unanswered_until = relay->unanswered_until; /* the maximum over all entries */
+    relay->forget_at_cycle = engine->probe.cycle + RELAY_UNANSWERED_CYCLES;
+    engine->relays.forget_all_at_cycle = relay->forget_at_cycle; /* no other entry is remembered longer */
     identity_copy(&engine->type, target, target_of(engine, position));
     if (relay->nack_requested) {
-        packet_send(engine, SELKIE_NACK, origin_of(engine, position), target->as.bytes, relay->number);
+        packet_send(engine, SELKIE_NACK, origin_of(engine, position), target->as.bytes, relay->probe_number);
     }
     return true;
 }
 
 /* Returns the first entry from `position` on that records a recent unanswered probe of this member, or RELAYS_MAX. */
 static uint32_t find_unanswered(const selkie *engine, const void *identity, uint32_t position) {
-    if (engine->relays.unanswered_until <= engine->probe.cycle) {
+    if (engine->relays.forget_all_at_cycle <= engine->probe.cycle) {
         return RELAYS_MAX; /* even the latest unanswered probe of any member is too old */
     }
     for (; position < RELAYS_MAX; position++) {
-        bool is_recent = engine->relays.entries[position].unanswered_until > engine->probe.cycle;
+        bool is_recent = engine->relays.entries[position].forget_at_cycle > engine->probe.cycle;
         if (is_recent && identity_equal(&engine->type, target_of(engine, position), identity)) {
             return position;
         }
@@ -123,10 +123,10 @@ static uint32_t find_unanswered(const selkie *engine, const void *identity, uint
     return RELAYS_MAX;
 }
 
-void relay_on_packet(selkie *engine, const void *source) {
+void relay_forget_unanswered(selkie *engine, const void *source) {
     uint32_t position = 0;
     while ((position = find_unanswered(engine, source, position)) < RELAYS_MAX) {
-        engine->relays.entries[position].unanswered_until = 0;
+        engine->relays.entries[position].forget_at_cycle = 0;
     }
 }
 

@@ -17,19 +17,19 @@ enum {
 };
 
 struct relay {
-    uint32_t serial;           /* the serial of its timer */
-    bool is_pending;           /* its timer is pending, so this entry is in use */
-    bool answered;             /* the target has replied */
-    bool nack_requested;       /* the origin requested a nack */
-    uint8_t number;            /* the probe number */
-    uint32_t unanswered_until; /* if the target did not reply: the probe cycle in which that is forgotten */
+    uint32_t serial;          /* the serial of its timer */
+    bool timer_pending;       /* its timer is pending, so this entry is in use */
+    bool answered;            /* the target has replied */
+    bool nack_requested;      /* the origin requested a nack */
+    uint8_t probe_number;     /* the probe number */
+    uint32_t forget_at_cycle; /* if the target did not reply: the probe cycle in which that is forgotten */
 };
 
 struct relays {
     struct relay entries[RELAYS_MAX];
-    unsigned char *identities; /* the origin and the target of each entry; NULL if the codec has no nacks */
-    uint32_t serial;           /* the serial of the next relay */
-    uint32_t unanswered_until; /* the maximum over all entries, which lets most searches end immediately */
+    unsigned char *identities;    /* the origin and the target of each entry; NULL if the codec has no nacks */
+    uint32_t next_serial;         /* the serial of the next relay */
+    uint32_t forget_all_at_cycle; /* the maximum over all entries, which lets most searches end immediately */
 };
 
 /* Allocates the storage for the identities. Returns false if there is no memory. */
@@ -55,7 +55,7 @@ void relay_answered(selkie *engine, const void *origin, const void *target, uint
 bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct identity *target);
 
 /* Forgets the unanswered probes of `source`, because a packet from it has arrived. */
-void relay_on_packet(selkie *engine, const void *source);
+void relay_forget_unanswered(selkie *engine, const void *source);
 
 /* Returns true if this member recently failed to reply to a relayed probe, and has sent us nothing since. */
 bool relay_was_unanswered(const selkie *engine, const void *identity);

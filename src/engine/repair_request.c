@@ -2,7 +2,10 @@
  *
  * A filter of a large view does not fit into a packet. The members are then divided by hash into *slices*, and each
  * request covers one slice. Each request has a random *salt*, which varies the filter's false positives and identifies
- * the response. `attempts` counts the consecutive unproductive requests.
+ * the response. `unproductive_requests` counts the consecutive unproductive requests.
+ *
+ * A request also has `member_hash_sum`, the sum of the hashes of all members in its filter. Unlike the filter it is
+ * exact, so it lets the responder detect false positives.
  *
  * The filter is built by a scan. A *scan* is one pass over the member table. It runs in *parts* of a limited number of
  * slots, one part in each call, and the timer RepairPart starts the next part. */
@@ -22,10 +25,10 @@ static void put_repair_request(selkie *engine, struct selkie_writer *writer, con
     writer_put_big16(writer, 0); /* the update count */
     writer_put_number(writer, view_digest(engine), 8);
     writer_put_number(writer, request->salt, 4);
-    writer_put_number(writer, request->filter_sum, 8);
-    writer_put_number(writer, request->slices, 2);
+    writer_put_number(writer, request->member_hash_sum, 8);
+    writer_put_number(writer, request->slice_count, 2);
     writer_put_number(writer, request->slice, 2);
-    writer_put_number(writer, request->attempts, 1);
+    writer_put_number(writer, request->unproductive_requests, 1);
     unsigned char *filter = writer_take(writer, request->filter.size);
     if (filter) { /* NULL if it does not fit, which the writer records as a failure */
         memcpy(filter, request->filter.bytes, request->filter.size);
@@ -51,17 +54,17 @@ static bool begin_request(selkie *engine, struct repair_request *request) {
     }
     /* P17.8: the filter has a fixed number of bits for each member, and a few more bytes so that it is never tiny. */
     enum { BITS_PER_MEMBER = FILTER_BITS, BITS_PER_BYTE = 8, EXTRA_BYTES = 8 };
-    uint64_t view_size = (uint64_t)engine->members.active + 1; /* including ourselves */
+    uint64_t view_size = (uint64_t)engine->members.active_count + 1; /* including ourselves */
     uint64_t total_bytes = view_size * BITS_PER_MEMBER / BITS_PER_BYTE + EXTRA_BYTES;
     uint64_t slices = (total_bytes + max_bytes - 1) / max_bytes; /* rounded up */
-    repair->slices = (uint16_t)(slices < UINT16_MAX ? slices : UINT16_MAX);
-    repair->slice = (uint16_t)((repair->slice + 1) % repair->slices);
+    repair->slice_count = (uint16_t)(slices < UINT16_MAX ? slices : UINT16_MAX);
+    repair->slice = (uint16_t)((repair->slice + 1) % repair->slice_count);
     repair->salt = random_next(&engine->random);
     request->salt = repair->salt;
-    request->filter_sum = 0; /* the sum of the hashes in the filter */
-    request->slices = repair->slices;
+    request->member_hash_sum = 0;
+    request->slice_count = repair->slice_count;
     request->slice = repair->slice;
-    request->attempts = repair->attempts;
+    request->unproductive_requests = repair->unproductive_requests;
     request->filter.salt = request->salt;
     request->filter.size = (uint32_t)(total_bytes / slices < max_bytes ? total_bytes / slices : max_bytes);
     memset(request->filter.bytes, 0, request->filter.size);
@@ -73,7 +76,7 @@ static void add_to_filter(const selkie *engine, struct repair_request *request, 
     uint64_t hash = view_hash(engine, identity);
     if (repair_in_slice(request, hash)) {
         filter_add(&request->filter, hash);
-        request->filter_sum += hash;
+        request->member_hash_sum += hash;
     }
 }
 
@@ -105,12 +108,12 @@ void repair_request_start(selkie *engine, const void *to) {
     identity_copy(&engine->type, &outgoing->to, to);
     /* P17.10: a member without repair replies only to an Announce. So until we have received a Share, every other
      * request is an Announce. */
-    bool announce = !repair->got_share && repair->attempts % 2 == 0;
-    if (repair->attempts < UINT8_MAX) {
-        repair->attempts++; /* counts as unproductive until its response changes something */
+    bool sends_announce = !repair->has_received_share && repair->unproductive_requests % 2 == 0;
+    if (repair->unproductive_requests < UINT8_MAX) {
+        repair->unproductive_requests++; /* counts as unproductive until its response changes something */
     }
     outgoing->request.filter.bytes = outgoing->filter;
-    if (announce || !begin_request(engine, &outgoing->request)) {
+    if (sends_announce || !begin_request(engine, &outgoing->request)) {
         packet_send(engine, SELKIE_ANNOUNCE, outgoing->to.as.bytes, NULL, 0);
         return;
     }

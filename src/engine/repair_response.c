@@ -4,6 +4,9 @@
  * *parts* of a limited number of slots, one part in each call, and the timer RepairPart starts the next part. A request
  * may cover only one *slice* of the members, which is chosen by hash.
  *
+ * A request also has `member_hash_sum`, the sum of the hashes of all members in its filter. Unlike the filter it is
+ * exact, so it can expose false positives.
+ *
  * An active member that is not in the filter is *missing* at the requester. A Down member that is in the filter is
  * *disputed*, because the requester seems to consider it active. A *failed* member is Down but not final, so it may
  * still refute. */
@@ -24,7 +27,7 @@ enum { SHARE_COUNT_BYTES = 2, SHARE_TRAILER_BYTES = 12 }; /* the bytes before an
  * but only as many are listed as a Share can hold. */
 static void scan_active_member(struct repair_incoming *incoming, uint32_t slot, uint64_t hash) {
     if (filter_has(&incoming->request.filter, hash)) {
-        incoming->common_sum += hash;
+        incoming->common_hash_sum += hash;
         return;
     }
     if (incoming->missing_count < REPAIR_MISSING_MAX) {
@@ -57,7 +60,7 @@ static void scan_member(const selkie *engine, struct repair_incoming *incoming, 
 /* ---- the Share ---- */
 
 static bool put_member(selkie *engine, struct selkie_writer *writer, uint32_t slot) {
-    return members_has(&engine->members, slot) && packet_put_slot(engine, writer, slot);
+    return members_slot_in_use(&engine->members, slot) && packet_put_slot(engine, writer, slot);
 }
 
 /* Writes the members that the requester is missing, as many as fit. Returns their number. */
@@ -79,12 +82,12 @@ static uint32_t put_missing(selkie *engine, struct selkie_writer *writer, const 
 }
 
 /* Writes a disputed member, and returns true if it did (P17.12). A final member is always written. A failed member is
- * normally left out, because it gets a notice and may refute. But after several unproductive requests (`attempts`), the
- * requester has evidently missed the failure. The member is then written as Suspect, so that the requester's own
- * timeout removes it. */
-static bool put_disputed(selkie *engine, struct selkie_writer *writer, uint32_t slot, uint8_t attempts) {
+ * normally left out, because it gets a notice and may refute. But after several unproductive requests
+ * (`unproductive_requests`), the requester has evidently missed the failure. The member is then written as Suspect, so
+ * that the requester's own timeout removes it. */
+static bool put_disputed(selkie *engine, struct selkie_writer *writer, uint32_t slot, uint8_t unproductive_requests) {
     struct selkie_member failed;
-    if (!members_has(&engine->members, slot) || members_is_active(&engine->members, slot)) {
+    if (!members_slot_in_use(&engine->members, slot) || members_is_active(&engine->members, slot)) {
         return false; /* the member changed during the scan */
     }
     if (members_is_final(&engine->members, slot)) {
@@ -94,7 +97,7 @@ static bool put_disputed(selkie *engine, struct selkie_writer *writer, uint32_t 
     failed.state = SELKIE_SUSPECT;
     failed.flags = 0;
     failed.accuser = engine->identity.as.bytes;
-    return attempts >= REPAIR_ATTEMPTS_BEFORE_FALLBACK && packet_put_member(engine, writer, &failed);
+    return unproductive_requests >= REPAIR_ATTEMPTS_BEFORE_FALLBACK && packet_put_member(engine, writer, &failed);
 }
 
 /* Writes the body of a Share for the scanned request in `ctx`: the update count, the disputed and the missing members,
@@ -109,7 +112,7 @@ static void put_share(selkie *engine, struct selkie_writer *writer, const void *
     writer->left -= SHARE_TRAILER_BYTES; /* keep the members from using the space of the trailer */
     uint32_t count = 0;
     for (uint32_t i = 0; i < incoming->disputed_count; i++) {
-        if (put_disputed(engine, writer, incoming->disputed[i], incoming->request.attempts)) {
+        if (put_disputed(engine, writer, incoming->disputed[i], incoming->request.unproductive_requests)) {
             count++;
         }
     }
@@ -125,19 +128,20 @@ static void put_share(selkie *engine, struct selkie_writer *writer, const void *
  * resolves the mismatch. Returns true if the requester knows a member that we are missing. */
 static bool send_share(selkie *engine) {
     struct repair_incoming *incoming = &engine->repair.work->incoming;
-    /* filter_sum adds up the hashes that the requester put into the filter, and common_sum those of our view that we
-     * found in it. If they are equal, all of the requester's members are active here too, so the disputed members were
-     * false positives of the filter. */
-    if (incoming->common_sum == incoming->request.filter_sum) {
+    /* member_hash_sum adds up the hashes that the requester put into the filter, and common_hash_sum those of our view
+     * that we found in it. If they are equal, all of the requester's members are active here too, so the disputed
+     * members were false positives of the filter. */
+    if (incoming->common_hash_sum == incoming->request.member_hash_sum) {
         incoming->disputed_count = 0;
     }
-    if (packet_fits_update(engine, SHARE_TRAILER_BYTES)) {
+    bool trailer_fits = packet_fits_update(engine, SHARE_TRAILER_BYTES); /* it takes the place of updates */
+    if (trailer_fits) {
         packet_send_body(engine, SELKIE_SHARE, incoming->requester.as.bytes, put_share, incoming);
     }
     data_send_digest(engine, incoming->requester.as.bytes); /* the requester may be missing member data too */
     for (uint32_t i = 0; i < incoming->disputed_count; i++) {
         uint32_t slot = incoming->disputed[i];
-        bool is_down = members_has(&engine->members, slot) && !members_is_active(&engine->members, slot);
+        bool is_down = members_slot_in_use(&engine->members, slot) && !members_is_active(&engine->members, slot);
         if (is_down && !members_is_final(&engine->members, slot)) {
             send_notice(engine, members_identity(&engine->members, slot));
         }
@@ -161,21 +165,22 @@ bool repair_response_continue(selkie *engine) {
     return send_share(engine);
 }
 
-/* Parses the fields that follow the digest (P17.2), and copies the filter, because the scan may outlast the packet.
- * Returns false if the fields are malformed. The last argument of reader_get_number is the field's size in bytes, and
- * the filter is the rest of the packet. */
+/* Parses the fields that follow the digest (P17.2): the salt that identifies the request (4 bytes), the sum of the
+ * hashes in its filter (8), the number of slices (2), the slice that it covers (2), and the number of unproductive
+ * requests so far (1). The rest is the filter, which is copied, because the scan may outlast the packet. Returns false
+ * if the fields are malformed. */
 static bool parse_request(struct repair_incoming *incoming, struct selkie_reader fields) {
     struct repair_request *request = &incoming->request;
-    uint64_t salt = 0, slices = 0, slice = 0, attempts = 0;
-    if (!reader_get_number(&fields, &salt, 4) || !reader_get_number(&fields, &request->filter_sum, 8) ||
-        !reader_get_number(&fields, &slices, 2) || !reader_get_number(&fields, &slice, 2) ||
-        !reader_get_number(&fields, &attempts, 1) || fields.left == 0 || fields.left > REPAIR_FILTER_MAX) {
+    uint64_t salt = 0, slice_count = 0, slice = 0, unproductive_requests = 0;
+    if (!reader_get_number(&fields, &salt, 4) || !reader_get_number(&fields, &request->member_hash_sum, 8) ||
+        !reader_get_number(&fields, &slice_count, 2) || !reader_get_number(&fields, &slice, 2) ||
+        !reader_get_number(&fields, &unproductive_requests, 1) || fields.left == 0 || fields.left > REPAIR_FILTER_MAX) {
         return false;
     }
     request->salt = (uint32_t)salt;
-    request->slices = (uint16_t)slices;
+    request->slice_count = (uint16_t)slice_count;
     request->slice = (uint16_t)slice;
-    request->attempts = (uint8_t)attempts;
+    request->unproductive_requests = (uint8_t)unproductive_requests;
     request->filter.bytes = incoming->filter;
     request->filter.size = (uint32_t)fields.left;
     request->filter.salt = request->salt;
@@ -198,14 +203,14 @@ int repair_respond(selkie *engine, const void *requester, struct selkie_reader f
     identity_copy(&engine->type, &incoming->requester, requester);
     incoming->scan.next_slot = 0;
     incoming->digests_match = digests_match;
-    incoming->common_sum = 0;
+    incoming->common_hash_sum = 0;
     incoming->missing_count = 0;
     incoming->disputed_count = 0;
-    /* common_sum adds up the hashes of the members that are in both views. We are part of our own view, but the scan
-     * will not find us in the member table. */
+    /* common_hash_sum adds up the hashes of the members that are in both views. We are part of our own view, but the
+     * scan will not find us in the member table. */
     uint64_t own_hash = view_hash(engine, engine->identity.as.bytes);
     if (repair_in_slice(&incoming->request, own_hash) && filter_has(&incoming->request.filter, own_hash)) {
-        incoming->common_sum += own_hash;
+        incoming->common_hash_sum += own_hash;
     }
     *we_miss_member = repair_response_continue(engine);
     return SELKIE_OK;

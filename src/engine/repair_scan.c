@@ -8,7 +8,7 @@
 enum { SCAN_PART_SLOTS = 2048 }; /* slots scanned in one call, which takes under 100 us */
 
 bool repair_in_slice(const struct repair_request *request, uint64_t hash) {
-    return request->slices <= 1 || (hash >> 32) % request->slices == request->slice;
+    return request->slice_count <= 1 || (hash >> 32) % request->slice_count == request->slice;
 }
 
 struct repair_part repair_part_begin(const selkie *engine, const struct repair_scan *scan) {
@@ -21,7 +21,7 @@ struct repair_part repair_part_begin(const selkie *engine, const struct repair_s
 
 uint32_t repair_part_next(const selkie *engine, struct repair_part *part) {
     while (part->slot < part->end) {
-        if (members_has(&engine->members, part->slot++)) {
+        if (members_slot_in_use(&engine->members, part->slot++)) {
             return part->slot - 1;
         }
     }
@@ -37,7 +37,7 @@ bool repair_part_end(selkie *engine, struct repair_scan *scan, enum repair_scan_
         return true;
     }
     struct timer timer = {TIMER_REPAIR_PART, 0, 0, 0, {0}};
-    timer.number = (uint32_t)kind;
+    timer.number = (uint32_t)kind; /* tells the handler which of the two scans to continue */
     timer.serial = ++scan->serial;
     scan->is_running = timer_submit(engine, timer, SELKIE_MS(1));
     return false;

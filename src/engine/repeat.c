@@ -1,7 +1,7 @@
 /* The repeating timers and their periods.
  *
  * Stale timers stay with the runtime until they fire, so several timers of one kind can be pending. An engine with
- * max_members (`bounded`) allows at most REPEATS_MAX of each kind (P19.7). A further timer is *deferred*: it is
+ * max_members allows at most REPEATS_MAX of each kind (P19.7). A further timer is *deferred*: it is
  * scheduled when one of the stale timers fires. */
 #include "engine/repeat.h"
 
@@ -15,12 +15,12 @@ static const enum timer_kind repeat_kinds[REPEAT_KINDS] = {
     TIMER_PERIODIC_GOSSIP,
 };
 
-/* Returns the period of a timer, or 0 if its task is turned off. The probe period grows with the health score, which is
- * stored in `awareness` (P10.4). */
+/* Returns the period of a timer, or 0 if its task is turned off. The probe period grows with the health score
+ * (P10.4). */
 static uint64_t period_of(const selkie *engine, enum timer_kind kind) {
     switch (kind) {
     case TIMER_PROBE_RANDOM_MEMBER:
-        return health_scale(engine->config.probe_period_us, engine->awareness);
+        return health_scale(engine->config.probe_period_us, engine->health_score);
     case TIMER_PERIODIC_ANNOUNCE:
         return engine->config.periodic_announce.every_us;
     case TIMER_PERIODIC_ANNOUNCE_DOWN:
@@ -32,57 +32,57 @@ static uint64_t period_of(const selkie *engine, enum timer_kind kind) {
 
 /* Schedules the timer of this kind after its period, or defers it if too many are pending. Returns false only if its
  * task is turned off. */
-bool repeat_timer(selkie *engine, enum timer_kind kind) {
+bool repeat_after_period(selkie *engine, enum timer_kind kind) {
     uint64_t period = period_of(engine, kind);
     if (period == 0) {
         return false;
     }
-    if (engine->bounded && engine->repeats.pending[kind] >= REPEATS_MAX) {
+    if (engine->has_max_members && engine->repeats.pending_timers[kind] >= REPEATS_MAX) {
         engine->repeats.deferred[kind] = true;
         engine->repeats.deferred_epoch[kind] = engine->timer_epoch;
         return true;
     }
     struct timer timer = {kind, 0, 0, 0, {0}};
     if (timer_submit(engine, timer, period)) {
-        engine->repeats.pending[kind]++;
+        engine->repeats.pending_timers[kind]++;
     }
     return true;
 }
 
-void repeat_all(selkie *engine) {
+void schedule_repeating_timers(selkie *engine) {
     for (int i = 0; i < REPEAT_KINDS; i++) {
-        if (repeat_kinds[i] != TIMER_PERIODIC_ANNOUNCE_DOWN || !is_repeating_while_disconnected(engine)) {
-            repeat_timer(engine, repeat_kinds[i]);
+        if (repeat_kinds[i] != TIMER_PERIODIC_ANNOUNCE_DOWN || !is_announcing_while_disconnected(engine)) {
+            repeat_after_period(engine, repeat_kinds[i]);
         }
     }
 }
 
-bool is_repeating_while_disconnected(const selkie *engine) {
-    return engine->repeats.while_disconnected && engine->repeats.while_disconnected_epoch == engine->timer_epoch;
+bool is_announcing_while_disconnected(const selkie *engine) {
+    return engine->repeats.announcing_while_disconnected && engine->repeats.announcing_epoch == engine->timer_epoch;
 }
 
-bool repeat_while_disconnected(selkie *engine) {
-    engine->repeats.while_disconnected = repeat_timer(engine, TIMER_PERIODIC_ANNOUNCE_DOWN);
-    engine->repeats.while_disconnected_epoch = engine->timer_epoch;
-    return engine->repeats.while_disconnected;
+bool start_announcing_while_disconnected(selkie *engine) {
+    engine->repeats.announcing_while_disconnected = repeat_after_period(engine, TIMER_PERIODIC_ANNOUNCE_DOWN);
+    engine->repeats.announcing_epoch = engine->timer_epoch;
+    return engine->repeats.announcing_while_disconnected;
 }
 
 /* Records that a repeating timer has fired. A stale timer makes way for the deferred timer of its kind, which is
  * scheduled now unless a new epoch has cancelled it too. */
 void repeat_timer_fired(selkie *engine, enum timer_kind kind, bool stale) {
-    if (engine->repeats.pending[kind] > 0) {
-        engine->repeats.pending[kind]--;
+    if (engine->repeats.pending_timers[kind] > 0) {
+        engine->repeats.pending_timers[kind]--;
     }
     if (!stale && kind == TIMER_PERIODIC_ANNOUNCE_DOWN) {
-        /* The flag says that such a timer from our time as Disconnected is pending, so that connecting does not
-         * schedule a second one (P5.12). That timer has now fired. */
-        engine->repeats.while_disconnected = false;
+        /* The flag is set while a PeriodicAnnounceDown that we scheduled while Disconnected is pending. It keeps us
+         * from scheduling a second one when we connect (P5.12). That timer has now fired. */
+        engine->repeats.announcing_while_disconnected = false;
     }
     if (!stale || !engine->repeats.deferred[kind]) {
         return;
     }
     engine->repeats.deferred[kind] = false;
     if (engine->repeats.deferred_epoch[kind] == engine->timer_epoch) {
-        repeat_timer(engine, kind);
+        repeat_after_period(engine, kind);
     }
 }

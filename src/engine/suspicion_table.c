@@ -5,8 +5,8 @@
  * An *entry* holds the identity, a struct suspicion, the accusers' hashes, and a link for the index. The *index* finds
  * the latest suspicion of an address. It is used only if entries store accusers, because only confirmations need that
  * look-up. Entries are reused, so each suspicion has a *serial*, which its timers carry. A suspicion is *stale* if it
- * began in an earlier timer epoch. Free entries form a list, which starts at `free` and is linked through the field
- * extension_ms. */
+ * began in an earlier timer epoch. Free entries form a list, which starts at `free_entry` and is linked through the
+ * field extension_ms. */
 #include "engine/suspicion_table.h"
 
 #include "base/memory.h"
@@ -21,11 +21,11 @@ static size_t item_bytes(const struct selkie_identity_type *type, uint32_t accus
 }
 
 const void *suspicion_table_identity(const struct suspicion_table *suspicions, uint32_t entry) {
-    return pages_at(&suspicions->items, entry);
+    return pages_at(&suspicions->entries, entry);
 }
 
 struct suspicion *suspicion_table_at(const struct suspicion_table *suspicions, uint32_t entry) {
-    unsigned char *item = (unsigned char *)pages_at(&suspicions->items, entry);
+    unsigned char *item = (unsigned char *)pages_at(&suspicions->entries, entry);
     return (struct suspicion *)(void *)(item + identity_bytes(suspicions->type));
 }
 
@@ -40,25 +40,25 @@ void suspicion_table_init(struct suspicion_table *suspicions, const struct selki
                           uint32_t accusers) {
     suspicions->type = type;
     size_t entry_size = item_bytes(type, accusers);
-    pages_init(&suspicions->items, allocator, entry_size, limit);
+    pages_init(&suspicions->entries, allocator, entry_size, limit);
     /* The key of the index is the address at the start of an entry, and its link is at the end. */
-    index_init(&suspicions->index, &suspicions->items, type->addr_size, entry_size - INDEX_LINK_BYTES, hash_key);
-    suspicions->accusers = accusers;
-    suspicions->used = 0;
-    suspicions->free = SUSPICION_NONE;
-    suspicions->serial = 0;
+    index_init(&suspicions->index, &suspicions->entries, type->addr_size, entry_size - INDEX_LINK_BYTES, hash_key);
+    suspicions->max_accusers = accusers;
+    suspicions->used_entries = 0;
+    suspicions->free_entry = SUSPICION_NONE;
+    suspicions->next_serial = 0;
     suspicions->oldest_serial = 0;
 }
 
 bool suspicion_table_reserve(struct suspicion_table *suspicions, uint32_t count) {
-    return pages_reserve(&suspicions->items, count) &&
-           (suspicions->accusers == 0 || index_reserve(&suspicions->index, suspicions->items.capacity));
+    return pages_reserve(&suspicions->entries, count) &&
+           (suspicions->max_accusers == 0 || index_reserve(&suspicions->index, suspicions->entries.capacity));
 }
 
 void suspicion_table_free(struct suspicion_table *suspicions) {
-    suspicions->used = 0;
+    suspicions->used_entries = 0;
     index_free(&suspicions->index);
-    pages_free(&suspicions->items);
+    pages_free(&suspicions->entries);
 }
 
 uint64_t suspicion_table_bytes(const struct selkie_identity_type *type, uint32_t limit, uint32_t accusers) {
@@ -83,7 +83,7 @@ static void unindex_previous(struct suspicion_table *suspicions, const void *add
 }
 
 static void add_to_index(struct suspicion_table *suspicions, uint32_t entry) {
-    if (suspicions->accusers > 0) {
+    if (suspicions->max_accusers > 0) {
         index_insert(&suspicions->index, entry);
         suspicion_table_at(suspicions, entry)->is_indexed = true;
     }
@@ -94,21 +94,21 @@ static void add_to_index(struct suspicion_table *suspicions, uint32_t entry) {
  * up. */
 uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *identity, uint16_t incarnation) {
     unindex_previous(suspicions, identity);
-    uint32_t entry = suspicions->free;
+    uint32_t entry = suspicions->free_entry;
     if (entry != SUSPICION_NONE) {
-        suspicions->free = suspicion_table_at(suspicions, entry)->extension_ms; /* the next free entry */
-    } else if (suspicion_table_reserve(suspicions, suspicions->used + 1)) {
-        entry = suspicions->used++;
+        suspicions->free_entry = suspicion_table_at(suspicions, entry)->extension_ms; /* the next free entry */
+    } else if (suspicion_table_reserve(suspicions, suspicions->used_entries + 1)) {
+        entry = suspicions->used_entries++;
     } else {
         return SUSPICION_NONE;
     }
-    memset(pages_at(&suspicions->items, entry), 0, suspicions->items.item_size);
-    memcpy(pages_at(&suspicions->items, entry), identity, suspicions->type->size);
+    memset(pages_at(&suspicions->entries, entry), 0, suspicions->entries.item_size);
+    memcpy(pages_at(&suspicions->entries, entry), identity, suspicions->type->size);
     struct suspicion *suspicion = suspicion_table_at(suspicions, entry);
-    suspicion->serial = suspicions->serial++;
-    suspicion->accuser = SELKIE_NO_SLOT; /* unknown */
+    suspicion->serial = suspicions->next_serial++;
+    suspicion->latest_accuser_slot = SELKIE_NO_SLOT; /* unknown */
     suspicion->incarnation = incarnation;
-    suspicion->reminders = 0;
+    suspicion->reminders_sent = 0;
     suspicion->is_running = true;
     add_to_index(suspicions, entry);
     return entry;
@@ -117,9 +117,9 @@ uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *ide
 /* Puts the entry of an ended suspicion on the free list, unless a pending timer still refers to it. */
 static void free_entry_if_unused(struct suspicion_table *suspicions, uint32_t entry) {
     struct suspicion *suspicion = suspicion_table_at(suspicions, entry);
-    if (suspicion->timers == 0) {
-        suspicion->extension_ms = suspicions->free;
-        suspicions->free = entry;
+    if (suspicion->pending_timers == 0) {
+        suspicion->extension_ms = suspicions->free_entry;
+        suspicions->free_entry = entry;
     }
 }
 
@@ -134,8 +134,8 @@ void suspicion_table_remove(struct suspicion_table *suspicions, uint32_t entry) 
  * ended suspicion is freed when its last timer fires. */
 bool suspicion_table_timer_fired(struct suspicion_table *suspicions, uint32_t entry) {
     struct suspicion *suspicion = suspicion_table_at(suspicions, entry);
-    if (suspicion->timers > 0) {
-        suspicion->timers--;
+    if (suspicion->pending_timers > 0) {
+        suspicion->pending_timers--;
     }
     if (!suspicion->is_running) {
         free_entry_if_unused(suspicions, entry);
@@ -144,10 +144,10 @@ bool suspicion_table_timer_fired(struct suspicion_table *suspicions, uint32_t en
 }
 
 void suspicion_table_clear(struct suspicion_table *suspicions) {
-    for (uint32_t entry = 0; entry < suspicions->used; entry++) {
+    for (uint32_t entry = 0; entry < suspicions->used_entries; entry++) {
         struct suspicion *suspicion = suspicion_table_at(suspicions, entry);
-        if (suspicion->is_running || suspicion->timers > 0) {
-            suspicion->timers = 0;
+        if (suspicion->is_running || suspicion->pending_timers > 0) {
+            suspicion->pending_timers = 0;
             suspicion_table_remove(suspicions, entry);
         }
     }
@@ -156,18 +156,18 @@ void suspicion_table_clear(struct suspicion_table *suspicions) {
 /* ---- finding ---- */
 
 uint32_t suspicion_table_of_timer(const struct suspicion_table *suspicions, uint32_t entry, uint32_t serial) {
-    if (entry >= suspicions->used) {
+    if (entry >= suspicions->used_entries) {
         return SUSPICION_NONE;
     }
     const struct suspicion *suspicion = suspicion_table_at(suspicions, entry);
-    bool in_use = suspicion->is_running || suspicion->timers > 0;
+    bool in_use = suspicion->is_running || suspicion->pending_timers > 0;
     return in_use && suspicion->serial == serial ? entry : SUSPICION_NONE;
 }
 
 /* Returns true if the suspicion began before the last suspicion_table_make_stale. Serials wrap around, so this compares
  * their distances from the next serial. */
 static bool is_stale(const struct suspicion_table *suspicions, const struct suspicion *suspicion) {
-    return suspicions->serial - suspicion->serial > suspicions->serial - suspicions->oldest_serial;
+    return suspicions->next_serial - suspicion->serial > suspicions->next_serial - suspicions->oldest_serial;
 }
 
 /* Returns the entry of the running suspicion of this exact identity at this incarnation. Returns SUSPICION_NONE if
@@ -184,11 +184,11 @@ uint32_t suspicion_table_find(const struct suspicion_table *suspicions, const vo
 }
 
 void suspicion_table_make_stale(struct suspicion_table *suspicions) {
-    suspicions->oldest_serial = suspicions->serial;
+    suspicions->oldest_serial = suspicions->next_serial;
 }
 
 uint32_t suspicion_table_next(const struct suspicion_table *suspicions, uint32_t entry) {
-    for (; entry < suspicions->used; entry++) {
+    for (; entry < suspicions->used_entries; entry++) {
         const struct suspicion *suspicion = suspicion_table_at(suspicions, entry);
         if (suspicion->is_running && !is_stale(suspicions, suspicion)) {
             return entry;

@@ -9,27 +9,27 @@
 
 #define SUSPICION_NONE UINT32_MAX
 
-/* Besides a slot, `accuser` can be SUSPICION_OURS for the local member, or SELKIE_NO_SLOT if the accuser is unknown. */
-#define SUSPICION_OURS (SELKIE_NO_SLOT - 1)
+/* Besides a slot, `latest_accuser_slot` can be ACCUSER_IS_US, or SELKIE_NO_SLOT if the accuser is unknown. */
+#define ACCUSER_IS_US (SELKIE_NO_SLOT - 1)
 
 /* An entry of the table consists of the suspect's identity, this struct, the hashes of the accusers, and the index
  * link. */
 struct suspicion {
     uint32_t serial;                   /* its timers carry this number, because entries are reused */
     uint32_t extension_ms;             /* time to add for pauses; in a free entry, the next free entry */
-    uint32_t accuser;                  /* the slot of the latest accuser */
+    uint32_t latest_accuser_slot;      /* the slot of the latest accuser */
     uint16_t incarnation;              /* the suspect's incarnation */
     uint16_t start_period;             /* the low 16 bits of engine->gossip_periods when the suspicion began */
     uint8_t required_confirmations;    /* K: with this many confirmations, it lasts the minimum timeout */
     uint8_t confirmations;             /* C: the number of confirmations so far */
-    uint8_t checkpoints;               /* the number of checkpoints reached, without the early one */
-    uint8_t factor;                    /* the maximum timeout is this many times the minimum timeout */
-    uint8_t reminders;                 /* reminders sent in the grace period; 0 if that has not begun */
-    uint8_t timers;                    /* pending timers; the entry stays in use until all have fired */
+    uint8_t checkpoints_reached;       /* the number of checkpoints reached, without the early one */
+    uint8_t max_timeout_factor;        /* the maximum timeout is this many times the minimum timeout */
+    uint8_t reminders_sent;            /* reminders sent in the grace period; 0 if that has not begun */
+    uint8_t pending_timers;            /* pending timers; the entry stays in use until all have fired */
     bool is_running : 1;               /* the suspicion has not ended */
     bool is_indexed : 1;               /* it is in the index, as the latest suspicion of its address */
     bool we_accuse : 1;                /* we are one of the accusers */
-    bool sign_of_life : 1;             /* some member has received a packet from the suspect */
+    bool has_sign_of_life : 1;         /* some member has received a packet from the suspect */
     bool early_checkpoint_pending : 1; /* the next checkpoint is the early checkpoint */
     bool early_checkpoint_reached : 1; /* the early checkpoint has been reached */
 
@@ -41,12 +41,12 @@ struct suspicion {
 
 struct suspicion_table {
     const struct selkie_identity_type *type;
-    struct pages items;
+    struct pages entries;
     struct index index;     /* finds the latest suspicion of an address */
-    uint32_t accusers;      /* the number of accusers that an entry can store; with 0, the index is not used */
-    uint32_t used;          /* the number of entries that were ever used */
-    uint32_t free;          /* the head of the list of free entries */
-    uint32_t serial;        /* the serial of the next suspicion */
+    uint32_t max_accusers;  /* the number of accusers that an entry can store; with 0, the index is not used */
+    uint32_t used_entries;  /* the number of entries that were ever used */
+    uint32_t free_entry;    /* the head of the list of free entries */
+    uint32_t next_serial;   /* the serial of the next suspicion */
     uint32_t oldest_serial; /* suspicions with older serials are stale */
 };
 

@@ -1,5 +1,7 @@
-/* Packs timers into the opaque struct that the runtime stores, unpacks them, and orders them. dispatch.c handles
- * them. */
+/* Packs timers into the opaque struct that the runtime stores, unpacks them, and orders them. dispatch.c handles them.
+ *
+ * A timer's `number` says what it refers to, such as a slot or a suspicion. Its `serial` distinguishes timers with the
+ * same number, and `identity_hash` identifies the member that it is about. */
 #include "engine/timer.h"
 
 #include "engine/state.h"

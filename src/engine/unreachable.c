@@ -48,7 +48,7 @@ static void check_suspect(selkie *engine, uint32_t slot) {
 void unreachable_on_suspected(selkie *engine, uint32_t slot) {
     uint32_t checks = engine->config.refusal_checks;
     if (checks > 0 && state_has_early_expiry(engine) &&
-        random_below(&engine->random, engine->members.active + 1u) < checks) {
+        random_below(&engine->random, engine->members.active_count + 1u) < checks) {
         check_suspect(engine, slot);
     }
 }
@@ -105,7 +105,7 @@ static bool is_check_due(const selkie *engine, const struct suspicion *suspicion
  * The setting refusal_checks turns the checks off if it is 0. */
 void unreachable_on_gossip_period(selkie *engine) {
     engine->gossip_periods++;
-    if (engine->config.refusal_checks == 0 || !state_has_early_expiry(engine) || engine->members.suspects == 0) {
+    if (engine->config.refusal_checks == 0 || !state_has_early_expiry(engine) || engine->members.suspect_count == 0) {
         return;
     }
     uint32_t entry = suspicion_table_next(&engine->suspicions, 0);

@@ -3,7 +3,7 @@
  * ITEM_LEAVE_UPDATE set. Leave updates are stored in full, in `leave_updates`, because their identity need not be in
  * the table.
  *
- * A slot's *link*, and a leave update's field `entry`, hold the number of the backlog entry plus 1, so that 0 means
+ * The *link* of a slot or of a leave update holds the number of the backlog entry plus 1, so that 0 means
  * that nothing is queued. All arrays are `pages`, which grow up to a limit. */
 #include "engine/update_queue.h"
 
@@ -16,8 +16,8 @@
 enum { UPDATE_PRIORITY = 0 }; /* all updates have the same priority in the backlog */
 
 struct leave_update {
-    uint32_t entry;  /* its backlog entry plus 1; 0 if this element is free */
-    uint32_t serial; /* older leave updates have lower serials */
+    uint32_t entry_link; /* its backlog entry plus 1; 0 if this element is free */
+    uint32_t serial;     /* older leave updates have lower serials */
     uint16_t incarnation;
     uint8_t flags; /* bits of enum selkie_member_flag */
 };
@@ -49,16 +49,16 @@ void update_queue_init(struct update_queue *queue, const struct selkie_identity_
                        uint32_t sizes) {
     queue->type = type;
     backlog_init(&queue->backlog, allocator, random, entry_limit(max_members), sizes);
-    pages_init(&queue->links, allocator, sizeof(uint32_t), max_members);
+    pages_init(&queue->entry_links, allocator, sizeof(uint32_t), max_members);
     pages_init_raw(&queue->leave_updates, allocator, leave_update_bytes(type), leave_update_limit(max_members));
     queue->leave_updates_used = 0;
-    queue->leave_updates_live = 0;
+    queue->leave_updates_queued = 0;
     queue->leave_update_serial = 0;
 }
 
 void update_queue_free(struct update_queue *queue) {
     pages_free(&queue->leave_updates);
-    pages_free(&queue->links);
+    pages_free(&queue->entry_links);
     backlog_free(&queue->backlog);
 }
 
@@ -70,32 +70,32 @@ uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t ma
 /* Reserves memory for `more` updates with this many transmissions, for the links of `slots` slots, and for one more
  * leave update, each as far as its limit allows. Returns false if there is no memory. */
 bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots, unsigned transmissions) {
-    uint32_t space = queue->backlog.entries.limit - queue->backlog.count;
-    uint32_t leave_updates = queue->leave_updates_live + 1;
+    uint32_t free_entries = queue->backlog.entries.limit - queue->backlog.count;
+    uint32_t leave_updates = queue->leave_updates_queued + 1;
     if (leave_updates > queue->leave_updates.limit) {
         leave_updates = queue->leave_updates.limit;
     }
-    if (more > space) {
-        more = space; /* the queue cannot exceed its limit, because an address has at most one update */
+    if (more > free_entries) {
+        more = free_entries; /* the queue cannot exceed its limit, because an address has at most one update */
     }
-    return backlog_reserve(&queue->backlog, more, transmissions) && pages_reserve(&queue->links, slots) &&
+    return backlog_reserve(&queue->backlog, more, transmissions) && pages_reserve(&queue->entry_links, slots) &&
            pages_reserve(&queue->leave_updates, leave_updates);
 }
 
 bool update_queue_reserve_all(struct update_queue *queue, uint32_t max_members) {
-    return backlog_reserve_all(&queue->backlog) && pages_reserve(&queue->links, max_members) &&
+    return backlog_reserve_all(&queue->backlog) && pages_reserve(&queue->entry_links, max_members) &&
            pages_reserve(&queue->leave_updates, queue->leave_updates.limit);
 }
 
 static void drop_leave_update(struct update_queue *queue, uint32_t position) {
-    backlog_remove(&queue->backlog, leave_update_at(queue, position)->entry - 1);
-    leave_update_at(queue, position)->entry = 0;
-    queue->leave_updates_live--;
+    backlog_remove(&queue->backlog, leave_update_at(queue, position)->entry_link - 1);
+    leave_update_at(queue, position)->entry_link = 0;
+    queue->leave_updates_queued--;
 }
 
 static void drop_leave_update_of(struct update_queue *queue, const void *address) {
-    for (uint32_t i = 0; queue->leave_updates_live > 0 && i < queue->leave_updates_used; i++) {
-        if (leave_update_at(queue, i)->entry != 0 &&
+    for (uint32_t i = 0; queue->leave_updates_queued > 0 && i < queue->leave_updates_used; i++) {
+        if (leave_update_at(queue, i)->entry_link != 0 &&
             identity_same_address(queue->type, leave_update_identity(queue, i), address)) {
             drop_leave_update(queue, i);
             return;
@@ -110,12 +110,12 @@ void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slo
     uint32_t entries[MEMBERS_BATCH], queued = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != SELKIE_NO_SLOT) {
-            prefetch(pages_u32(&queue->links, slots[i]));
+            prefetch(pages_u32(&queue->entry_links, slots[i]));
         }
     }
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != SELKIE_NO_SLOT && update_queue_has(queue, slots[i])) {
-            entries[queued] = *pages_u32(&queue->links, slots[i]) - 1;
+            entries[queued] = *pages_u32(&queue->entry_links, slots[i]) - 1;
             prefetch(backlog_entry_at(&queue->backlog, entries[queued]));
             queued++;
         }
@@ -126,11 +126,11 @@ void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slo
 }
 
 bool update_queue_has(const struct update_queue *queue, uint32_t slot) {
-    return *pages_u32(&queue->links, slot) != 0;
+    return *pages_u32(&queue->entry_links, slot) != 0;
 }
 
 void update_queue_remove(struct update_queue *queue, uint32_t slot) {
-    uint32_t *link = pages_u32(&queue->links, slot);
+    uint32_t *link = pages_u32(&queue->entry_links, slot);
     if (*link != 0) {
         backlog_remove(&queue->backlog, *link - 1);
         *link = 0;
@@ -141,10 +141,10 @@ void update_queue_remove(struct update_queue *queue, uint32_t slot) {
  * of the address, and reuses the slot's entry if it has one (P13.2). */
 void update_queue_put(struct update_queue *queue, uint32_t slot, const void *identity, unsigned transmissions,
                       size_t encoded_size) {
-    if (queue->leave_updates_live > 0) {
+    if (queue->leave_updates_queued > 0) {
         drop_leave_update_of(queue, identity);
     }
-    uint32_t *link = pages_u32(&queue->links, slot);
+    uint32_t *link = pages_u32(&queue->entry_links, slot);
     if (*link != 0) {
         backlog_renew(&queue->backlog, *link - 1, UPDATE_PRIORITY, transmissions, encoded_size);
     } else {
@@ -157,7 +157,7 @@ void update_queue_put(struct update_queue *queue, uint32_t slot, const void *ide
 static uint32_t allocate_leave_update(struct update_queue *queue) {
     uint32_t oldest = 0;
     for (uint32_t i = 0; i < queue->leave_updates_used; i++) {
-        if (leave_update_at(queue, i)->entry == 0) {
+        if (leave_update_at(queue, i)->entry_link == 0) {
             return i;
         }
         if (leave_update_at(queue, i)->serial < leave_update_at(queue, oldest)->serial) {
@@ -182,13 +182,13 @@ void update_queue_put_leave_update(struct update_queue *queue, const struct selk
     }
     uint32_t position = allocate_leave_update(queue);
     struct leave_update *stored = leave_update_at(queue, position);
-    stored->entry =
+    stored->entry_link =
         backlog_push(&queue->backlog, position | ITEM_LEAVE_UPDATE, UPDATE_PRIORITY, transmissions, encoded_size) + 1;
     stored->serial = queue->leave_update_serial++;
     stored->incarnation = leave_update->incarnation;
     stored->flags = leave_update->flags;
     memcpy(leave_update_identity(queue, position), leave_update->identity, queue->type->size);
-    queue->leave_updates_live++;
+    queue->leave_updates_queued++;
 }
 
 bool update_queue_leave_update(const struct update_queue *queue, uint32_t item, struct selkie_member *leave_update) {
@@ -209,10 +209,10 @@ void update_queue_commit(struct update_queue *queue, struct backlog_fill *fill) 
     uint32_t item;
     while ((item = backlog_fill_commit(fill)) != BACKLOG_NONE) {
         if (item & ITEM_LEAVE_UPDATE) {
-            leave_update_at(queue, item & ~ITEM_LEAVE_UPDATE)->entry = 0;
-            queue->leave_updates_live--;
+            leave_update_at(queue, item & ~ITEM_LEAVE_UPDATE)->entry_link = 0;
+            queue->leave_updates_queued--;
         } else {
-            *pages_u32(&queue->links, item) = 0;
+            *pages_u32(&queue->entry_links, item) = 0;
         }
     }
 }

@@ -15,10 +15,10 @@ enum { UPDATE_QUEUE_LEAVE_UPDATES = 4 };
 struct update_queue {
     const struct selkie_identity_type *type;
     struct backlog backlog;
-    struct pages links;          /* for each slot, its backlog entry plus 1; 0 if no update is queued */
-    struct pages leave_updates;  /* struct leave_update, each followed by an identity */
-    uint32_t leave_updates_used; /* the number of elements that were ever used */
-    uint32_t leave_updates_live; /* the number of queued leave updates */
+    struct pages entry_links;      /* for each slot, its backlog entry plus 1; 0 if no update is queued */
+    struct pages leave_updates;    /* struct leave_update, each followed by an identity */
+    uint32_t leave_updates_used;   /* the number of elements that were ever used */
+    uint32_t leave_updates_queued; /* the number of queued leave updates */
     uint32_t leave_update_serial;
 };
 
@@ -33,8 +33,9 @@ uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t ma
 bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots, unsigned transmissions);
 static inline bool update_queue_reserve(struct update_queue *queue, uint32_t more, uint32_t slots,
                                         unsigned transmissions) {
-    bool has_capacity = backlog_has_capacity(&queue->backlog, more, transmissions) && slots <= queue->links.capacity &&
-                        queue->leave_updates_live < queue->leave_updates.capacity;
+    bool has_capacity = backlog_has_capacity(&queue->backlog, more, transmissions) &&
+                        slots <= queue->entry_links.capacity &&
+                        queue->leave_updates_queued < queue->leave_updates.capacity;
     return has_capacity || update_queue_grow(queue, more, slots, transmissions);
 }
 

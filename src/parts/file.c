@@ -63,7 +63,7 @@ struct temporary {
  * so the file that a killed process left behind is reused instead of piling up. Returns EAGAIN if other writers hold
  * the locks. */
 static int open_temporary(struct temporary *temporary, const char *target) {
-    int error = platform_error(EACCES);
+    int error = platform_error(EACCES); /* the result if we may open none of the names */
     for (unsigned number = 1; number <= TEMPORARY_MAX; number++) {
         char suffix[16] = ".new";
         if (number > 1) {

@@ -92,6 +92,8 @@ static bool is_broadcast(const struct selkie_inet *inet) {
     return selkie_inet_is_v4(inet) && memcmp(inet->ip + sizeof v4_prefix, ones, sizeof ones) == 0;
 }
 
+/* Returns an error message if other members could not send packets to a member with this address, and otherwise
+ * NULL. */
 const char *selkie_inet_member_validate(const struct selkie_inet *inet) {
     if (selkie_inet_is_unspecified(inet)) {
         return "nobody can send to that: a member needs the address at which others reach it";

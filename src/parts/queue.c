@@ -5,8 +5,8 @@
  * Each item is a struct record followed by a payload of identities and bytes, each padded to ALIGN. A buffer moves when
  * it grows, so a stored record has no pointers into it. They are set when the record is returned to the application.
  *
- * Unread notifications and packets count towards the queue's byte limit, and a buffer's `limited` is their size. Timers
- * are exempt, because the engine depends on them. The *schedule* `timers` keeps timers until they are due. An item that
+ * Unread notifications and packets count towards the queue's byte limit, and a buffer's `limited_bytes` is their size.
+ * Timers are exempt, because the engine depends on them. The *schedule* keeps timers until they are due. An item that
  * cannot be queued is counted in `lost`. The allocator's one function, resize(ctx, memory, old size, new size),
  * allocates if `memory` is NULL, and frees if the new size is 0. */
 #include "selkie/queue.h"
@@ -37,19 +37,19 @@ struct buffer {
     unsigned char *bytes;
     size_t size;
     size_t used;
-    size_t limited; /* the bytes of unread notifications and packets, which count towards the limit */
+    size_t limited_bytes; /* the bytes of unread notifications and packets, which count towards the limit */
 };
 
 struct selkie_queue {
     struct selkie_allocator allocator;
     struct selkie_runtime runtime;
-    struct selkie_schedule *timers;
-    uint32_t buffered_timers; /* timers that are still in the buffers; `timers` has capacity reserved for them */
+    struct selkie_schedule *schedule;
+    uint32_t buffered_timers; /* timers that are still in the buffers; the schedule has capacity reserved for them */
     size_t identity_size;
     size_t limit; /* SIZE_MAX: no limit */
     struct buffer filling;
     struct buffer draining;
-    size_t drained;                     /* the bytes of `draining` that the application has read */
+    size_t drained_bytes;               /* the bytes of `draining` that the application has read */
     struct selkie_queue_item due;       /* the timer that selkie_queue_next_due returned */
     uint64_t lost[SELKIE_QUEUED_COUNT]; /* since the last selkie_queue_lost */
 };
@@ -98,13 +98,13 @@ static struct record *append_record(struct selkie_queue *queue, enum selkie_queu
 static struct record *append_record_within_limit(struct selkie_queue *queue, enum selkie_queued kind,
                                                  size_t payload_size) {
     size_t size = round_to_alignment(sizeof(struct record)) + payload_size;
-    size_t unread_bytes = queue->filling.limited + queue->draining.limited;
+    size_t unread_bytes = queue->filling.limited_bytes + queue->draining.limited_bytes;
     if (size > queue->limit || unread_bytes > queue->limit - size) {
         return NULL;
     }
     struct record *record = append_record(queue, kind, payload_size);
     if (record != NULL) {
-        queue->filling.limited += size;
+        queue->filling.limited_bytes += size;
     }
     return record;
 }
@@ -181,7 +181,7 @@ static void on_send_to(void *ctx, const void *identity, const void *bytes, size_
 static bool on_submit_after(void *ctx, const struct selkie_timer *timer, uint64_t delay_us) {
     struct selkie_queue *queue = (struct selkie_queue *)ctx;
     struct record *record = NULL;
-    if (selkie_schedule_reserve(queue->timers, queue->buffered_timers + 1)) {
+    if (selkie_schedule_reserve(queue->schedule, queue->buffered_timers + 1)) {
         record = append_record(queue, SELKIE_QUEUED_TIMER, 0);
     }
     if (record == NULL) {
@@ -221,25 +221,25 @@ static void swap_buffers(struct selkie_queue *queue) {
     queue->filling = queue->draining;
     queue->filling.used = 0;
     queue->draining = filled;
-    queue->drained = 0;
+    queue->drained_bytes = 0;
 }
 
 /* Returns the oldest unread item, or NULL if there is none. Once `draining` has been read to its end, the two buffers
  * change roles. */
 const struct selkie_queue_item *selkie_queue_next(struct selkie_queue *queue) {
-    if (queue->drained == queue->draining.used) {
+    if (queue->drained_bytes == queue->draining.used) {
         swap_buffers(queue);
     }
-    if (queue->drained == queue->draining.used) {
+    if (queue->drained_bytes == queue->draining.used) {
         return NULL;
     }
-    struct record *record = (struct record *)(void *)(queue->draining.bytes + queue->drained);
-    queue->drained += record->size;
+    struct record *record = (struct record *)(void *)(queue->draining.bytes + queue->drained_bytes);
+    queue->drained_bytes += record->size;
     if (record->item.kind == SELKIE_QUEUED_TIMER) {
         queue->buffered_timers--;
         return &record->item;
     }
-    queue->draining.limited -= record->size;
+    queue->draining.limited_bytes -= record->size;
     if (record->item.kind == SELKIE_QUEUED_SEND) {
         set_packet_pointers(queue, record);
     } else {
@@ -255,7 +255,7 @@ const struct selkie_queue_item *selkie_queue_next_due(struct selkie_queue *queue
     while ((item = selkie_queue_next(queue)) != NULL && item->kind == SELKIE_QUEUED_TIMER) {
         /* Saturate, so that a huge delay does not wrap around into the past. */
         uint64_t due_us = item->delay_us < UINT64_MAX - now_us ? now_us + item->delay_us : UINT64_MAX;
-        if (!selkie_schedule_push(queue->timers, &item->timer, due_us)) {
+        if (!selkie_schedule_push(queue->schedule, &item->timer, due_us)) {
             selkie_panic("queue: the room for a timer that was reserved is gone");
         }
     }
@@ -264,14 +264,14 @@ const struct selkie_queue_item *selkie_queue_next_due(struct selkie_queue *queue
     }
     /* The buffers are empty now, so return a timer if one is due. */
     queue->due = (struct selkie_queue_item){.struct_size = sizeof queue->due, .kind = SELKIE_QUEUED_TIMER};
-    return selkie_schedule_pop(queue->timers, now_us, &queue->due.timer) ? &queue->due : NULL;
+    return selkie_schedule_pop(queue->schedule, now_us, &queue->due.timer) ? &queue->due : NULL;
 }
 
 int selkie_queue_wait_ms(const struct selkie_queue *queue, uint64_t now_us) {
-    if (queue->filling.used != 0 || queue->drained != queue->draining.used) {
+    if (queue->filling.used != 0 || queue->drained_bytes != queue->draining.used) {
         return 0;
     }
-    return selkie_schedule_wait_ms(queue->timers, now_us);
+    return selkie_schedule_wait_ms(queue->schedule, now_us);
 }
 
 uint64_t selkie_queue_lost(struct selkie_queue *queue, int kind) {
@@ -289,6 +289,9 @@ const struct selkie_runtime *selkie_queue_runtime(struct selkie_queue *queue) {
     return &queue->runtime;
 }
 
+/* Creates an empty queue, with the runtime through which an engine fills it. A NULL allocator selects the default, and
+ * a `limit_bytes` of 0 means no limit. The runtime's `struct_size` covers the fields before the reserved ones, and its
+ * `identity_size` points into the queue, so that the engine can store the size of its identities there. */
 int selkie_queue_new(struct selkie_queue **queue, const struct selkie_allocator *allocator, size_t identity_size,
                      size_t limit_bytes) {
     if (identity_size == 0 || identity_size > SELKIE_IDENTITY_MAX) {
@@ -307,7 +310,7 @@ int selkie_queue_new(struct selkie_queue **queue, const struct selkie_allocator 
                                                .send_to = on_send_to,
                                                .submit_after = on_submit_after,
                                                .identity_size = &created->identity_size};
-    if (selkie_schedule_new(&created->timers, &resolved, 0) != SELKIE_OK) {
+    if (selkie_schedule_new(&created->schedule, &resolved, 0) != SELKIE_OK) {
         selkie_queue_free(created);
         return SELKIE_E_NO_MEMORY;
     }
@@ -326,7 +329,7 @@ void selkie_queue_free(struct selkie_queue *queue) {
         return;
     }
     struct selkie_allocator allocator = queue->allocator;
-    selkie_schedule_free(queue->timers);
+    selkie_schedule_free(queue->schedule);
     free_buffer(&allocator, &queue->filling);
     free_buffer(&allocator, &queue->draining);
     allocator.resize(allocator.ctx, queue, sizeof *queue, 0);

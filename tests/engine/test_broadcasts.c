@@ -110,7 +110,7 @@ static void expect_counts(const struct world *world) {
         count += world->left[key] > 0;
     }
     assert_int_equal(world->queue.backlog.count, count);
-    assert_int_equal(world->queue.bytes, bytes_queued(world));
+    assert_int_equal(world->queue.queued_bytes, bytes_queued(world));
 }
 
 /* Rules: P14.3, P14.4, P14.9, P14.8 */
@@ -175,7 +175,7 @@ static void a_broadcast_without_a_key_replaces_the_last_one(void **state) {
     broadcasts_offer(&world.queue, "ab", 2, NULL, 0, 5, &queued);
     broadcasts_offer(&world.queue, "cde", 3, NULL, 0, 5, &queued);
     assert_int_equal(world.queue.backlog.count, 1);
-    assert_int_equal(world.queue.bytes, 3);
+    assert_int_equal(world.queue.queued_bytes, 3);
     broadcasts_free(&world.queue);
 }
 
@@ -199,7 +199,7 @@ static void an_arena_of_the_stated_size_is_enough_in_any_order(void **state) {
             send(&world, seed_below(&seed, 1400));
         }
         expect_counts(&world);
-        assert_true(world.queue.backlog.count <= COUNT && world.queue.bytes <= BYTES);
+        assert_true(world.queue.backlog.count <= COUNT && world.queue.queued_bytes <= BYTES);
     }
 }
 

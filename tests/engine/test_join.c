@@ -202,7 +202,7 @@ static void no_more_than_two_timers_are_in_flight(void **state) {
         }
         seed[1] = seed[13] = (char)('0' + i);
         know(f, seed);
-        assert_in_range(in_flight(f, TIMER_JOIN), 1, JOIN_TIMERS);
+        assert_in_range(in_flight(f, TIMER_JOIN), 1, JOIN_TIMERS_MAX);
     }
 }
 

@@ -118,7 +118,7 @@ static void hear(struct world *world) {
     }
     assert_int_equal(change.was_active, was_active);
     assert_int_equal(change.is_active, state != SELKIE_DOWN);
-    assert_int_equal(change.renamed, renamed);
+    assert_int_equal(change.identity_replaced, renamed);
     world->count += !known;
     world->active += (uint32_t)(state != SELKIE_DOWN) - (uint32_t)was_active;
     model->slot = change.slot;
@@ -141,8 +141,8 @@ static void forget_some(struct world *world) {
 static void expect_same(const struct world *world) {
     bool taken[ADDRESSES] = {false};
     assert_int_equal(world->members.count, world->count);
-    assert_int_equal(world->members.active, world->active);
-    assert_true(world->members.probed <= world->active);
+    assert_int_equal(world->members.active_count, world->active);
+    assert_true(world->members.probed_end <= world->active);
     for (uint32_t i = 0; i < ADDRESSES; i++) {
         const struct selkie_member *model = &world->model[i];
         uint32_t slot = members_find(&world->members, world->ids[i]);
@@ -156,7 +156,7 @@ static void expect_same(const struct world *world) {
         assert_int_equal(member.state, model->state);
         assert_int_equal(member.incarnation, model->incarnation);
         assert_int_equal(members_is_active(&world->members, slot), model->state != SELKIE_DOWN);
-        assert_true(slot < ADDRESSES && !taken[slot] && members_has(&world->members, slot));
+        assert_true(slot < ADDRESSES && !taken[slot] && members_slot_in_use(&world->members, slot));
         taken[slot] = true;
     }
 }
@@ -197,7 +197,7 @@ static void each_member_that_is_active_throughout_a_round_is_probed_once_in_it(v
         for (uint32_t i = 0; i < ADDRESSES; i++) {
             throughout[i] = world.model[i].slot != SELKIE_NO_SLOT && world.model[i].state != SELKIE_DOWN;
         }
-        world.members.probed = 0; /* a round starts here */
+        world.members.probed_end = 0; /* a round starts here */
         do {
             uint32_t slot = members_next_probe(&world.members);
             assert_true(slot == SELKIE_NO_SLOT || members_is_active(&world.members, slot));
@@ -211,7 +211,7 @@ static void each_member_that_is_active_throughout_a_round_is_probed_once_in_it(v
             for (uint32_t i = 0; i < ADDRESSES; i++) {
                 throughout[i] &= world.model[i].slot != SELKIE_NO_SLOT && world.model[i].state != SELKIE_DOWN;
             }
-        } while (world.members.probed < world.members.active);
+        } while (world.members.probed_end < world.members.active_count);
         for (uint32_t i = 0; i < ADDRESSES; i++) {
             assert_true(!throughout[i] || probes[i] == 1);
         }
@@ -348,10 +348,10 @@ static void a_sample_that_is_drawn_to_its_end_has_each_member_once(void **state)
         hear(&world);
         forget_some(&world);
         members_next_probe(&world.members);
-        uint32_t probed = world.members.probed;
+        uint32_t probed = world.members.probed_end;
         expect_sample(&world, true);
         expect_sample(&world, false);
-        assert_int_equal(world.members.probed, probed); /* a sample does not disturb the round */
+        assert_int_equal(world.members.probed_end, probed); /* a sample does not disturb the round */
     }
     expect_same(&world);
     end(&world);
@@ -435,7 +435,7 @@ static void the_timer_mark_stays_with_the_slot(void **state) {
     assert_true(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
     members_remove(&world.members, 0);
     assert_true(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
-    assert_false(members_has(&world.members, 0));
+    assert_false(members_slot_in_use(&world.members, 0));
     assert_int_equal(apply(&world, 9, 0, 0, SELKIE_ALIVE).slot, 0);
     assert_true(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
     assert_false(members_has_timer(&world.members, 1, MEMBERS_REMOVE_TIMER));

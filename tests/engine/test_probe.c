@@ -53,10 +53,10 @@ static void probe_numbers_wrap_and_are_never_reset(void **state) {
 static void the_probe_cycle_continues_without_a_member_to_probe(void **state) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
-    f->engine->members.active = 0; /* no call leaves it so between two timers: it is to be safe all the same */
+    f->engine->members.active_count = 0; /* no call leaves it so between two timers: it is to be safe all the same */
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
     expect(f, "timer probe in 1500 ms", "idle");
-    f->engine->members.active = 1;
+    f->engine->members.active_count = 1;
     know(f, "");
     fire(f, TIMER_PROBE_RANDOM_MEMBER); /* stale */
     fire(f, TIMER_PROBE_RANDOM_MEMBER);

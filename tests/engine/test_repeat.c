@@ -63,7 +63,7 @@ static void timers_stay_within_their_limit_whatever_other_members_send(void **st
     have_all_tasks(f);
     restart_in_place(f, 3);
     uint32_t bound = selkie_timers_max(&f->options);
-    assert_int_equal(bound, 4 * REPEATS_MAX + 2 + JOIN_TIMERS + RELAYS_MAX + suspicion_limit(3, 0) + 2 * 3);
+    assert_int_equal(bound, 4 * REPEATS_MAX + 2 + JOIN_TIMERS_MAX + RELAYS_MAX + suspicion_limit(3, 0) + 2 * 3);
     for (int i = 1; i < 60; i++) {
         flap(f, i);
         assert_true(f->timer_count <= bound); /* none has fired */

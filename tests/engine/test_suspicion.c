@@ -134,11 +134,11 @@ static void replacing_an_older_identity_by_the_suspect_counts_as_making_it_down(
 static void a_timer_ends_its_own_suspicion_and_no_later_one_in_its_place(void **state) {
     struct fixture *f = *state;
     know(f, "B1@7 alive, C1@8 alive");
-    suspicion_start(f->engine, "B1", 7);
+    suspicion_start_without_accusers(f->engine, "B1", 7);
     struct selkie_timer first = take_timer(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     give_timer(f, &first);
     expect_members(f, "B1@7 down, C1@8 alive");
-    suspicion_start(f->engine, "C1", 8);
+    suspicion_start_without_accusers(f->engine, "C1", 8);
     struct selkie_timer second = take_timer(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     assert_int_equal((uint32_t)first.opaque[1], (uint32_t)second.opaque[1]); /* the place is used again */
     give_timer(f, &first);
@@ -152,7 +152,7 @@ static void a_stale_timer_gives_its_place_back(void **state) {
     restart_in_place(f, 1);
     for (int i = 0; i < 3; i++) {
         know(f, "B1@0 alive");
-        suspicion_start(f->engine, "B1", 0);
+        suspicion_start_without_accusers(f->engine, "B1", 0);
         f->engine->timer_epoch++;
         fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     }
@@ -165,9 +165,9 @@ static void a_refused_timer_gives_its_place_back(void **state) {
     restart_in_place(f, 1);
     know(f, "B1@0 alive");
     f->refuse_timers = true;
-    suspicion_start(f->engine, "B1", 0);
+    suspicion_start_without_accusers(f->engine, "B1", 0);
     f->refuse_timers = false;
-    suspicion_start(f->engine, "B1", 0);
+    suspicion_start_without_accusers(f->engine, "B1", 0);
     assert_int_equal(in_flight(f, TIMER_CHANGE_SUSPECT_TO_DOWN), 1);
 }
 
@@ -185,7 +185,7 @@ static void a_bounded_engine_has_a_bounded_number_of_suspicions(void **state) {
     restart_in_place(f, 5);
     know(f, "B1@0 alive");
     for (int i = 0; i < 7; i++) {
-        suspicion_start(f->engine, "B1", 0);
+        suspicion_start_without_accusers(f->engine, "B1", 0);
     }
     assert_int_equal(in_flight(f, TIMER_CHANGE_SUSPECT_TO_DOWN), 5 + 1); /* one for the slot */
     assert_int_equal(counted(f, suspicions_untracked), 2);

@@ -27,9 +27,10 @@ static void a_new_suspicion_runs_and_knows_nothing_yet(void **state) {
     const struct suspicion *suspicion = suspicion_table_at(&table, number);
     assert_memory_equal(suspicion_table_identity(&table, number), "B1", 2);
     assert_int_equal(suspicion->incarnation, 7);
-    assert_int_equal(suspicion->accuser, SELKIE_NO_SLOT);
-    assert_int_equal(
-        suspicion->extension_ms | suspicion->confirmations | suspicion->checkpoints | suspicion->confirmations, 0);
+    assert_int_equal(suspicion->latest_accuser_slot, SELKIE_NO_SLOT);
+    assert_int_equal(suspicion->extension_ms | suspicion->confirmations | suspicion->checkpoints_reached |
+                         suspicion->confirmations,
+                     0);
     assert_true(suspicion->is_running);
     for (int i = 0; i < ACCUSERS; i++) {
         assert_int_equal(suspicion_table_accusers(&table, number)[i], 0);
@@ -121,7 +122,7 @@ static void serials_may_wrap(void **state) {
     (void)state;
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
-    table.serial = table.oldest_serial = UINT32_MAX - 1;
+    table.next_serial = table.oldest_serial = UINT32_MAX - 1;
     uint32_t before = suspicion_table_add(&table, "B1", 0);
     suspicion_table_make_stale(&table); /* UINT32_MAX is the oldest that counts */
     uint32_t last = suspicion_table_add(&table, "C1", 0), first = suspicion_table_add(&table, "D1", 0);
