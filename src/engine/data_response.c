@@ -40,9 +40,9 @@ static void add_missing_item(struct data_response *response, uint32_t item_index
     }
 }
 
-/* Collects the items of the requested part that are not in the requester's filter, and skips those that are too large
- * for our packets. Stops when the response overflows (`more`), or after DATA_EXAMINED_MAX items, to bound the work for
- * one request. */
+/* Collects the items of the requested part that are not in the requester's filter. An item that is too large for our
+ * packets only sets `has_too_large`. Stops when the response overflows (`more`), or after DATA_EXAMINED_MAX items, to
+ * bound the work for one request. */
 static void find_missing_items(const selkie *engine, const struct filter *filter, struct data_response *response) {
     struct data_list_range lists = data_lists_of_part(response->request.part);
     size_t max_item_size = selkie_data_limit(engine);

@@ -40,6 +40,7 @@ class SilentSeeds(unittest.TestCase):
             self.assertIn(warning, watch.stderr.read().decode())
         agents.start(bind=seed)
         _agents.until(lambda: not _kv.status(agent)["seeds_silent"], agent)
+        _agents.until(lambda: not agent.json("info")["searching"], agent)  # a seed answers before it is a member
         self.assertEqual(run(agent, "get", "a"), (0, b"3", ""))
 
     def test_a_lone_agent_on_loopback_is_synced_at_once(self):
