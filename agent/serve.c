@@ -227,8 +227,6 @@ static const char *find_port_user(void *host, const struct selkie_inet *address)
 
 bool serve(struct agent *agent, struct error *error) {
     agent->started_at = (uint64_t)time(NULL);
-    history_init(&agent->history);
-    log_listen(api_publish_log_line, agent);
     agent->dns = dns_new(&agent->context, agent->catalog, find_port_user, agent);
     const bool good = serve_http(agent, error) && dns_open(agent->dns, &agent->options, error) &&
                       serve_clients(agent, error) && serve_commands(agent, error);

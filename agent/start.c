@@ -1,5 +1,6 @@
 #include "agent/start.h"
 
+#include "agent/api/api.h"
 #include "agent/banner.h"
 #include "agent/base/own_member.h"
 #include "agent/base/systemd.h"
@@ -243,6 +244,8 @@ bool start_agent(struct agent *agent, const struct selkie_host *host, struct err
     claim_snapshot(agent);
     uv_update_time(&agent->loop); /* that may have waited */
     agent->context.start_ms = uv_now(&agent->loop);
+    history_init(&agent->history);
+    log_listen(api_publish_log_line, agent); /* before the files are loaded, since their damage is logged */
     if (!start_member(agent, host, agent->options.bind, error)) {
         return false;
     }

@@ -7,9 +7,10 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20, FILES_ASIDE_MAX = 100 };
+enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20, COPIES_MAX = 100 };
 
 /* A reload can take the right away from a running store. */
 bool kv_is_on(const struct kv_store *store) {
@@ -74,9 +75,9 @@ json_t *kv_list_orphan_holders(const selkie_node *node) {
     return names;
 }
 
-/* libselkie-uv keeps such files beside the target of a symbolic link, as PATH.aside, PATH.aside2 and so on. Returns the
+/* libselkie-uv keeps copies beside the target of a symbolic link, as PATH.aside, PATH.aside2 and so on. Returns the
  * highest number that it has found. */
-static unsigned search_files_aside(const char *file, unsigned last_number, json_t *paths) {
+static unsigned search_copies(const char *file, const char *suffix, unsigned last_number, json_t *paths) {
     if (file[0] == '\0' || last_number == 0) {
         return 0;
     }
@@ -84,11 +85,11 @@ static unsigned search_files_aside(const char *file, unsigned last_number, json_
     const char *base = uv_fs_realpath(NULL, &resolved, file, NULL) == 0 ? resolved.ptr : file;
     unsigned highest = 0;
     for (unsigned number = 1; number <= last_number; number++) {
-        char path[PATH_MAX + sizeof ".aside4294967295"];
+        char path[PATH_MAX + sizeof ".damaged4294967295"];
         if (number > 1) {
-            snprintf(path, sizeof path, "%s.aside%u", base, number);
+            snprintf(path, sizeof path, "%s%s%u", base, suffix, number);
         } else {
-            snprintf(path, sizeof path, "%s.aside", base);
+            snprintf(path, sizeof path, "%s%s", base, suffix);
         }
         if (access(path, F_OK) == 0) {
             json_append(paths, json_text(path));
@@ -100,13 +101,30 @@ static unsigned search_files_aside(const char *file, unsigned last_number, json_
 }
 
 void kv_find_files_aside(struct kv_store *store) {
+    const char *file = store->context->options->kv.file;
     json_t *paths = json_array();
-    store->last_aside_number = search_files_aside(store->context->options->kv.file, FILES_ASIDE_MAX, paths);
+    store->last_aside_number = search_copies(file, ".aside", COPIES_MAX, paths);
+    store->last_damaged_number = search_copies(file, ".damaged", COPIES_MAX, paths);
     json_decref(paths);
 }
 
 json_t *kv_list_files_aside(const struct kv_store *store) {
     json_t *paths = json_array();
-    (void)search_files_aside(store->context->options->kv.file, store->last_aside_number, paths);
+    (void)search_copies(store->context->options->kv.file, ".aside", store->last_aside_number, paths);
     return paths;
+}
+
+/* A copy is a hard link, so only its ctime says when it was made. */
+time_t kv_latest_damage(const struct kv_store *store) {
+    json_t *paths = json_array();
+    (void)search_copies(store->context->options->kv.file, ".damaged", store->last_damaged_number, paths);
+    time_t latest = 0;
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        struct stat copy;
+        if (stat(json_string_value(json_array_get(paths, i)), &copy) == 0 && copy.st_ctime > latest) {
+            latest = copy.st_ctime;
+        }
+    }
+    json_decref(paths);
+    return latest;
 }

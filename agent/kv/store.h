@@ -16,7 +16,8 @@ struct kv_store {
     struct list waits;   /* waits.h */
     json_t *owner_names; /* lines.c: what readers were told, by the address of the member */
     unsigned watch_count, listing_count;
-    unsigned last_aside_number; /* of the files that were aside at the start; 0: none */
+    unsigned last_aside_number;   /* of the files that were aside at the start; 0: none */
+    unsigned last_damaged_number; /* the same for the copies of damaged files */
     struct kv_log_limit {
         bool is_synced; /* host.kv_synced was called */
         uint64_t period_ends_ms, count;
@@ -40,5 +41,8 @@ void kv_find_files_aside(struct kv_store *store);
 
 /* Returns the paths of those files that still exist. */
 json_t *kv_list_files_aside(const struct kv_store *store);
+
+/* Returns when a start last found the file damaged, or 0 if no copy of a damaged file is left. */
+time_t kv_latest_damage(const struct kv_store *store);
 
 #endif

@@ -57,6 +57,8 @@ static const struct {
     [FINDING_STORE_FILE_FAILS] = {"store-file-fails", CHECK_FILE},
     [FINDING_REVOCATIONS_NOT_STORED] = {"revocations-not-stored", CHECK_FILE},
     [FINDING_STORE_FILE_ASIDE] = {"store-file-aside", SEE "the-stores-file-is-kept-aside"},
+    [FINDING_STORE_FILE_DAMAGED] = {"store-file-damaged",
+                                    "Check `selkie kv list` before the next backup. " SEE_FULL_DISK},
     [FINDING_STORE_LIMITS_DIFFER] = {"store-limits-differ", "Set the same `kv-size` everywhere. " SEE_LIMITS},
     [FINDING_STORE_STALLED] = {"store-stalled", "Raise its `kv-size`. " SEE_LIMITS},
     [FINDING_STORE_FULL] = {"store-full", "Remove entries, or raise `kv-size` on all agents. See docs/kv.md#limits"},

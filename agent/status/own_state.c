@@ -7,12 +7,14 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define SEED_NOTICE_US SELKIE_S(10)
 #define SEED_PROBLEM_US SELKIE_S(600) /* as in the alert */
 
 enum {
     NEARLY_FULL_PERCENT = 90, /* as in the alert */
+    DAMAGE_SHOWN_S = 3600,    /* as for other entries that the store may have lost */
     SYNC_GRACE_MS = 20000     /* an agent that is alone needs 15 s to become synced */
 };
 
@@ -158,9 +160,22 @@ static void report_store_space(const struct selkie_kv_status *store, struct find
     }
 }
 
+/* The store becomes synced even if no member has the lost entries. The copy outlasts a restart of the agent. */
+static void report_damage(const struct agent *agent, struct findings *findings) {
+    const time_t found_at = kv_latest_damage(&agent->kv);
+    const time_t now = time(NULL);
+    const uint64_t age_s = now > found_at ? (uint64_t)(now - found_at) : 0;
+    if (found_at != 0 && age_s < DAMAGE_SHOWN_S) {
+        findings_add(findings, FINDING_STORE_FILE_DAMAGED, SEVERITY_WARNING,
+                     "This agent found its store file damaged %s: the entries that no other member had are lost.",
+                     phrase_ago(1000 * age_s).text);
+    }
+}
+
 static void report_store(const struct agent *agent, struct findings *findings) {
     const struct selkie_kv_status store = kv_status_of(&agent->kv);
     report_store_space(&store, findings);
+    report_damage(agent, findings);
     if (store.is_file_failing) {
         findings_add(findings, FINDING_STORE_FILE_FAILS, SEVERITY_WARNING,
                      "This agent cannot write the file of its store.");

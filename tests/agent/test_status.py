@@ -14,6 +14,7 @@ import _manual
 import _prometheus
 from _agents import _selkie, until
 from _credentials import Authority, write_secret
+from _space import fill_reserved_space
 from _status import FINDING_OF, WITHOUT_FINDING, findings, problems, until_finding, until_healthy, until_notice
 
 RULES = _selkie.SOURCE / "packaging/prometheus/selkie.rules.yml"
@@ -89,6 +90,10 @@ class Status(unittest.TestCase):
     def start(self, name, *flags, **options):
         timing = () if "--profile" in flags else _jobs.PATIENT
         return self.agents.start("--name", name, *timing, *flags, **options)
+
+    def stop(self, agent):
+        agent.signal(signal.SIGTERM)
+        self.assertEqual(agent.exit_code(), 0)
 
     def test_the_exit_status_says_whether_there_is_a_problem(self):
         self.assertEqual(_selkie.run("status", "--socket", self.agents.folder / "none")[0], 4)
@@ -217,8 +222,7 @@ class Status(unittest.TestCase):
         flags = "--kv-file", self.agents.folder / "kv"
         staging = self.start("web-1", "--cluster", "staging", *flags)
         staging.run("kv", "set", "a", "1")
-        staging.signal(signal.SIGTERM)
-        staging.exit_code()
+        self.stop(staging)
         folder = self.agents.folder / "state"
         folder.mkdir()
         agent = self.start("web-1", *flags, "--snapshot", folder / "snapshot")
@@ -226,6 +230,26 @@ class Status(unittest.TestCase):
         folder.rename(folder.with_name("moved"))
         agent.run("drain", "--all")
         until_finding(agent, "SelkieSnapshotFails", "no such file")
+
+    def test_a_damaged_store_file_is_a_problem_until_its_copy_is_removed(self):
+        file = self.agents.folder / "kv"
+        agent = self.start("web-1", "--kv-file", file)
+        agent.run("kv", "set", "--wait", "a", "1")
+        self.stop(agent)
+        file.write_bytes(bytes(16) + file.read_bytes()[16:])
+        agent = self.start("web-1", "--kv-file", file)
+        until_finding(agent, "store-file-damaged")
+        until_notice(agent, "errors-logged", "1 error")
+        self.stop(agent)
+        agent = self.start("web-1", "--kv-file", file)
+        until_finding(agent, "store-file-damaged")
+        file.with_suffix(".damaged").unlink()
+        until_healthy(agent)
+
+    def test_the_reserved_space_is_nearly_full(self):
+        agent = self.start("web-1", "--kv-size", "64KiB")
+        fill_reserved_space(agent)
+        until_finding(agent, "SelkieStoreNearlyFull", "The space for reserved keys is nearly full")
 
     def test_credentials(self):
         authority = Authority(self.agents.folder)
