@@ -33,8 +33,8 @@ static const struct {
                                           "key or authority are those of the seeds. " SEE "an-agent-does-not-join"},
     [FINDING_PARTITION] = {"partition", "Check that the UDP port is open in both directions, and run `selkie status` "
                                         "on the other side. " SEE "the-cluster-is-split-in-two"},
-    [FINDING_MEMBER_FAILED] = {"member-failed", "Run `selkie status` there: its agent is down, or its UDP port is "
-                                                "blocked. " SEE "a-member-has-failed"},
+    [FINDING_MEMBER_FAILED] = {"member-failed", "Run `selkie status` there: the agent is down, or a firewall or "
+                                                "a network partition is in the way. " SEE "a-member-has-failed"},
     [FINDING_INDIRECT_PROBES] = {"indirect-probes", "`selkie reachability --all` names the broken paths."},
     [FINDING_UNSUPERVISED] = {"unsupervised", "Start `selkie run --leader` on this machine. See docs/failover.md"},
     [FINDING_SERVICE_DOWN] = {"service-down", "`selkie services` has the reasons. " SEE "a-service-is-down"},

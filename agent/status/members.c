@@ -12,7 +12,6 @@
 
 enum {
     MEMBERS_PER_STEP = 128,
-    OUTAGE_MEMBERS_MIN = 3,
     TAGS_TRIED = 8, /* each takes a pass over all members */
     CLOCK_TOLERANCE_MS = 30000
 };
@@ -243,6 +242,11 @@ static struct member_group find_outage(struct member_group failed) {
     return outage;
 }
 
+/* Two failures suffice if they are a third of the cluster, as in the halves of four members. */
+static bool suggests_partition(const struct member_tally *tally, struct member_group outage) {
+    return outage.count >= 3 || (outage.count == 2 && 3 * outage.count >= tally->present_count);
+}
+
 static void report_failures(const struct member_tally *tally, struct findings *findings) {
     const struct member_group failed = tally->failed, outage = find_outage(failed);
     const uint64_t latest_us = failed.items[0].since_us;
@@ -250,12 +254,12 @@ static void report_failures(const struct member_tally *tally, struct findings *f
         findings_add(findings, FINDING_PARTITION, SEVERITY_CRITICAL,
                      "All %zu other members (%s) are unreachable: this agent is probably cut off from the network.",
                      failed.count, join_names(tally, failed).text);
-    } else if (outage.count >= OUTAGE_MEMBERS_MIN && 2 * outage.count > tally->present_count) {
+    } else if (suggests_partition(tally, outage) && 2 * outage.count > tally->present_count) {
         findings_add(findings, FINDING_PARTITION, SEVERITY_CRITICAL,
                      "Only %zu of %zu members are alive: this agent may be on the minority side of a network "
                      "partition, without %s.",
                      tally->present_count - failed.count, tally->present_count, join_names(tally, outage).text);
-    } else if (outage.count >= OUTAGE_MEMBERS_MIN) {
+    } else if (suggests_partition(tally, outage)) {
         findings_add(findings, FINDING_PARTITION, SEVERITY_CRITICAL,
                      "%s failed together%s: possible network partition.", describe_group(tally, outage).text,
                      describe_time(tally, "", latest_us).text);

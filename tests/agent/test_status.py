@@ -140,6 +140,14 @@ class Status(unittest.TestCase):
         first.run("force-leave", "db-1")
         until_healthy(first)
 
+    def test_the_loss_of_half_the_members_may_be_a_partition(self):
+        first = self.start("web-1", "--profile", "local")
+        others = [self.start(f"web-{number}", "--profile", "local", join=first) for number in (2, 3, 4)]
+        until_finding(first, "healthy", "all 4 members", among=findings)
+        for agent in others[1:]:
+            agent.signal(signal.SIGKILL)
+        until_finding(first, "partition", "failed together", "possible network partition")
+
     def test_a_tag_that_selects_the_members_of_a_finding_is_named(self):
         first = self.start("web-1", "--tag", "zone=a", "--tag", "role=web")
         others = [self.start(f"web-{n}", "--tag", "role=web", "--tag", "zone=b", join=first) for n in (2, 3)]
