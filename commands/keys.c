@@ -14,7 +14,7 @@
 
 struct keys_options {
     struct client_options common;
-    bool force, ignore_failed;
+    bool force, ignore_failed, ignore_left;
 };
 
 /* ---- Members and their keys ----
@@ -415,8 +415,8 @@ enum obstacle {
 };
 
 #define AWAY_ADVICE                                                                                                    \
-    "wait until it is back, copy the key file of another member to it and use --force, or use --force if it is gone "  \
-    "for good"
+    "wait until it is back, copy the key file of another member to it and use --ignore-left, or use --ignore-left "    \
+    "if it is retired"
 
 /* Each follows the names of the members. */
 static const struct {
@@ -545,7 +545,7 @@ static int check_change(const struct keys_options *options, const json_t *member
         if (json_object_get(member, "error") != NULL) {
             report_unknown_keys(member);
             are_keys_known = false;
-        } else {
+        } else if (!options->ignore_left || !key_member_is_away(member)) {
             add_obstacle(&obstacles, find_in_member(members, member, key), member);
         }
     }
@@ -614,6 +614,8 @@ static int run(void *options, const struct arguments *arguments, struct error *e
 static const struct setting changes[] = {
     {"ignore-failed", NULL, "change keys although members have failed, which may lock them out; all other checks apply",
      SETTING_FIELD(struct keys_options, ignore_failed, SETTING_SWITCH, 0, 1)},
+    {"ignore-left", NULL, "the same for members that have left, such as retired machines",
+     SETTING_FIELD(struct keys_options, ignore_left, SETTING_SWITCH, 0, 1)},
     {"force", NULL,
      "change keys even if a member has left, has failed, does not answer or needs "
      "the key; that member may be locked out",

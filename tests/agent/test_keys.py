@@ -156,6 +156,21 @@ class Keys(unittest.TestCase):
         self.assertEqual(self.keys("use", "--force", new)[0], 0)
         self.assertEqual(self.keys("remove", "--force", old)[0], 0)
 
+    def test_ignore_left_skips_only_a_retired_member(self):
+        self.leave(self.all[2])
+        old, new = self.change()
+        self.refused("--ignore-left if it is retired", "use", "--ignore-failed", new)
+        self.start("d")  # with only the old key
+        until(self.agree, *self.all)
+        self.refused("d does not have this key", "use", "--ignore-left", new)
+        self.all.pop().signal(signal.SIGKILL)
+        until(lambda: all("failed" in agent.members().values() for agent in self.all), *self.all)
+        self.refused("d failed", "use", "--ignore-left", new)
+        self.assertEqual(self.all[0].run("force-leave", "d")[0], 0)
+        self.assertEqual(self.keys("use", "--ignore-left", new)[0], 0)
+        self.assertEqual(self.keys("remove", "--ignore-left", old)[0], 0)
+        self.assertEqual((self.fingerprints()["a"], self.fingerprints()["b"]), ([new], [new]))
+
     @unittest.skipUnless(KEYED_NODE.exists(), "the examples are not built")
     def test_an_embedded_node_gets_the_key(self):
         file = self.agents.folder / "node.key"
