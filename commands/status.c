@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LINES_MAX = 20 };
+enum { LINES_MAX = 20, WAIT_SECONDS = 2 };
 
 static void print_finding(const json_t *finding) {
     const char *severity = json_text_of(finding, "severity");
@@ -30,12 +30,29 @@ static void print_findings(const json_t *findings) {
     }
 }
 
+/* Exit status 1 promises a finding to a script, also if the agent is frozen, stopping or too old. */
+static json_t *describe_no_answer(const struct error *error) {
+    json_t *response = json_object(), *findings = json_array(), *finding = json_object();
+    json_put(finding, "kind", json_string("no-answer"));
+    json_put(finding, "severity", json_string("critical"));
+    json_put(finding, "text", json_text(error->text));
+    json_put(finding, "advice", json_null());
+    json_put(finding, "brief", json_null());
+    json_append(findings, finding);
+    json_put(response, "healthy", json_false());
+    json_put(response, "findings", findings);
+    return response;
+}
+
 static int show_status(void *values, const struct arguments *arguments, struct error *error) {
     const struct client_options *options = values;
     int code;
     (void)arguments;
     json_t *response = client_request(options, "GET", "/v1/status", NULL, &code, error);
     if (response == NULL) {
+        if (options->json && code == EXIT_FAILURE) {
+            json_print(stdout, describe_no_answer(error));
+        }
         return code;
     }
     const bool is_healthy = json_flag_of(response, "healthy");
@@ -56,5 +73,5 @@ const struct command status_command = {
         "Prints one line if all is well. Otherwise it prints one finding per line, the likely cause first, each with\n"
         "the command or the section of the manual that helps. The exit status is 1 if there is a problem. A notice,\n"
         "such as maintenance, a drain or a suspect member, is no problem.\n",
-    .options = &(struct client_options){.socket = ""},
+    .options = &(struct client_options){.wait_s = WAIT_SECONDS},
     .run = show_status};

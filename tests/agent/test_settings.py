@@ -198,7 +198,7 @@ class Settings(unittest.TestCase):
         code, out, err = self.refused("stats", "--prometheus")
         self.assertEqual((code, out), (1, ""))  # a file of metrics must not get the complaint
         self.assertIn("the agent is older than this command", err)
-        for command in ("services", "leader", "monitor"):
+        for command in ("services", "leader", "monitor", "status"):
             self.assertIn("the agent is older than this command", self.refused(command)[2])
 
     def test_sighup_forgets_hosts_that_were_only_joined_by_hand(self):

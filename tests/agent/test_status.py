@@ -6,6 +6,7 @@ import re
 import signal
 import socketserver
 import threading
+import time
 import unittest
 
 import _agents
@@ -106,6 +107,18 @@ class Status(unittest.TestCase):
         code, out, _ = agent.run("status", "--json")
         self.assertEqual(code, 1)
         self.assertEqual(json.loads(out), {"healthy": False, "findings": list(findings(agent).values())})
+
+    def test_a_frozen_agent_is_a_finding_within_seconds(self):
+        agent = self.start("web-1")
+        agent.signal(signal.SIGSTOP)
+        began = time.monotonic()
+        code, out, err = agent.run("status", "--json")
+        self.assertLess(time.monotonic() - began, 10)  # other commands wait for 15 s
+        agent.signal(signal.SIGCONT)
+        self.assertEqual((code, err), (1, "selkie status: the agent does not respond: is it stopped?\n"))
+        response = json.loads(out)
+        self.assertEqual((response["healthy"], [one["kind"] for one in response["findings"]]), (False, ["no-answer"]))
+        self.assertEqual(response["findings"][0].keys(), findings(agent)["healthy"].keys())
 
     def test_maintenance_drains_and_a_suspect_member_are_no_problem(self):
         first = self.start("web-1", "--service", "web:80")
