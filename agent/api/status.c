@@ -13,6 +13,8 @@
 
 #include <stdlib.h>
 
+enum { START_MS = 3000 };
+
 enum stage { READ_MEMBERS, READ_LOST, READ_SERVICES, READ_ELECTIONS, READ_JOBS, AWAIT_DISKS, STAGE_COUNT };
 
 struct status_request {
@@ -86,6 +88,9 @@ static void report_all(struct status_request *status, struct findings *findings)
     const bool lacks_members = status->members.failed.count > 0 || catalog_is_searching(agent->catalog);
     member_tally_report(&status->members, findings);
     service_tally_report(&status->services, findings);
+    if (status_has_just_resumed(agent)) {
+        status->elections.unsupervised = (struct names){0}; /* the silence was the agent's own */
+    }
     election_tally_report(&status->elections, status->members.present_count, findings);
     status_report_jobs(&agent->jobs, &status->jobs, findings);
     status_report_own_state(agent, findings);
@@ -95,7 +100,14 @@ static void report_all(struct status_request *status, struct findings *findings)
     }
 }
 
-/* An agent that is revoked or leaving no longer follows the cluster, so it says nothing about it. */
+static bool is_starting(const struct agent *agent) {
+    const enum catalog_readiness readiness = catalog_view(agent->catalog)->readiness;
+    const bool lacks_view = readiness == CATALOG_JOINING || readiness == CATALOG_ARRIVING;
+    const bool is_recent = uv_now(&agent->loop) - agent->context.start_ms < START_MS;
+    return is_recent && (lacks_view || catalog_is_searching(agent->catalog));
+}
+
+/* An agent that is revoked, leaving or starting does not follow the cluster, so it says nothing about it. */
 static void respond_with_findings(void *context) {
     struct status_request *status = context;
     struct findings findings = {0};
@@ -105,6 +117,9 @@ static void respond_with_findings(void *context) {
         findings_set_brief(&findings, FINDING_AGENT_REVOKED, "revoked");
     } else if (status->agent->context.is_leaving) {
         findings_add(&findings, FINDING_AGENT_LEAVING, SEVERITY_WARNING, "This agent is leaving the cluster.");
+    } else if (is_starting(status->agent)) {
+        findings_add(&findings, FINDING_AGENT_STARTING, SEVERITY_WARNING,
+                     "This agent has just started, and does not know the cluster yet.");
     } else {
         report_all(status, &findings);
     }

@@ -79,6 +79,7 @@ struct episode {
 struct status_counters {
     uv_timer_t timer;
     struct episode episodes[FINDING_KINDS];
+    struct episode pauses;
 };
 
 /* ---- Sampling ---- */
@@ -144,6 +145,13 @@ static void update_episode(struct episode *episode, const struct rule *rule, uin
     episode->value = value;
 }
 
+static void sample_pauses(struct agent *agent) {
+    static const struct rule rule = {.quiet_s = 1};
+    struct selkie_node_stats node;
+    selkie_node_get_stats(agent->member.node, &node);
+    update_episode(&agent->status_counters->pauses, &rule, node.pauses, uv_now(&agent->loop));
+}
+
 static void sample_counters(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     uint64_t values[FINDING_KINDS] = {0};
@@ -151,6 +159,7 @@ static void sample_counters(uv_timer_t *timer) {
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
         update_episode(&agent->status_counters->episodes[kind], &rules[kind], values[kind], uv_now(&agent->loop));
     }
+    sample_pauses(agent);
 }
 
 void status_counters_start(struct agent *agent) {
@@ -170,6 +179,14 @@ void status_counters_stop(struct agent *agent) {
         uv_close((uv_handle_t *)&agent->status_counters->timer, free_counters);
         agent->status_counters = NULL;
     }
+}
+
+bool status_has_just_resumed(struct agent *agent) {
+    if (agent->status_counters == NULL) {
+        return false;
+    }
+    sample_pauses(agent);
+    return agent->status_counters->pauses.increase > 0;
 }
 
 /* ---- Findings ---- */

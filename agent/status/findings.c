@@ -21,6 +21,7 @@ static const struct {
     [FINDING_AGENT_REVOKED] = {"agent-revoked", "Install one with `selkie credential install`."},
     [FINDING_AGENT_FAILED] = {"agent-failed", SEE "the-other-members-consider-this-agent-failed"},
     [FINDING_AGENT_LEAVING] = {"agent-leaving", "Start it again to rejoin."},
+    [FINDING_AGENT_STARTING] = {"agent-starting", "Ask again in a few seconds."},
     [FINDING_DISK_FULL] = {"disk-full", "Free some space. " SEE_FULL_DISK},
     [FINDING_SENDS_FAIL] = {"sends-fail", "Check this machine's firewall, routes and network link."},
     [FINDING_PEERS_REFUSED] = {"peers-refused", SEE "a-peer-is-refused"},

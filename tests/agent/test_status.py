@@ -177,7 +177,8 @@ class Status(unittest.TestCase):
         agent = self.start("new", "--join", address)
         code, out, _ = agent.run("status")
         self.assertEqual(code, 1)
-        self.assertRegex(out, rf"^critical: This agent has not found another member .* {address}")
+        if agent.json("info")["uptime_s"] < 3:
+            self.assertRegex(out, r"^warning: This agent has just started, .*\n$")
         until_finding(agent, "not-joined", f"no answer from {address}")
         seed.signal(signal.SIGCONT)
         until_healthy(agent)
@@ -219,6 +220,15 @@ class Status(unittest.TestCase):
         third = self.start("db-3", "--election", "db quorum=1 supervised", join=first)
         until_finding(third, "SelkieQuorumTooSmall", "election db")
         until_finding(third, "unsupervised", "election db")
+
+    def test_a_pause_of_the_agent_is_not_blamed_on_a_supervisor(self):
+        agent = self.start("db-1", "--election", "db quorum=1 supervised")
+        until_finding(agent, "unsupervised")
+        agent.signal(signal.SIGSTOP)
+        time.sleep(2.5)  # no supervisor could have reported
+        agent.signal(signal.SIGCONT)
+        until(lambda: "unsupervised" not in findings(agent), agent)
+        until_finding(agent, "unsupervised")
 
     def test_jobs(self):
         agent = self.start("web-1")
