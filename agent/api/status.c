@@ -91,7 +91,8 @@ static void report_all(struct status_request *status, struct findings *findings)
     if (status_has_just_resumed(agent)) {
         status->elections.unsupervised = (struct names){0}; /* the silence was the agent's own */
     }
-    election_tally_report(&status->elections, status->members.present_count, findings);
+    election_tally_report(&status->elections, status->members.present_count,
+                          member_tally_describe_left(&status->members).text, findings);
     status_report_jobs(&agent->jobs, &status->jobs, findings);
     status_report_own_state(agent, findings);
     status_report_counters(agent, lacks_members, findings);

@@ -22,6 +22,7 @@ void election_tally_add(struct election_tally *tally, const struct elections *el
     const char *own_state = elections_state_name(elections, state);
     if (state->term == 0) {
         tally->vacancy = describe_voters(state, own_state);
+        tally->lacks_voters |= state->voters < state->quorum;
         names_add(&tally->vacant, name);
     } else if (state->voters == 1) {
         names_add(&tally->single_voter, name);
@@ -42,13 +43,17 @@ static struct phrase join_elections(const struct names *names) {
     return phrase_format("%s %s", by_number(names->count, "election", "elections"), names_join(names).text);
 }
 
-static void report_vacancies(const struct election_tally *tally, struct findings *findings) {
+static void report_vacancies(const struct election_tally *tally, const char *left, struct findings *findings) {
+    struct phrase cause = {""};
+    if (tally->lacks_voters && left[0] != '\0') {
+        cause = phrase_format(" A voter that leaves no longer counts, and %s.", left);
+    }
     if (tally->vacant.count == 1) {
-        findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s has no leader: %s.",
-                     join_elections(&tally->vacant).text, tally->vacancy.text);
+        findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s has no leader: %s.%s",
+                     join_elections(&tally->vacant).text, tally->vacancy.text, cause.text);
     } else {
-        findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s have no leader.",
-                     join_elections(&tally->vacant).text);
+        findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s have no leader.%s",
+                     join_elections(&tally->vacant).text, cause.text);
     }
     findings_set_brief(findings, FINDING_NO_LEADER, "no leader");
 }
@@ -68,9 +73,10 @@ static void report_failover(const struct election_tally *tally, size_t member_co
     }
 }
 
-void election_tally_report(const struct election_tally *tally, size_t member_count, struct findings *findings) {
+void election_tally_report(const struct election_tally *tally, size_t member_count, const char *left,
+                           struct findings *findings) {
     if (tally->vacant.count > 0) {
-        report_vacancies(tally, findings);
+        report_vacancies(tally, left, findings);
     }
     report_failover(tally, member_count, findings);
     if (tally->small_quorum.count > 0) {

@@ -10,12 +10,15 @@
 struct election_tally {
     struct names vacant, without_failover, single_voter, small_quorum, unsupervised;
     struct phrase vacancy, last_candidate; /* the voters of one such election */
+    bool lacks_voters;                     /* a vacant election has fewer voters than its quorum */
 };
 
 /* A suspect member does not count as a candidate, but is no problem yet. */
 void election_tally_add(struct election_tally *tally, const struct elections *elections,
                         const struct selkie_node_election *state, size_t suspect_count);
 
-void election_tally_report(const struct election_tally *tally, size_t member_count, struct findings *findings);
+/* `left` says which members have left, or is "". */
+void election_tally_report(const struct election_tally *tally, size_t member_count, const char *left,
+                           struct findings *findings);
 
 #endif

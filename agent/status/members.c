@@ -82,6 +82,7 @@ bool member_tally_continue(struct member_tally *tally) {
             count_credential(tally, &member);
         }
         if (member.status == SELKIE_MEMBER_LEFT) {
+            group_add(&tally->left, &member);
             continue;
         }
         tally->present_count++;
@@ -101,6 +102,7 @@ void member_tally_free(struct member_tally *tally) {
     free(tally->impaired.items);
     free(tally->in_maintenance.items);
     free(tally->trusting_key.items);
+    free(tally->left.items);
 }
 
 /* ---- Describing a group ---- */
@@ -309,6 +311,9 @@ void member_tally_report(struct member_tally *tally, struct findings *findings) 
         qsort(tally->failed.items, tally->failed.count, sizeof *tally->failed.items, compare_latest_first);
         report_failures(tally, findings);
     }
+    if (tally->left.count > 0) {
+        qsort(tally->left.items, tally->left.count, sizeof *tally->left.items, compare_latest_first);
+    }
     report_groups(tally, findings);
     if (tally->duplicates.count > 0) {
         findings_add(findings, FINDING_DUPLICATE_NAMES, SEVERITY_WARNING, "Members have duplicate names: %s.",
@@ -326,8 +331,19 @@ void member_tally_report(struct member_tally *tally, struct findings *findings) 
     }
 }
 
+struct phrase member_tally_describe_left(const struct member_tally *tally) {
+    if (tally->left.count == 0) {
+        return (struct phrase){""};
+    }
+    return phrase_format("%s %s left", join_names(tally, tally->left).text,
+                         by_number(tally->left.count, "has", "have"));
+}
+
 void member_tally_report_health(const struct member_tally *tally, struct findings *findings) {
-    if (tally->present_count <= 1) {
+    if (tally->present_count <= 1 && tally->left.count > 0) {
+        findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: this agent is the only member, since %s.",
+                     member_tally_describe_left(tally).text);
+    } else if (tally->present_count <= 1) {
         findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: this agent is the only member.");
     } else if (tally->suspect.count > 0) {
         findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: none of the %zu members has failed.",

@@ -23,7 +23,7 @@ struct member_tally {
 
     struct selkie_cursor cursor;
     size_t present_count; /* the members that have not left */
-    struct member_group failed, suspect, impaired, in_maintenance, trusting_key;
+    struct member_group failed, suspect, impaired, in_maintenance, trusting_key, left;
     struct names duplicates, revoked, ahead;
     uint64_t most_ahead_ms;
 };
@@ -32,6 +32,9 @@ struct member_tally {
 bool member_tally_continue(struct member_tally *tally);
 
 void member_tally_report(struct member_tally *tally, struct findings *findings);
+
+/* "a and b have left", the latest first, or "". Call it after member_tally_report. */
+struct phrase member_tally_describe_left(const struct member_tally *tally);
 
 /* Adds the line that says that the cluster is healthy. */
 void member_tally_report_health(const struct member_tally *tally, struct findings *findings);

@@ -230,6 +230,15 @@ class Status(unittest.TestCase):
         until(lambda: "unsupervised" not in findings(agent), agent)
         until_finding(agent, "unsupervised")
 
+    def test_voters_that_have_left_are_named(self):
+        observer = self.start("web-1")
+        voters = [self.start(f"db-{number}", "--election", "db quorum=2", join=observer) for number in (1, 2)]
+        observer.until_prints(r"(?s)(db-\d.*){2}", "members")
+        self.stop(voters[0])
+        until_finding(observer, "SelkieNoLeader", "1 voter, quorum 2.", "db-1 has left")
+        self.stop(voters[1])
+        until_finding(observer, "healthy", "the only member, since db-2 and db-1 have left", among=findings)
+
     def test_jobs(self):
         agent = self.start("web-1")
         agent.run("run", "--one", "backup", "--", "false")
