@@ -10,7 +10,7 @@
 #define SLOW_PROPAGATION_US SELKIE_MS(2500) /* as in the alert */
 #define NEVER UINT32_MAX
 
-enum { SAMPLE_MS = 5000, MINUTE = 60, HOUR = 3600 };
+enum { SAMPLE_MS = 5000, PAST_MS = 30000, MINUTE = 60, HOUR = 3600 };
 
 /* An *episode* of a counter begins with a rise, and ends when it has not risen for a while. */
 struct rule {
@@ -232,9 +232,10 @@ void status_report_counters(struct agent *agent, bool lacks_members, struct find
         if (episode->increase == 0 || episode->increase < rule->notice_count) {
             continue;
         }
+        const uint64_t quiet_ms = uv_now(&agent->loop) - episode->last_ms;
         findings_add(findings, (enum finding_kind)kind, judge_episode(episode, rule, lacks_members),
                      "%s %s%s, most recently %s.%s", rule->before, phrase_count(episode->increase, rule->noun).text,
-                     rule->after, phrase_ago(uv_now(&agent->loop) - episode->last_ms).text,
-                     quote_log(&agent->history, rule).text);
+                     rule->after, phrase_ago(quiet_ms).text, quote_log(&agent->history, rule).text);
+        findings->items[kind].is_past = quiet_ms >= PAST_MS;
     }
 }

@@ -131,11 +131,20 @@ bool findings_have_problem(const struct findings *findings) {
     return false;
 }
 
-static void list_findings(json_t *list, const struct findings *findings, bool wants_problems) {
+enum rank { PRESENT_PROBLEM, PAST_PROBLEM, NO_PROBLEM };
+
+static enum rank rank_of(const struct finding *finding) {
+    if (!is_problem(finding)) {
+        return NO_PROBLEM;
+    }
+    return finding->is_past ? PAST_PROBLEM : PRESENT_PROBLEM;
+}
+
+static void list_findings(json_t *list, const struct findings *findings, enum rank rank) {
     static const char *const severities[] = {"ok", "notice", "warning", "critical"};
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
         const struct finding *finding = &findings->items[kind];
-        if (finding->text == NULL || is_problem(finding) != wants_problems) {
+        if (finding->text == NULL || rank_of(finding) != rank) {
             continue;
         }
         json_t *object = json_object();
@@ -150,8 +159,9 @@ static void list_findings(json_t *list, const struct findings *findings, bool wa
 
 json_t *findings_describe(const struct findings *findings) {
     json_t *object = json_object(), *list = json_array();
-    list_findings(list, findings, true);
-    list_findings(list, findings, false);
+    list_findings(list, findings, PRESENT_PROBLEM);
+    list_findings(list, findings, PAST_PROBLEM);
+    list_findings(list, findings, NO_PROBLEM);
     json_put(object, "healthy", json_boolean(!findings_have_problem(findings)));
     json_put(object, "findings", list);
     return object;

@@ -82,8 +82,9 @@ enum severity { SEVERITY_OK, SEVERITY_NOTICE, SEVERITY_WARNING, SEVERITY_CRITICA
 struct findings {
     struct finding {
         enum severity severity;
-        char *text;  /* NULL: there is no finding of this kind */
-        char *brief; /* two or three words for the title of a browser tab, or NULL */
+        bool is_past; /* it has not happened lately, so it is less likely to be the cause of the others */
+        char *text;   /* NULL: there is no finding of this kind */
+        char *brief;  /* two or three words for the title of a browser tab, or NULL */
     } items[FINDING_KINDS];
 };
 

@@ -48,6 +48,16 @@ class Faults(Case):
         until_finding(others[0], "SelkieMemberFailed", "host3 failed")
         self.show(cut)
 
+    def test_a_repaired_fault_comes_after_a_present_one(self):
+        first, _, third = self.start_cluster()
+        self.network.key = write_secret(self.network.agents.folder / "other.key", _selkie.run("keygen")[1])
+        stranger = self.start(4)
+        third.signal(signal.SIGKILL)
+        _agents.until(lambda: list(problems(first)) == ["foreign-packets", "member-failed"], first)
+        stranger.signal(signal.SIGKILL)
+        time.sleep(30)
+        _agents.until(lambda: list(problems(first)) == ["member-failed", "foreign-packets"], first)
+
     def test_one_path_loses_packets_in_one_direction(self):
         first, second, _ = self.start_cluster()
         self.network.cut(([first], [second]))
