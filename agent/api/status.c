@@ -95,7 +95,7 @@ static void report_all(struct status_request *status, struct findings *findings)
                           member_tally_describe_left(&status->members).text, findings);
     status_report_jobs(&agent->jobs, &status->jobs, findings);
     status_report_own_state(agent, findings);
-    status_report_counters(agent, lacks_members, findings);
+    status_report_counters(agent, lacks_members, status->request->is_restricted, findings);
     if (!findings_have_problem(findings)) {
         member_tally_report_health(&status->members, findings);
     }

@@ -20,6 +20,7 @@ struct rule {
     uint32_t problem_count, problem_s; /* an episode with both this increase and this duration is a problem */
     bool is_critical;
     bool explains_absence;    /* it is also a problem while members are missing */
+    bool has_private_log;     /* the line names a handler, which only the control socket may reveal */
     const char *log_lines[3]; /* the latest line that starts like one of these is quoted. None may have a key */
 };
 
@@ -59,7 +60,7 @@ static const struct rule rules[FINDING_KINDS] = {
                                  .quiet_s = 15 * MINUTE, .is_critical = true},
     [FINDING_HANDLERS_TOO_SLOW] = {"A slow handler has missed", "event", "", .quiet_s = 15 * MINUTE,
                                    .is_critical = true},
-    [FINDING_HANDLERS_FAIL] = {"Handlers have failed", "time", "", .quiet_s = 15 * MINUTE,
+    [FINDING_HANDLERS_FAIL] = {"Handlers have failed", "time", "", .quiet_s = 15 * MINUTE, .has_private_log = true,
                                .log_lines = {"the handler ", "stopped the handler ", "cannot run the handler "}},
     [FINDING_INDIRECT_PROBES] = {"A network path is broken or slow:", "probe", " got only an indirect ack",
                                  .quiet_s = 30, .notice_count = 3, .problem_count = 10, .problem_s = 20},
@@ -221,7 +222,7 @@ static enum severity judge_episode(const struct episode *episode, const struct r
     return SEVERITY_NOTICE;
 }
 
-void status_report_counters(struct agent *agent, bool lacks_members, struct findings *findings) {
+void status_report_counters(struct agent *agent, bool lacks_members, bool is_restricted, struct findings *findings) {
     if (agent->status_counters == NULL) {
         return;
     }
@@ -233,9 +234,10 @@ void status_report_counters(struct agent *agent, bool lacks_members, struct find
             continue;
         }
         const uint64_t quiet_ms = uv_now(&agent->loop) - episode->last_ms;
+        const bool may_quote = !is_restricted || !rule->has_private_log;
         findings_add(findings, (enum finding_kind)kind, judge_episode(episode, rule, lacks_members),
                      "%s %s%s, most recently %s.%s", rule->before, phrase_count(episode->increase, rule->noun).text,
-                     rule->after, phrase_ago(quiet_ms).text, quote_log(&agent->history, rule).text);
+                     rule->after, phrase_ago(quiet_ms).text, may_quote ? quote_log(&agent->history, rule).text : "");
         findings->items[kind].is_past = quiet_ms >= PAST_MS;
     }
 }

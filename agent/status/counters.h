@@ -13,7 +13,8 @@ void status_counters_stop(struct agent *agent);
 /* Returns true for a few seconds after the process was paused. */
 bool status_has_just_resumed(struct agent *agent);
 
-/* `lacks_members`: one has failed, or the agent has not joined. Ignored packets are then a likely cause. */
-void status_report_counters(struct agent *agent, bool lacks_members, struct findings *findings);
+/* `lacks_members`: one has failed, or the agent has not joined. Ignored packets are then a likely cause.
+ * `is_restricted`: as in struct http_request. */
+void status_report_counters(struct agent *agent, bool lacks_members, bool is_restricted, struct findings *findings);
 
 #endif

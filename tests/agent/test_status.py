@@ -1,5 +1,6 @@
 """`selkie status` and its findings. network/slow_status.py has the faults of networks and disks."""
 
+import http.client
 import http.server
 import json
 import re
@@ -207,6 +208,16 @@ class Status(unittest.TestCase):
         until_finding(first, "SelkieDuplicateNames", "<b>")
         for agent in self.agents.all:
             self.assertNotRegex(agent.run("status")[1] + agent.run("status", "--json")[1], "[\x1b\u202e]|secret")
+
+    def test_a_handler_is_not_named_over_tcp(self):
+        agent = self.start("web-1", "--http", "127.0.0.1:0", "--on", "event=false")
+        agent.run("event", "deploy")
+        until_finding(agent, "SelkieHandlersFail", "the handler false")
+        connection = http.client.HTTPConnection(agent.json("info")["http"])
+        self.addCleanup(connection.close)
+        connection.request("GET", "/v1/status")
+        (text,) = [one["text"] for one in json.load(connection.getresponse())["findings"] if "Handlers" in one["text"]]
+        self.assertNotIn("false", text)
 
     def test_elections(self):
         voter = "--service", "db:5432", "--election", "db quorum=2 service=db"
