@@ -182,6 +182,15 @@ static void remove_returned(json_t *members, const struct client_options *option
 
 /* ---- Members and their keys: asking ---- */
 
+static bool has_only_credential(const struct client_options *options) {
+    struct client_options quick = *options;
+    quick.wait_s = 1; /* the first request may have timed out */
+    json_t *agent = client_try_agent_info(&quick);
+    const bool has_no_key = json_is_false(json_object_get(json_object_get(agent, "credential"), "trusts_key"));
+    json_decref(agent);
+    return has_no_key;
+}
+
 /* Sends an action to all members: "list", "install", "use" or "remove"; `key` may be NULL. Returns a list, which the
  * caller frees, or NULL on error. Each member has a name, an address, and "keys" or an "error". A member that is away
  * also has "away_s", the duration of its absence. */
@@ -202,6 +211,9 @@ static json_t *key_members_query(const struct client_options *options, const cha
         return members;
     }
     json_decref(members);
+    if (*code == EXIT_FAILURE && has_only_credential(options)) {
+        error_prefix(error, "this agent has a credential, and no shared key to rotate; ");
+    }
     return NULL;
 }
 

@@ -320,7 +320,7 @@ static int list_services(void *values, const struct arguments *arguments, struct
     }
     const char *obstacle = json_text_of(lists, "incomplete");
     const bool is_complete = *obstacle == '\0' || error_set(error, "the list may be incomplete: %s", obstacle);
-    if (is_complete && !options->stale) {
+    if (is_complete) {
         warn_if_alone(&options->common);
     }
     if (options->common.json) {

@@ -178,7 +178,7 @@ class Refusals(Case):
         for words, message in (
             (("run", "--one", "backup", "touch", mark), "backup does not run: .* lacks the right job:backup"),
             (("register", "db:5432", "--", "touch", mark), "lacks the right service:db"),
-            (("keys",), "lacks the right event:selkie:keys"),
+            (("keys",), "no shared key to rotate; .*lacks the right event:selkie:keys"),
         ):
             with self.subTest(words[0]):
                 code, _, err = web.run(*words)

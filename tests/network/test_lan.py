@@ -31,7 +31,7 @@ class Lan(unittest.TestCase):
         member = self.start("10.0.0.1/24")
         self.assertEqual(member.run("wait", "--synced", "--timeout", f"{_agents.DEADLINE}s")[0], 0)
         statuses = {"services": 0, "kv set --wait a 1": 0, "kv get a": 0, "kv get b": 1, "kv list": 0}
-        statuses |= {"kv delete --wait c": 0, "kv delete --wait --prefix d/": 0}
+        statuses |= {"kv delete --wait c": 0, "kv delete --wait --prefix d/": 0, "services --stale": 0}
 
         def expect(warns):
             self.assertEqual(member.json("info")["searching"], warns)
@@ -40,6 +40,7 @@ class Lan(unittest.TestCase):
                 self.assertEqual((code, "has not found another member" in error), (status, warns), command)
 
         expect(warns=True)
+        self.assertRegex(member.run("status")[1], "^warning: .* meant to be alone, remove `join lan`")
         other = self.start("10.0.0.2/24")
         self.network.agree("joined by broadcast", within=60)
         self.assertEqual(other.run("wait", "--synced", "--timeout", f"{_agents.DEADLINE}s")[0], 0)
