@@ -80,7 +80,7 @@ struct episode {
 struct status_counters {
     uv_timer_t timer;
     struct episode episodes[FINDING_KINDS];
-    struct episode pauses;
+    struct episode pauses, retransmissions;
 };
 
 /* ---- Sampling ---- */
@@ -132,8 +132,8 @@ static void read_counters(const struct agent *agent, uint64_t values[FINDING_KIN
     values[FINDING_ERRORS_LOGGED] = agent->history.error_count;
 }
 
-static void update_episode(struct episode *episode, const struct rule *rule, uint64_t value, uint64_t now_ms) {
-    if (now_ms - episode->last_ms >= rule->quiet_s * UINT64_C(1000)) {
+static void update_episode(struct episode *episode, uint32_t quiet_s, uint64_t value, uint64_t now_ms) {
+    if (now_ms - episode->last_ms >= quiet_s * UINT64_C(1000)) {
         episode->increase = 0;
     }
     if (value > episode->value) { /* the sum of the elections falls when the agent leaves one */
@@ -146,21 +146,30 @@ static void update_episode(struct episode *episode, const struct rule *rule, uin
     episode->value = value;
 }
 
-static void sample_pauses(struct agent *agent) {
-    static const struct rule rule = {.quiet_s = 1};
+/* These counters are no findings, but help to judge others. */
+static void sample_circumstances(struct agent *agent) {
+    struct status_counters *counters = agent->status_counters;
     struct selkie_node_stats node;
     selkie_node_get_stats(agent->member.node, &node);
-    update_episode(&agent->status_counters->pauses, &rule, node.pauses, uv_now(&agent->loop));
+    update_episode(&counters->pauses, 1, node.pauses, uv_now(&agent->loop));
+    update_episode(&counters->retransmissions, 20, node.message_parts_repeated, uv_now(&agent->loop));
+}
+
+/* The member that misses the data usually closes a link first, so its neighbours rarely count a timeout. But they keep
+ * retransmitting. That alone is no finding, since some loss is normal. */
+static bool seems_to_continue(const struct status_counters *counters, size_t kind) {
+    return kind == FINDING_STORE_LINK && counters->retransmissions.increase > 0;
 }
 
 static void sample_counters(uv_timer_t *timer) {
     struct agent *agent = timer->data;
     uint64_t values[FINDING_KINDS] = {0};
     read_counters(agent, values);
+    sample_circumstances(agent);
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
-        update_episode(&agent->status_counters->episodes[kind], &rules[kind], values[kind], uv_now(&agent->loop));
+        const uint32_t quiet_s = seems_to_continue(agent->status_counters, kind) ? 15 * MINUTE : rules[kind].quiet_s;
+        update_episode(&agent->status_counters->episodes[kind], quiet_s, values[kind], uv_now(&agent->loop));
     }
-    sample_pauses(agent);
 }
 
 void status_counters_start(struct agent *agent) {
@@ -186,7 +195,7 @@ bool status_has_just_resumed(struct agent *agent) {
     if (agent->status_counters == NULL) {
         return false;
     }
-    sample_pauses(agent);
+    sample_circumstances(agent);
     return agent->status_counters->pauses.increase > 0;
 }
 
@@ -238,6 +247,6 @@ void status_report_counters(struct agent *agent, bool lacks_members, bool is_res
         findings_add(findings, (enum finding_kind)kind, judge_episode(episode, rule, lacks_members),
                      "%s %s%s, most recently %s.%s", rule->before, phrase_count(episode->increase, rule->noun).text,
                      rule->after, phrase_ago(quiet_ms).text, may_quote ? quote_log(&agent->history, rule).text : "");
-        findings->items[kind].is_past = quiet_ms >= PAST_MS;
+        findings->items[kind].is_past = quiet_ms >= PAST_MS && !seems_to_continue(agent->status_counters, kind);
     }
 }
