@@ -218,7 +218,8 @@ static void finish_item(struct broadcasts *broadcasts, uint32_t item, enum selki
     memcpy(key, pages_at(&broadcasts->keys, item), broadcasts->handler.key_size);
     release_item(broadcasts, item);
     if (broadcasts->backlog.count == 0) {
-        /* Packets save up space for a large broadcast, but none is waiting any more (P14.15). */
+        /* P14.15: broadcasts get a share of each packet. While the first in the queue is too large for it, the shares
+         * add up as a credit, so that it is sent eventually. The queue is empty now, so drop the credit. */
         broadcasts->carried_over_bytes = 0;
     }
     if (broadcasts->handler.done) {
@@ -346,8 +347,8 @@ void broadcasts_commit(struct broadcasts *broadcasts, struct backlog_fill *fill)
 }
 
 /* Returns how many bytes of this packet to reserve for broadcasts, so that updates cannot starve them (P14.13). That is
- * `percent` of the maximum packet size, plus what earlier packets saved up , but at most the `space`
- * that is free in this packet. */
+ * `percent` of the maximum packet size, plus the credit from earlier packets, but at most the `space` that is free in
+ * this packet. */
 size_t broadcasts_reserved_space(struct broadcasts *broadcasts, size_t max_packet_size, size_t space,
                                  unsigned percent) {
     uint64_t reserved = broadcasts->carried_over_bytes + (uint64_t)max_packet_size * percent / 100;

@@ -50,14 +50,14 @@ static void preset_extensions(struct selkie_config *config, uint8_t multiplier, 
     config->suspects_hear_first = true; /* a Ping to a suspect carries the suspicion */
     config->broadcast_share_percent = 25;
     config->announce_while_idle = true; /* look for Down members while Disconnected */
-    config->reconnect_at_once = true;
+    config->reconnect_at_once = true;   /* after we rejoin, be Connected at once if we know active members */
     config->adapt_multiplier = multiplier;
     config->refutable_down = true;
     config->repair = true;
     config->confirmed_down_after_us = confirmed_down_after_us;
     config->confirmed_most_percent = 2; /* no early expiry while more of the cluster than this is failing */
-    config->neighbour_probes = 1;
-    config->refusal_checks = 12; /* about this many members test whether a new suspect refuses packets */
+    config->neighbour_probes = 1;       /* probes of a fixed neighbour between two probes of other members */
+    config->refusal_checks = 12;        /* about this many members test whether a new suspect refuses packets */
 }
 
 /* Fills *config with the preset `simple`: plain SWIM with fixed timeouts. All extensions stay 0, which is off. */

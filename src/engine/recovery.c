@@ -76,8 +76,9 @@ static void send_notices_to_failed(selkie *engine, uint32_t count) {
         recovery->failed_remaining = failed_count; /* members have returned or were removed meanwhile */
     }
     for (; count > 0 && recovery->failed_remaining > 0; count--) {
-        /* The recovery covers the last members of the list, shifted by `failed_offset` and wrapping around. The
-         * position moves forward as failed_remaining counts down. */
+        /* Treat the list as a ring: the members still to notify are the `failed_remaining` ones just before index
+         * `failed_offset`. The offset is 0 if the recovery covers the whole list. Otherwise it is random, so that the
+         * members on our side of the partition cover different parts. */
         uint32_t nth = failed_count - recovery->failed_remaining + recovery->failed_offset;
         recovery->failed_remaining--;
         uint32_t slot = members_failed_at(&engine->members, nth % failed_count);
