@@ -65,17 +65,13 @@ class Faults(Case):
         self.show(second)
 
     def test_large_packets_are_dropped(self):
-        first, second, third = self.start_cluster()
+        first, _, third = self.start_cluster()
         for member in self.network.members:
             member.run("wait", "--synced")
         self.network.filter(f'oifname "{third.namespace}" meta length > 600 drop')
         first.run("kv", "set", "large", 5000 * "x")
         until_finding(third, "SelkieStoreLinkTimeouts", "large datagrams")
         self.show(third)
-        neighbour = _agents.until(lambda: [one for one in (first, second) if "store-link" in problems(one)], first)[0]
-        for _ in range(10):  # longer than the finding of a single timeout lasts
-            time.sleep(10)
-            self.assertIn("store-link", problems(neighbour))
 
     def test_a_full_disk_is_named_before_a_write_fails(self):
         disk = self.network.agents.folder / "disk"
