@@ -427,8 +427,8 @@ enum obstacle {
 };
 
 #define AWAY_ADVICE                                                                                                    \
-    "wait until it is back, copy the key file of another member to it and use --ignore-left, or use --ignore-left "    \
-    "if it is retired"
+    "wait until it is back. Use --ignore-left if it is retired, or once you have copied the key file of another "      \
+    "member to it"
 
 /* Each follows the names of the members. */
 static const struct {

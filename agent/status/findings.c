@@ -32,8 +32,9 @@ static const struct {
     [FINDING_JOIN_FAILS] = {"join-fails", "Check `advertise` and the firewall. " SEE "an-agent-does-not-join"},
     [FINDING_NOT_JOINED] = {"not-joined", "Check `join`, that the UDP port is open, and that the cluster name and the "
                                           "key or authority are those of the seeds. " SEE "an-agent-does-not-join"},
-    [FINDING_PARTITION] = {"partition", "Check that the UDP port is open in both directions, and run `selkie status` "
-                                        "on the other side. " SEE "the-cluster-is-split-in-two"},
+    [FINDING_PARTITION] = {"partition",
+                           "Run `selkie status` on the other side. If agents run there, check that the UDP "
+                           "port is open in both directions. " SEE "the-cluster-is-split-in-two"},
     [FINDING_MEMBER_FAILED] = {"member-failed", "Run `selkie status` there: the agent is down, or a firewall or "
                                                 "a network partition is in the way. " SEE "a-member-has-failed"},
     [FINDING_INDIRECT_PROBES] = {"indirect-probes", "`selkie reachability --all` names the broken paths."},
@@ -58,8 +59,9 @@ static const struct {
     [FINDING_STORE_FILE_FAILS] = {"store-file-fails", CHECK_FILE},
     [FINDING_REVOCATIONS_NOT_STORED] = {"revocations-not-stored", CHECK_FILE},
     [FINDING_STORE_FILE_ASIDE] = {"store-file-aside", SEE "the-stores-file-is-kept-aside"},
-    [FINDING_STORE_FILE_DAMAGED] = {"store-file-damaged",
-                                    "Check `selkie kv list` before the next backup. " SEE_FULL_DISK},
+    [FINDING_STORE_FILE_DAMAGED] =
+        {"store-file-damaged",
+         "Check `selkie kv list` before the next backup, then remove the damaged copy. " SEE_FULL_DISK},
     [FINDING_STORE_LIMITS_DIFFER] = {"store-limits-differ", "Set the same `kv-size` everywhere. " SEE_LIMITS},
     [FINDING_STORE_STALLED] = {"store-stalled", "Raise its `kv-size`. " SEE_LIMITS},
     [FINDING_STORE_FULL] = {"store-full", "Remove entries, or raise `kv-size` on all agents. See docs/kv.md#limits"},
