@@ -115,7 +115,7 @@ static json_t *select_own(const json_t *list, const char *instances) {
     }
     json_t *selected =
         instance_id_read_selector(&selector, instances, &ignored) ? service_select(own, &selector) : NULL;
-    if (json_array_size(selected) == 0 && instance_id_give(&selector, instances, &ignored)) { /* an ID alone */
+    if (json_array_size(selected) == 0 && instance_id_set_given(&selector, instances, &ignored)) { /* an ID alone */
         json_decref(selected);
         selected = service_select(own, &selector);
     }

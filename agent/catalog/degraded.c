@@ -53,6 +53,9 @@ static struct tag_group *find_group(const struct catalog *catalog, uint64_t hash
     return CONTAINER_OF(hash_table_find(&catalog->tag_groups, hash), struct tag_group, link);
 }
 
+/* Adds the instance to the counts of the tag group with this hash (`sign` is 1), or removes it (-1). The group exists
+ * only while it counts an instance. The caller increments tag_visit for each instance, so a group with the current
+ * value has seen this instance already. */
 static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct catalog_instance *instance, int sign) {
     struct tag_group *group = find_group(catalog, hash);
     if (group == NULL && sign > 0) {
@@ -71,6 +74,8 @@ static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct ca
     }
 }
 
+/* Adds a degraded instance or a replacement to the counts of its service and its tags (`sign` is 1), or removes it
+ * (-1). */
 void degraded_count_instance(struct catalog *catalog, struct service_entry *entry,
                              const struct catalog_instance *instance, int sign) {
     if (!is_degraded(instance) && !is_replacement(instance)) {
@@ -78,7 +83,7 @@ void degraded_count_instance(struct catalog *catalog, struct service_entry *entr
     }
     count_if(&entry->service.degraded_count, sign, is_degraded(instance));
     count_if(&entry->replacement_count, sign, is_replacement(instance));
-    catalog->tag_visit++;
+    catalog->tag_visit++; /* lets count_in_tag recognize a tag that this instance repeats */
     for (size_t i = 0; i < instance->record.tag_count; i++) {
         count_in_tag(catalog, hash_tag(entry, instance->record.tags[i]), instance, sign);
     }
@@ -106,6 +111,9 @@ bool degraded_is_left_out(const struct catalog *catalog, const struct service_en
     return true;
 }
 
+/* Applies the same rule to the instances that a reader's filter `selects`, as one more group. Returns true if that
+ * selection has at least as many replacements as instances that would be left out. Otherwise the reader needs its
+ * degraded instances. */
 bool catalog_can_leave_out(const struct catalog *catalog, const struct catalog_service *service,
                            catalog_selector *selects, const void *context) {
     const struct service_entry *entry = (const struct service_entry *)service;

@@ -5,7 +5,12 @@
  *
  *     1. add_records lists an instance for each record.
  *     2. add_entry applies each entry of member data to the instances at its endpoint, or makes an instance from it.
- *     3. finish_instances completes the new instances, and keeps the previous ones where nothing differs. */
+ *     3. finish_instances completes the new instances, and keeps the previous ones where nothing differs.
+ *
+ * `current` is the member in the catalog, which still has its previous instances, and `next` is the state that is being
+ * built. Lists of instances are sorted by service and ID. A finished instance never changes, so both states share the
+ * unchanged ones, and equal pointers mean equal instances. `source` is the record from which an instance was made, or
+ * NULL. A plain instance has no record: member data alone describes it. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 #include "base/minmax.h"
@@ -50,6 +55,8 @@ struct selkie_node_member catalog_describe_member(const struct catalog_member *m
                                        .is_impaired = member->is_impaired};
 }
 
+/* Converts an instance to the struct of the node's public API, without its tags. The texts still belong to the
+ * instance. */
 struct selkie_node_instance catalog_describe_instance(const struct catalog_instance *instance) {
     static const enum selkie_health healths[] = {[STATUS_PASSING] = SELKIE_HEALTH_PASSING,
                                                  [STATUS_WARNING] = SELKIE_HEALTH_PASSING,
@@ -122,7 +129,8 @@ static size_t count_tags(const char *tags) {
     return count;
 }
 
-/* Makes an instance without a record. Its allocation continues with the array of tags, the check, and the texts. */
+/* Makes a plain instance from an entry of member data. Its allocation continues with the array of tags, one check that
+ * has the entry's health, and the three texts with their NULs. */
 static struct catalog_instance *from_member_data(const struct selkie_node_instance *entry,
                                                  const struct selkie_inet *endpoint, const char *id) {
     char ip[SELKIE_INET_TEXT_SIZE];
@@ -142,7 +150,7 @@ static struct catalog_instance *from_member_data(const struct selkie_node_instan
                                                      .tags = tags},
                                           .endpoint = *endpoint,
                                           .is_in_member_data = true,
-                                          .is_pending = entry->has_record};
+                                          .expects_record = entry->has_record};
     char *end = set_default_check(&instance->record, tags + tag_count, status_in_member_data(entry));
     instance->record.service = append_text(&end, entry->service);
     instance->record.host = append_text(&end, host);
@@ -235,7 +243,7 @@ static bool is_unchanged(const struct catalog_instance *a, const struct catalog_
     if (a->health != b->health || a->status != b->status || a->record.is_draining != b->record.is_draining) {
         return false;
     }
-    return a->is_in_member_data == b->is_in_member_data && a->is_pending == b->is_pending &&
+    return a->is_in_member_data == b->is_in_member_data && a->expects_record == b->expects_record &&
            a->is_incomplete == b->is_incomplete;
 }
 
@@ -255,10 +263,13 @@ static int order_in_member(const void *a, const void *b) {
     return order != 0 ? order : one->has_record - other->has_record;
 }
 
-const struct catalog_instance *merge_seek(struct catalog_instances *rest, const struct catalog_instance *like) {
+/* Returns the instance in the sorted list *rest that has the service, ID and has_record of `search_key`, or NULL. It
+ * drops all instances up to that position from *rest, so calls in ascending order walk the list only once. */
+const struct catalog_instance *merge_advance_to(struct catalog_instances *rest,
+                                                const struct catalog_instance *search_key) {
     while (rest->count > 0) {
         const struct catalog_instance *first = rest->items[0];
-        const int order = first == like ? 0 : order_in_member(first, like);
+        const int order = first == search_key ? 0 : order_in_member(first, search_key);
         if (order > 0) {
             return NULL;
         }
@@ -271,24 +282,25 @@ const struct catalog_instance *merge_seek(struct catalog_instances *rest, const 
     return NULL;
 }
 
-/* Like merge_seek, but returns NULL if the instance with this ID was made from another version of the record. */
-static const struct catalog_instance *seek_by_record(struct catalog_instances *rest, const struct known_record *known) {
+/* Like merge_advance_to, but returns NULL if the instance with this ID was made from another version of the record. */
+static const struct catalog_instance *advance_to_record(struct catalog_instances *rest,
+                                                        const struct known_record *known) {
     if (rest->count > 0 && rest->items[0]->source == known) {
-        return merge_seek(rest, rest->items[0]); /* the usual case, which compares no texts */
+        return merge_advance_to(rest, rest->items[0]); /* the usual case, which compares no texts */
     }
-    const struct catalog_instance like = {.record = *known->record, .has_record = true};
-    const struct catalog_instance *found = merge_seek(rest, &like);
+    const struct catalog_instance search_key = {.record = *known->record, .has_record = true};
+    const struct catalog_instance *found = merge_advance_to(rest, &search_key);
     return found != NULL && found->source == known ? found : NULL;
 }
 
 /* One call of merge_instances. */
 struct merge {
     const struct catalog *catalog;
-    const struct catalog_member *owner; /* the member in the catalog, which still has its previous state */
-    const struct catalog_member *next;  /* its next state */
+    const struct catalog_member *current; /* the member in the catalog, which still has its previous state */
+    const struct catalog_member *next;    /* its next state */
     bool are_all_incomplete;
     struct member_records *records; /* may be NULL */
-    struct sorted list;             /* instances of the owner that stay, and new ones, which have no member yet */
+    struct sorted list;             /* previous instances that stay, and new ones, which have no member yet */
     struct sorted plain;            /* the new instances without a record, until they join the list */
     size_t in_member_data_max;      /* at most so many instances are in member data */
 };
@@ -300,10 +312,10 @@ static bool is_new(const struct catalog_instance *instance) {
 /* Returns true if nothing of the member has changed that its instances depend on. An instance that only a record
  * describes can then be reused, as long as that record is the same. */
 static bool can_reuse_instances(const struct merge *merge) {
-    const struct catalog_member *owner = merge->owner, *next = merge->next;
-    const bool was_in_maintenance = owner->maintenance != NULL;
+    const struct catalog_member *current = merge->current, *next = merge->next;
+    const bool was_in_maintenance = current->maintenance != NULL;
     const bool is_in_maintenance = next->maintenance != NULL;
-    if (was_in_maintenance != is_in_maintenance || owner->ip != next->ip) {
+    if (was_in_maintenance != is_in_maintenance || current->ip != next->ip) {
         return false;
     }
     return merge->records->merged.were_all_incomplete == merge->are_all_incomplete;
@@ -343,11 +355,12 @@ static size_t find_index(struct catalog_instances list, const struct catalog_ins
     return index;
 }
 
-/* Adds a range of the previous instances whose records have not changed. Most are copied as pointers, in blocks. The
- * exceptions are the few that member data has described, because member data may have changed: one with a record is
- * built again from that record, and one without is dropped. add_entry then applies the current member data. */
+/* Appends `rest`, a range of the previous instances whose records have not changed, to merge->list. Most are copied as
+ * pointers, in blocks. The exceptions are the few that member data has described, because member data may have changed:
+ * one with a record is built again from that record, and a plain one is dropped. add_entry later applies the current
+ * member data. */
 static void add_unchanged(struct merge *merge, struct catalog_instances rest) {
-    const struct catalog_instances exceptions = merge->owner->in_member_data;
+    const struct catalog_instances exceptions = merge->current->in_member_data;
     for (size_t i = 0; i < exceptions.count && rest.count > 0; i++) {
         const struct catalog_instance *old = exceptions.items[i];
         const size_t index = find_index(rest, old);
@@ -365,13 +378,14 @@ static void add_unchanged(struct merge *merge, struct catalog_instances rest) {
 
 /* Returns the index of a record's instance among the previous instances, or with SORTED_AFTER the index after it. */
 static size_t find_previous(const struct merge *merge, const struct known_record *known, enum sorted_side side) {
-    const struct catalog_instances previous = merge->owner->instances;
-    const struct catalog_instance like = {.record = *known->record, .has_record = true};
-    return sorted_search(previous.items, previous.count, order_in_member, &like, side);
+    const struct catalog_instances previous = merge->current->instances;
+    const struct catalog_instance search_key = {.record = *known->record, .has_record = true};
+    return sorted_search(previous.items, previous.count, order_in_member, &search_key, side);
 }
 
-/* Adds the instances of the records from index `first` up to `end` of by_id, any of which may have changed. `reusable`
- * are previous instances. `credential` is NULL if the member has no certificate. */
+/* Appends an instance for each record from index `first` up to `end` of by_id, if the member's credential allows its
+ * service. A previous instance in `reusable` is used again if it was made from the same record, and member data has not
+ * altered it. `credential` is NULL if the member has no certificate. */
 static void add_changed(struct merge *merge, size_t first, size_t end, struct catalog_instances reusable,
                         const struct selkie_credential_info *credential) {
     for (size_t i = first; i < end; i++) {
@@ -379,7 +393,7 @@ static void add_changed(struct merge *merge, size_t first, size_t end, struct ca
         if (credential != NULL && !is_allowed(known, credential)) {
             continue;
         }
-        const struct catalog_instance *old = reusable.count > 0 ? seek_by_record(&reusable, known) : NULL;
+        const struct catalog_instance *old = reusable.count > 0 ? advance_to_record(&reusable, known) : NULL;
         if (old != NULL && !old->is_in_member_data) {
             merge->list.items[merge->list.count++] = (void *)old;
         } else {
@@ -396,11 +410,12 @@ static bool has_same_rights(const struct merged_records *merged, const struct se
     return credential->serial != 0 && credential->serial == merged->serial; /* a serial of 0 identifies nothing */
 }
 
-/* Lists an instance for each record that the member may have. by_id has an unchanged head, a middle with all changes,
- * and an unchanged tail. Only the middle is visited record by record. */
+/* Lists an instance for each record that the member's credential allows. `merged` says how many records at the head and
+ * at the tail of the sorted array by_id are unchanged since the previous merge. Their instances are copied in blocks,
+ * and only the middle is visited record by record. At the end, all records count as unchanged. */
 static void add_records(struct merge *merge) {
     const struct sorted *by_id = &merge->records->by_id;
-    const struct catalog_instances previous = merge->owner->instances;
+    const struct catalog_instances previous = merge->current->instances;
     struct merged_records *merged = &merge->records->merged;
     struct selkie_credential_info found;
     const bool has_credential =
@@ -416,7 +431,7 @@ static void add_records(struct merge *merge) {
         tail = min_size(merged->tail, by_id->count - head); /* without any change, both cover all records */
     }
 
-    /* The same middle among the previous instances. */
+    /* The previous instances from `first` up to `end` lie between those of the head and those of the tail. */
     size_t first = 0, end = previous.count;
     if (head > 0) {
         first = find_previous(merge, by_id->items[head - 1], SORTED_AFTER);
@@ -436,12 +451,13 @@ static void add_records(struct merge *merge) {
                                       .were_all_incomplete = merge->are_all_incomplete};
 }
 
-/* Returns true if an entry of member data describes the instance of this record, which sorts at the same endpoint. */
+/* Returns true if an entry of member data describes the instance of this record. The caller has found the record by the
+ * entry's service and address. `default_id` is the text of the entry's endpoint. */
 static bool entry_describes(const struct selkie_node_instance *entry, const char *default_id,
                             const struct known_record *known) {
     const bool has_host_name = known->record->host[0] != '\0' && selkie_inet_is_unspecified(&known->endpoint);
     if (has_host_name) {
-        return false; /* it only sorts like an instance at the member's address */
+        return false; /* entries have no host names: the record was found only because its IP is unset */
     }
     if (known->record->port != selkie_inet_port(&entry->address)) {
         return false;
@@ -458,22 +474,24 @@ static void **find_slot(const struct merge *merge, const struct known_record *kn
         return NULL;
     }
     const struct sorted *list = &merge->list;
-    const struct catalog_instance like = {.record = *known->record, .has_record = true};
-    const size_t index = sorted_search(list->items, list->count, order_in_member, &like, SORTED_AT);
-    if (index >= list->count || order_in_member(list->items[index], &like) != 0) {
+    const struct catalog_instance search_key = {.record = *known->record, .has_record = true};
+    const size_t index = sorted_search(list->items, list->count, order_in_member, &search_key, SORTED_AT);
+    if (index >= list->count || order_in_member(list->items[index], &search_key) != 0) {
         return NULL;
     }
     return &list->items[index];
 }
 
-/* Applies an entry to the instances of its records. Returns false if there are none. */
+/* Applies the health and drain of an entry to the instances in merge->list whose records are at its endpoint `id`.
+ * Returns false if there are none. `default_id` is the text of that endpoint. */
 static bool apply_entry_to_records(struct merge *merge, const struct selkie_node_instance *entry,
                                    const struct instance_id *id, const char *default_id) {
     const struct sorted *all = &merge->records->by_endpoint;
     const size_t first = sorted_search(all->items, all->count, records_order_by_endpoint, id, SORTED_AT);
     size_t end = first, count = 0;
 
-    /* The first pass only counts, because a shared entry applies differently. */
+    /* The first pass only counts. An entry that several instances share describes the best of them, so
+     * apply_entry_health has to know whether there are several. */
     for (; end < all->count && records_order_by_endpoint(all->items[end], id) == 0; end++) {
         if (find_slot(merge, all->items[end], entry, default_id) != NULL) {
             count++;
@@ -493,8 +511,8 @@ static bool apply_entry_to_records(struct merge *merge, const struct selkie_node
     return count > 0;
 }
 
-/* Applies an entry of member data to the instances of its records. Without such records, the entry becomes an
- * instance. */
+/* Applies an entry of member data to the instances of the records at its endpoint. Without such records, the entry
+ * becomes a plain instance. */
 static void add_entry(struct merge *merge, const struct selkie_node_instance *entry) {
     const struct instance_id id = instance_id_of(entry);
     char text[INSTANCE_ID_SIZE];
@@ -508,16 +526,18 @@ static void add_entry(struct merge *merge, const struct selkie_node_instance *en
     }
 }
 
-/* Completes a new instance. Returns it, or `old` if nothing differs. `old` has the same ID, and may be NULL. */
+/* Completes a new instance. Returns it, or frees it and returns `old` if nothing differs. `old` is the previous
+ * instance with the same ID, or NULL. */
 static const struct catalog_instance *finish_instance(const struct merge *merge, struct catalog_instance *instance,
                                                       const struct catalog_instance *old) {
-    /* An instance that gets its first record keeps its plain description until that record arrives. */
+    /* An instance whose entry announces a record is incomplete until that record arrives. But if readers already see
+     * the instance from member data alone, it must not disappear meanwhile. */
     const bool was_shown = old != NULL && !old->is_incomplete;
-    const bool awaits_record = instance->is_pending && merge->catalog->has_store && !was_shown;
+    const bool awaits_record = instance->expects_record && merge->catalog->has_store && !was_shown;
     instance->is_incomplete = merge->are_all_incomplete || awaits_record;
-    instance->member = merge->owner;
+    instance->member = merge->current; /* `next` is a temporary copy, which will overwrite `current` */
     derive_fields(instance, merge->next);
-    const bool has_same_ip = merge->owner->ip == merge->next->ip; /* old->address can point to that text */
+    const bool has_same_ip = merge->current->ip == merge->next->ip; /* old->address can point to that text */
     if (old != NULL && has_same_ip && is_unchanged(old, instance)) {
         free_instance(instance);
         return old;
@@ -525,41 +545,46 @@ static const struct catalog_instance *finish_instance(const struct merge *merge,
     return instance;
 }
 
-/* Sets next->instances and next->in_member_data, which share one allocation. */
+/* Completes the new instances of merge->list, and sets next->instances to the result. next->in_member_data lists those
+ * of them that member data describes. Both arrays share one allocation. */
 static void finish_instances(const struct merge *merge, struct catalog_member *next) {
     /* Without records, all instances are in member data, so one list serves as both. */
     const bool has_second_list = merge->records != NULL;
     const size_t count = merge->list.count;
-    const size_t second_max = has_second_list ? merge->in_member_data_max : 0;
-    const struct catalog_instance **items = memory_resize(NULL, count + second_max + 1, sizeof(void *));
-    const struct catalog_instance **second = has_second_list ? items + count : items;
-    struct catalog_instances previous = merge->owner->instances;
-    size_t second_count = 0;
+    const size_t in_data_max = has_second_list ? merge->in_member_data_max : 0;
+    const struct catalog_instance **items = memory_resize(NULL, count + in_data_max + 1, sizeof(void *));
+    const struct catalog_instance **in_data = has_second_list ? items + count : items;
+    struct catalog_instances previous = merge->current->instances;
+    size_t in_data_count = 0;
     for (size_t i = 0; i < count; i++) {
         struct catalog_instance *instance = merge->list.items[i];
-        const bool is_next_of_previous = previous.count > 0 && previous.items[0] == instance;
-        const struct catalog_instance *old = merge_seek(&previous, instance);
+        const bool is_reused = previous.count > 0 && previous.items[0] == instance;
+        const struct catalog_instance *old = merge_advance_to(&previous, instance);
         items[i] = instance;
-        if (is_next_of_previous) {
-            /* A reused instance is never in member data. Not reading thousands of them avoids as many cache misses. */
+        if (is_reused) {
+            /* A reused instance is finished, and is never in member data. Skipping it without reading it avoids a cache
+             * miss for each of thousands. */
             continue;
         }
         if (is_new(instance)) {
             items[i] = finish_instance(merge, instance, old);
         }
         if (items[i]->is_in_member_data) {
-            second[second_count++] = items[i];
+            in_data[in_data_count++] = items[i];
         }
     }
     next->instances = (struct catalog_instances){items, count};
-    next->in_member_data = (struct catalog_instances){second, second_count};
+    next->in_member_data = (struct catalog_instances){in_data, in_data_count};
 }
 
-void merge_instances(const struct catalog *catalog, const struct catalog_member *owner, struct catalog_member *next,
+/* Builds the instances of `next` from the member's records and its member data. With `are_all_incomplete`, all of them
+ * are marked as waiting for records. A member without a name has sent no member data yet. */
+void merge_instances(const struct catalog *catalog, const struct catalog_member *current, struct catalog_member *next,
                      bool are_all_incomplete) {
     const struct selkie_node_member data = catalog_describe_member(next);
     struct member_records *records = records_find(catalog, &next->address);
-    struct merge merge = {.catalog = catalog, .owner = owner, .next = next, .are_all_incomplete = are_all_incomplete};
+    struct merge merge = {
+        .catalog = catalog, .current = current, .next = next, .are_all_incomplete = are_all_incomplete};
     struct selkie_node_instance entry;
     if (records != NULL && (next->has_name || next->is_failed)) {
         merge.records = records;
@@ -577,8 +602,9 @@ void merge_instances(const struct catalog *catalog, const struct catalog_member 
     free(merge.plain.items);
 }
 
-/* Drops what both lists have in common at their beginning and their end. That is most of a member with thousands. */
-static void merge_trim(struct catalog_instances *a, struct catalog_instances *b) {
+/* Shortens both lists by the pointers that they have in common at their beginning and at their end. A change usually
+ * affects few of a member's thousands of instances, so this first compares whole blocks. */
+static void drop_common_ends(struct catalog_instances *a, struct catalog_instances *b) {
     enum { BLOCK = 64 };
     while (min_size(a->count, b->count) > BLOCK && memcmp(a->items, b->items, BLOCK * sizeof(void *)) == 0) {
         *a = slice(*a, BLOCK, a->count);
@@ -600,23 +626,26 @@ static void merge_trim(struct catalog_instances *a, struct catalog_instances *b)
     }
 }
 
+/* Returns the instances of `list` that are not in `others`, in an array that the caller frees. Both lists are sorted.
+ * It compares pointers, so an instance that has the same ID in both but has changed is in the result. */
 struct catalog_instances catalog_instances_without(struct catalog_instances list, struct catalog_instances others) {
-    merge_trim(&list, &others);
+    drop_common_ends(&list, &others);
     const struct catalog_instance **items = memory_resize(NULL, list.count + 1, sizeof(void *));
     size_t count = 0;
     for (size_t i = 0; i < list.count; i++) {
-        if (merge_seek(&others, list.items[i]) != list.items[i]) {
+        if (merge_advance_to(&others, list.items[i]) != list.items[i]) {
             items[count++] = list.items[i];
         }
     }
     return (struct catalog_instances){items, count};
 }
 
+/* Frees the array of `list`, and those of its instances that the sorted list `rest` does not share. */
 void merge_free(struct catalog_instances list, struct catalog_instances rest) {
     void *items = (void *)list.items;
-    merge_trim(&list, &rest);
+    drop_common_ends(&list, &rest);
     for (size_t i = 0; i < list.count; i++) {
-        if (merge_seek(&rest, list.items[i]) != list.items[i]) {
+        if (merge_advance_to(&rest, list.items[i]) != list.items[i]) {
             free_instance(list.items[i]);
         }
     }

@@ -22,6 +22,8 @@ static uint64_t failed_after_ms(const struct catalog *catalog) {
     return config.suspect_to_down_after_us / 1000;
 }
 
+/* Notes when a probe of this agent was last answered, directly or through another member. Returns true if no answer has
+ * come for `failed-after`, so that members may be failing only because this agent is cut off. */
 bool own_probes_follow(struct catalog *catalog) {
     struct own_probes *probes = &catalog->probes;
     struct selkie_stats stats;

@@ -2,7 +2,12 @@
  *
  * The store hides the records of a member that fails or restarts. They are kept here until the member leaves or is
  * forgotten, until the records in the store match the digest in its member data again, or until it loses the right.
- * A record that is here but not in the store is called stale. */
+ * A record that is here but not in the store is called stale.
+ *
+ * A stale record is VANISHED while it is not known why the store has stopped showing it, and KEPT once the reason is
+ * that its writer has failed or restarted. A known_record wraps one entry of the store; its `record` is NULL if the
+ * value is invalid. A member has its records in three sorted arrays: by_key has all, by_id and by_endpoint only the
+ * valid ones. The cost of a record estimates its memory. A serial numbers a credential, and is 0 if it is not known. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 #include "base/minmax.h"
@@ -24,6 +29,8 @@ static uint64_t hash_item(uint64_t hash, const char *text, size_t number) {
     return fnv64_add(fnv64_add(hash, text, strlen(text)), end, sizeof end);
 }
 
+/* Hashes the definition of an instance, without its checks and its drain, so that a change of the definition can be
+ * detected. The letters mark the items as tags, metadata or addresses. */
 uint64_t records_hash(const struct instance_record *record) {
     uint64_t hash = hash_item(FNV64_INIT, record->service, record->weight);
     hash = hash_item(hash, record->id, record->warning_weight);
@@ -44,7 +51,8 @@ uint64_t records_hash(const struct instance_record *record) {
     return hash;
 }
 
-/* An invalid entry also gets a known_record, because its key counts in the member's digest. */
+/* Makes a known_record from an entry of the store, and notes the serial of its writer's credential for later
+ * revocations. An invalid entry gets one too, because its key counts in the member's digest. */
 static struct known_record *decode_entry(const selkie_node *node, const struct selkie_kv_entry *entry) {
     const size_t key_size = strlen(entry->key) + 1;
     struct known_record *known = memory_zeroed(1, sizeof *known + key_size);
@@ -139,12 +147,13 @@ static void count_as_stored(struct member_records *records, const struct known_r
     records->digest += record_key_digest(known->key);
 }
 
+/* Takes the record out of the member's arrays and sums, and releases their reference to it. */
 static void remove_record(struct member_records *records, struct known_record *known) {
     mark_vanished(records, known, 0); /* takes it out of stored_count and the digest */
     records->cost -= known->cost;
     sorted_remove(&records->by_key, order_by_key, known->key, known);
     if (known->record != NULL) {
-        (void)mark_unmerged(records, known);
+        (void)mark_unmerged(records, known); /* so that the next merge drops its instance */
         sorted_remove(&records->by_id, order_by_id, known->record, known);
         sorted_remove(&records->by_endpoint, order_by_endpoint_and_id, known, known);
     }
@@ -179,7 +188,8 @@ static bool can_replace_in_place(const struct member_records *records, const str
     return records->cost - previous->cost + known->cost <= MEMBER_RECORD_BYTES_MAX;
 }
 
-/* Most changes are of the state alone. A removal and an insertion would each move half of all three arrays. */
+/* Puts `known` into the positions that `previous` has in all three arrays. Most changes are only of health or drain,
+ * and a removal and an insertion would each move half of every array. */
 static void replace_in_place(struct member_records *records, struct known_record *previous,
                              struct known_record *known) {
     const size_t index = mark_unmerged(records, previous);
@@ -187,13 +197,14 @@ static void replace_in_place(struct member_records *records, struct known_record
     records->by_id.items[index] = known;
     sorted_exchange(&records->by_key, order_by_key, previous->key, previous, known);
     sorted_exchange(&records->by_endpoint, order_by_endpoint_and_id, previous, previous, known);
-    mark_vanished(records, previous, 0);
+    mark_vanished(records, previous, 0); /* takes it out of stored_count and the digest */
     records->cost -= previous->cost;
     records_release(previous);
     count_as_stored(records, known);
 }
 
-/* Takes ownership of the record. Returns false if there is no room for it. */
+/* Adds the record, or replaces the one with its key, and takes ownership of it. Returns false, and releases it, if the
+ * member would exceed its limits even without its stale records. */
 static bool put_record(struct member_records *records, struct known_record *known) {
     struct known_record *previous = sorted_find(&records->by_key, order_by_key, known->key);
     if (previous != NULL && can_replace_in_place(records, previous, known)) {
@@ -238,9 +249,10 @@ static bool has_lost_writer(const struct known_record *known, const struct selki
     return member->status == SELKIE_MEMBER_FAILED || !is_written_by(known, member);
 }
 
-/* Decides for each stale record whether it is kept or was withdrawn. The digest may lag behind for as long as a member
- * keeps registering, so a withdrawal must not wait for it. `member` is NULL if the node does not list the owner, and
- * then nothing is kept. */
+/* Marks the stale records whose writer has failed or restarted as kept. Any other stale record was withdrawn by its
+ * member, and is removed after VANISHED_MS. That does not wait for the member's digest to match, which may not happen
+ * while the member keeps registering. `member` is NULL if the node does not list the member, and then nothing is
+ * kept. */
 static void review_vanished(struct member_records *records, const struct selkie_node_member *member, uint64_t now_ms) {
     for (size_t i = records->by_key.count; i > 0; i--) {
         struct known_record *known = records->by_key.items[i - 1];
@@ -279,20 +291,21 @@ static void review_rights(const selkie_node *node, struct member_records *record
     if (!selkie_node_find_credential(node, &records->address, &credential)) {
         return;
     }
-    uint64_t lowest = UINT64_MAX; /* not looked up yet */
+    uint64_t lowest_valid = UINT64_MAX; /* not looked up yet */
     for (size_t i = records->by_key.count; i > 0; i--) {
         struct known_record *known = records->by_key.items[i - 1];
         if (known->state != RECORD_KEPT || known->serial == credential.serial) {
             continue;
         }
-        /* A process that gets a new credential signs its records again, which the store does not report. */
+        /* If the writer is still the current generation, it has signed its records again with its new credential. The
+         * store does not report that, so the serial is updated here. */
         if (member != NULL && is_written_by(known, member)) {
             known->serial = credential.serial;
         }
-        if (lowest == UINT64_MAX) {
-            lowest = lowest_valid_serial(node, &credential);
+        if (lowest_valid == UINT64_MAX) {
+            lowest_valid = lowest_valid_serial(node, &credential);
         }
-        const bool is_revoked = known->serial != 0 && known->serial < lowest;
+        const bool is_revoked = known->serial != 0 && known->serial < lowest_valid;
         if (is_revoked || !records_is_allowed(known, &credential)) {
             remove_record(records, known);
         }
@@ -308,8 +321,9 @@ bool records_is_owner_hidden(const selkie_node *node, const struct selkie_inet *
     return selkie_find(selkie_node_engine(node), address, &member) && member.state != SELKIE_DOWN;
 }
 
-/* Drops all stale records of a member that has left, or whose records in the store are complete without them. `member`
- * is NULL if the node does not list it. */
+/* Drops all stale records of a member that has left, or whose records in the store match its digest without them. While
+ * this agent is leaving, the records of members that have left stay. `member` is NULL if the node does not list it, and
+ * an empty name means that its member data has not arrived. */
 static void remove_stale_if_obsolete(const struct catalog *catalog, struct member_records *records,
                                      const struct selkie_node_member *member) {
     if (member == NULL) {
@@ -351,16 +365,17 @@ struct member_records *records_find(const struct catalog *catalog, const struct 
     return sorted_find(&catalog->records, order_by_address, address);
 }
 
+/* Returns true if the instance's member has a record of another instance at the same endpoint. */
 bool catalog_shares_endpoint(const struct catalog *catalog, const struct catalog_instance *instance) {
     const struct member_records *records = records_find(catalog, &instance->member->address);
     if (records == NULL) {
         return false;
     }
     const struct sorted *all = &records->by_endpoint;
-    const struct known_record like = {.record = (struct instance_record *)&instance->record,
-                                      .endpoint = instance->endpoint};
-    size_t index = sorted_search(all->items, all->count, order_by_endpoint, &like, SORTED_AT);
-    for (; index < all->count && order_by_endpoint(all->items[index], &like) == 0; index++) {
+    const struct known_record search_key = {.record = (struct instance_record *)&instance->record,
+                                            .endpoint = instance->endpoint};
+    size_t index = sorted_search(all->items, all->count, order_by_endpoint, &search_key, SORTED_AT);
+    for (; index < all->count && order_by_endpoint(all->items[index], &search_key) == 0; index++) {
         const struct known_record *known = all->items[index];
         const bool is_its_own = instance->has_record && strcmp(known->record->id, instance->record.id) == 0;
         if (!is_its_own) {
@@ -370,7 +385,7 @@ bool catalog_shares_endpoint(const struct catalog *catalog, const struct catalog
     return false;
 }
 
-static void free_owner(struct catalog *catalog, struct member_records *records) {
+static void free_member_records(struct catalog *catalog, struct member_records *records) {
     sorted_remove(&catalog->records, order_by_address, records, records);
     for (size_t i = 0; i < records->by_key.count; i++) {
         records_release(records->by_key.items[i]);
@@ -381,7 +396,7 @@ static void free_owner(struct catalog *catalog, struct member_records *records) 
     free(records);
 }
 
-static struct member_records *begin_change(struct catalog *catalog, const struct selkie_inet *address) {
+static struct member_records *find_or_add_records(struct catalog *catalog, const struct selkie_inet *address) {
     struct member_records *records = records_find(catalog, address);
     if (records == NULL) {
         records = memory_zeroed(1, sizeof *records);
@@ -400,15 +415,16 @@ static void finish_change(struct catalog *catalog, struct member_records *record
     set_in_list(&catalog->stale, &records->stale_link, has_stale(records));
     if (records->by_key.count == 0) {
         SELKIE_ASSERT(records->cost == 0 && records->digest == 0);
-        free_owner(catalog, records);
+        free_member_records(catalog, records);
     }
 }
 
+/* Drops the stale records that are no longer needed, and limits the memory of the rest. The list begins with the
+ * members that have had stale records for longest, so these keep theirs. */
 void records_review(struct catalog *catalog) {
     size_t cost = 0;
     LIST_EACH_SAFE (records, &catalog->stale, struct member_records, stale_link) {
-        if (cost + records->cost >
-            STALE_COST_MAX) { /* the members that have had stale records for longest keep theirs */
+        if (cost + records->cost > STALE_COST_MAX) {
             remove_stale(records);
             finish_change(catalog, records);
             continue;
@@ -429,7 +445,7 @@ void records_review_member(struct catalog *catalog, const struct selkie_inet *ad
 
 /* Adds a record from the saved file, as if the store had shown it and then hidden it. */
 void records_keep(struct catalog *catalog, const struct selkie_kv_entry *entry) {
-    struct member_records *records = begin_change(catalog, &entry->member);
+    struct member_records *records = find_or_add_records(catalog, &entry->member);
     struct known_record *known = decode_entry(catalog->options.node, entry);
     if (put_record(records, known)) {
         mark_vanished(records, known, catalog->now_ms);
@@ -438,8 +454,10 @@ void records_keep(struct catalog *catalog, const struct selkie_kv_entry *entry) 
     finish_change(catalog, records);
 }
 
+/* Applies a change that the store has reported. An entry without a value has disappeared from the store, which makes
+ * its record stale. */
 void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry *entry) {
-    struct member_records *records = begin_change(catalog, &entry->member);
+    struct member_records *records = find_or_add_records(catalog, &entry->member);
     if (entry->value != NULL) {
         (void)put_record(records, decode_entry(catalog->options.node, entry));
     } else {
@@ -449,7 +467,8 @@ void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry 
             mark_vanished(records, known, catalog->now_ms);
         }
     }
-    /* The rest of review_stale visits all records of the member, which would be too slow for each entry of a burst. */
+    /* Only this cheap test for unneeded stale records runs now. The others visit all records of the member, which is
+     * too slow for each entry of a burst, so records_review runs them periodically. */
     struct selkie_node_member found;
     remove_stale_if_obsolete(catalog, records, find_owner(catalog, records, &found));
     finish_change(catalog, records);
@@ -471,7 +490,7 @@ bool records_are_all_kept(const struct catalog *catalog, const struct selkie_nod
 
 void records_free(struct catalog *catalog) {
     while (catalog->records.count > 0) {
-        free_owner(catalog, catalog->records.items[catalog->records.count - 1]);
+        free_member_records(catalog, catalog->records.items[catalog->records.count - 1]);
     }
     free(catalog->records.items);
 }

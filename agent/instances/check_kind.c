@@ -16,6 +16,7 @@ const char *check_kind_name(enum check_kind kind) {
     return "";
 }
 
+/* Returns true if the application reports the status of such a check, so the agent does not run it. */
 bool check_kind_is_reported(enum check_kind kind) {
     switch (kind) {
     case CHECK_TTL:
@@ -42,6 +43,7 @@ bool check_kind_sends_request(enum check_kind kind) {
     return false;
 }
 
+/* Returns true if the HTTP status of a response decides the result of such a check. */
 bool check_kind_judges_status(enum check_kind kind) {
     switch (kind) {
     case CHECK_HTTP:
@@ -55,6 +57,7 @@ bool check_kind_judges_status(enum check_kind kind) {
     return false;
 }
 
+/* Returns true if such a check needs libcurl. The agent makes plain HTTP requests itself. */
 bool check_kind_uses_curl(enum check_kind kind, bool uses_tls) {
     switch (kind) {
     case CHECK_HTTP:

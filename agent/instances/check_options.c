@@ -1,3 +1,5 @@
+/* Parses and applies the options of a health check. An option that is 0 or empty has not been given. A status is an
+ * HTTP status code. */
 #include "agent/instances/check_options.h"
 
 #include "cli/suggestion.h"
@@ -200,6 +202,7 @@ static void inherit_text(char *text, const char *of_defaults) {
     }
 }
 
+/* Gives each option that was not given its value in `defaults`. */
 void check_options_inherit(struct check_options *options, const struct check_options *defaults) {
     options->every_ms = options->every_ms != 0 ? options->every_ms : defaults->every_ms;
     options->timeout_ms = options->timeout_ms != 0 ? options->timeout_ms : defaults->timeout_ms;

@@ -1,3 +1,5 @@
+/* Filters and selects instances that are described in the JSON of the API, where each instance is a `service` object. A
+ * selector is what a user types to choose instances: NAME, NAME:PORT, NAME:HOST:PORT, or id=ID, which sets `given`. */
 #define _GNU_SOURCE /* FNM_CASEFOLD */
 #include "agent/instances/filter.h"
 
@@ -15,8 +17,8 @@ static const char *const state_names[FILTER_STATE_COUNT + 1] = {"passing",  "fai
 bool service_filter_add_state(struct service_filter *filter, const char *state, struct error *error) {
     for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
         if (strcmp(state_names[i], state) == 0) {
-            filter->has_state[i] = true;
-            filter->has_any_state = true;
+            filter->wants_state[i] = true;
+            filter->filters_by_state = true;
             return true;
         }
     }
@@ -25,11 +27,11 @@ bool service_filter_add_state(struct service_filter *filter, const char *state, 
 
 bool service_filter_wants_only_lost(const struct service_filter *filter) {
     for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
-        if (filter->has_state[i] && strcmp(state_names[i], "lost") != 0) {
+        if (filter->wants_state[i] && strcmp(state_names[i], "lost") != 0) {
             return false;
         }
     }
-    return filter->has_any_state;
+    return filter->filters_by_state;
 }
 
 const char *service_shown_state(const json_t *service) {
@@ -41,14 +43,16 @@ const char *service_shown_state(const json_t *service) {
     return state;
 }
 
-static bool has_state(const struct service_filter *filter, const json_t *service) {
-    if (!filter->has_any_state) {
+/* Returns true if the filter asks for no state, or for one that the instance has. The two states differ only for a
+ * starting instance: its field "state" is "failing", it is shown as "starting", and it matches both. */
+static bool matches_wanted_state(const struct service_filter *filter, const json_t *service) {
+    if (!filter->filters_by_state) {
         return true;
     }
     const char *state = json_text_of(service, "state");
     const char *shown_state = service_shown_state(service);
     for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
-        if (!filter->has_state[i]) {
+        if (!filter->wants_state[i]) {
             continue;
         }
         if (strcmp(state, state_names[i]) == 0 || strcmp(shown_state, state_names[i]) == 0) {
@@ -67,12 +71,15 @@ bool service_filter_matches_member(const struct service_filter *filter, const ch
 }
 
 bool service_filter_matches(const struct service_filter *filter, const json_t *service) {
-    return has_state(filter, service) && service_filter_matches_name(filter, json_text_of(service, "name")) &&
+    return matches_wanted_state(filter, service) &&
+           service_filter_matches_name(filter, json_text_of(service, "name")) &&
            service_filter_matches_member(filter, json_text_of(service, "member"));
 }
 
 /* ---- Selecting ---- */
 
+/* Returns true if the selector is exactly the ID of the instance: a given ID, or the endpoint that is its default
+ * ID. */
 static bool has_id(const json_t *service, const struct instance_id *selector) {
     struct instance_id id;
     struct error ignored;
@@ -85,7 +92,8 @@ static bool has_id(const json_t *service, const struct instance_id *selector) {
     return instance_id_read(&id, json_text_of(service, "id"), &ignored) && instance_id_equal(&id, selector);
 }
 
-/* Compares with the address that clients use, so that NAME:ADDRESS:PORT also works with the member's address. */
+/* Returns true if the instance has the selector's name, and its port and host as far as the selector has them. It
+ * compares the address at which the instance is reached, so NAME:ADDRESS:PORT also works with the member's address. */
 static bool has_name_and_address(const json_t *service, const struct instance_id *selector) {
     const char *name = json_text_of(service, "name");
     if (selector->given[0] != '\0') {
@@ -104,6 +112,7 @@ static bool has_name_and_address(const json_t *service, const struct instance_id
     return instance_id_read(&id, json_text_of(service, "endpoint"), &ignored) && instance_id_selects(selector, &id);
 }
 
+/* Returns the instances that the selector chooses, as a list that the caller frees. */
 json_t *service_select(const json_t *services, const struct instance_id *selector) {
     json_t *selected = json_array(), *service;
     size_t i;
@@ -120,14 +129,16 @@ json_t *service_select(const json_t *services, const struct instance_id *selecto
     return selected;
 }
 
-bool service_refuse_unknown(const json_t *own, const char *instances, struct error *error) {
-    struct suggestion suggestion = suggestion_for(instances);
-    bool is_name = strchr(instances, ':') == NULL;
+/* Sets the error for a service name or an ID that none of this member's instances has, and suggests a similar one.
+ * Always returns false. */
+bool service_refuse_unknown(const json_t *own_instances, const char *name_or_id, struct error *error) {
+    struct suggestion suggestion = suggestion_for(name_or_id);
+    bool is_name = strchr(name_or_id, ':') == NULL;
     const json_t *service;
     size_t i;
-    json_array_foreach(own, i, service) {
+    json_array_foreach(own_instances, i, service) {
         suggestion_add(&suggestion, json_string_value(json_object_get(service, is_name ? "name" : "id")));
     }
-    error_set(error, "this member has no %s \"%s\"", is_name ? "service" : "instance", instances);
+    error_set(error, "this member has no %s \"%s\"", is_name ? "service" : "instance", name_or_id);
     return suggestion_complete(&suggestion, "", "`selkie services` lists the services of all members", error);
 }

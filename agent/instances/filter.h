@@ -11,7 +11,7 @@ enum { FILTER_STATE_COUNT = 5 };
 /* Names can contain * and ?. NULL: any. */
 struct service_filter {
     const char *name, *member;
-    bool has_state[FILTER_STATE_COUNT], has_any_state;
+    bool wants_state[FILTER_STATE_COUNT], filters_by_state;
     bool is_only_self; /* only the agent applies this, before it describes the instances of a member */
 };
 
@@ -35,7 +35,7 @@ const char *service_shown_state(const json_t *service);
  * with that port. id=ID chooses one instance. */
 json_t *service_select(const json_t *services, const struct instance_id *selector);
 
-/* Explains that the text `instances` selects none of this member's instances, and returns false. */
-bool service_refuse_unknown(const json_t *own, const char *instances, struct error *error);
+/* Explains that `name_or_id` selects none of this member's instances, and returns false. */
+bool service_refuse_unknown(const json_t *own_instances, const char *name_or_id, struct error *error);
 
 #endif

@@ -1,3 +1,6 @@
+/* Builds and validates an instance_spec, the definition of an instance. `tags` has the tags that member data can hold,
+ * separated by commas. The JSON object `details` has what only a record can publish. An instance can have one check of
+ * its own, which its options define, a TTL check, and further checks, which `check` lines of the settings define. */
 #include "agent/instances/instance.h"
 
 #include "agent/base/address_text.h"
@@ -29,6 +32,7 @@ static const char *skip_tag(const char *tags, size_t length) {
     return tags[length] == ',' ? tags + length + 1 : tags + length;
 }
 
+/* Returns all tags, as a list that the caller releases. If the details have tags, that list is complete. */
 json_t *instance_spec_tags(const struct instance_spec *spec) {
     json_t *list = json_object_get(spec->details, "tags");
     if (list != NULL) {
@@ -174,7 +178,8 @@ static bool set_own_check(struct instance_spec *spec, enum check_kind kind, stru
     return true;
 }
 
-/* `service` is "", or the name of a gRPC service after a slash. */
+/* Sets the instance's own check, and `check_word`, the canonical value of the option `check`. Repeating the same value
+ * is allowed. `service` is "", or a slash and the name of a gRPC service. */
 static bool set_check_word(struct instance_spec *spec, enum check_kind kind, const char *service, struct error *error) {
     char word[sizeof spec->check_word];
     snprintf(word, sizeof word, "%s%s", check_kind_name(kind), service);
@@ -188,7 +193,7 @@ static bool set_check_word(struct instance_spec *spec, enum check_kind kind, con
     return true;
 }
 
-/* The value is not quoted in the error: it may be a program with its secrets. */
+/* Parses the option `check`. The value is not quoted in the error: it may be a program with its secrets. */
 static bool set_check(struct instance_spec *spec, const char *value, struct error *error) {
     if (strcasecmp(value, "tcp") == 0) {
         return set_check_word(spec, CHECK_TCP, "", error);
@@ -251,7 +256,7 @@ static bool set_value(struct instance_spec *spec, const char *key, const char *v
         if (spec->id.given[0] != '\0') {
             return refuse_repetition(error);
         }
-        return instance_id_give(&spec->id, value, error);
+        return instance_id_set_given(&spec->id, value, error);
     }
     if (strcmp(key, "meta") == 0) {
         return add_meta(spec, value, error);
@@ -283,10 +288,12 @@ static bool set_value(struct instance_spec *spec, const char *key, const char *v
         }
         return address_text_read_port(value, &spec->check_port, error);
     }
-    /* check_key has passed, and all its other keys are "check-" and an option of a check. */
+    /* The caller has validated the key, and all remaining keys are "check-" and an option of a check. */
     return check_options_set(&spec->check_options, key + strlen(CHECK_PREFIX), value, error);
 }
 
+/* Refuses an unknown option, and suggests a similar one. The error shows only the part of the key that cannot be a
+ * secret. */
 static bool check_key(const char *key, struct error *error) {
     static const char *const keys[] = {"tag",
                                        "weight",
@@ -320,6 +327,7 @@ static bool check_key(const char *key, struct error *error) {
     return false;
 }
 
+/* Sets one option. `value` is NULL for a word without "=", which only a switch may be, and then means "yes". */
 bool instance_spec_set(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
     if (!check_key(key, error)) {
         return false;
@@ -358,6 +366,8 @@ bool instance_spec_has_check(const struct instance_spec *spec) {
     return spec->has_own_check || spec->check_ttl_ms != 0 || json_object_get(spec->details, "checks") != NULL;
 }
 
+/* Returns true if member data cannot describe the instance alone. It has no room for a given ID, for details, or for
+ * the fact that `strict` is only implied by Consul's format. */
 bool instance_spec_needs_record(const struct instance_spec *spec) {
     if (spec->id.given[0] != '\0' || !instance_id_suits_member_data(&spec->id)) {
         return true;
@@ -376,6 +386,8 @@ bool instance_spec_is_basic(const struct instance_spec *spec) {
            options->successes == 0 && options->remove_after_ms == 0;
 }
 
+/* Refuses options for HTTP or gRPC requests that no check would use: neither the instance's own check, nor one of its
+ * further checks. */
 static bool validate_request_options(const struct instance_spec *spec, struct further_checks further,
                                      struct error *error) {
     const struct check_options *options = &spec->check_options;
@@ -412,6 +424,7 @@ static bool has_option_without_check(const struct instance_spec *spec, struct fu
     if (has_timing_option(&spec->check_options)) {
         return true; /* at most a TTL check is left, which the agent does not run */
     }
+    /* remove-after needs a check that can fail, and a TTL check is enough. */
     return spec->check_options.remove_after_ms != 0 && spec->check_ttl_ms == 0;
 }
 

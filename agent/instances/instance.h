@@ -44,7 +44,7 @@ struct instance_id {
 bool instance_id_read(struct instance_id *id, const char *text, struct error *error);
 
 /* Validates and sets the given ID. */
-bool instance_id_give(struct instance_id *id, const char *given, struct error *error);
+bool instance_id_set_given(struct instance_id *id, const char *given, struct error *error);
 
 /* Parses what instance_id_read parses, or id=ID. */
 bool instance_id_read_selector(struct instance_id *id, const char *text, struct error *error);

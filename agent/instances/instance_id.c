@@ -1,4 +1,8 @@
-/* The identity of an instance (instance.h). */
+/* The identity of an instance (instance.h).
+ *
+ * It has an endpoint, and may have a given ID (`given`). The host of the endpoint is an IP in `address`, or a name in
+ * `host`. If both are unset, the instance is at the member's address. An identity without a port is a name alone, and
+ * stands for a whole service, unless `has_no_port` says that the port is `none`. */
 #include "agent/base/address_text.h"
 #include "agent/base/text_copy.h"
 #include "agent/instances/instance.h"
@@ -71,7 +75,8 @@ bool instance_text_is_valid(const char *text) {
 
 /* ---- Parsing ---- */
 
-/* Parses an IP address into id->address, or a host name into id->host. The caller sets the port afterwards. */
+/* Parses an IP address into id->address, or a host name into id->host. The parser of addresses needs a port, so it gets
+ * a dummy, and the caller sets the real port afterwards. */
 static bool read_host(struct instance_id *id, const char *text, size_t length, struct error *error) {
     char with_port[INSTANCE_ID_SIZE];
     snprintf(with_port, sizeof with_port, "%.*s:1", (int)length, text);
@@ -108,6 +113,7 @@ static bool read_address(struct instance_id *id, const char *text, struct error 
     return true;
 }
 
+/* Parses NAME, NAME:PORT or NAME:HOST:PORT. */
 bool instance_id_read(struct instance_id *id, const char *text, struct error *error) {
     size_t length = strcspn(text, ":");
     *id = (struct instance_id){.service = ""};
@@ -124,7 +130,7 @@ bool instance_id_read(struct instance_id *id, const char *text, struct error *er
     return read_address(id, text + length + 1, error);
 }
 
-bool instance_id_give(struct instance_id *id, const char *given, struct error *error) {
+bool instance_id_set_given(struct instance_id *id, const char *given, struct error *error) {
     if (*given == '\0' || strlen(given) >= sizeof id->given || !instance_text_is_valid(given)) {
         return error_set(error, "an ID of 1 to %zu bytes of UTF-8 without control characters is expected",
                          sizeof id->given - 1);
@@ -136,7 +142,7 @@ bool instance_id_give(struct instance_id *id, const char *given, struct error *e
 bool instance_id_read_selector(struct instance_id *id, const char *text, struct error *error) {
     *id = (struct instance_id){.service = ""};
     if (strncmp(text, "id=", strlen("id=")) == 0) {
-        return instance_id_give(id, text + strlen("id="), error);
+        return instance_id_set_given(id, text + strlen("id="), error);
     }
     return instance_id_read(id, text, error);
 }
@@ -167,8 +173,8 @@ bool instance_id_suits_member_data(const struct instance_id *id) {
     return service_name_is_valid(id->service) && id->host[0] == '\0' && !id->has_no_port;
 }
 
-/* Each operation formats an ID several times. With printf, that took a quarter of its time. These functions return the
- * end of the text. */
+/* Writes the number in decimal at `end`, and returns the new end of the text. It avoids printf, which took a quarter of
+ * the time of an operation on the table, because each formats an ID several times. */
 static char *put_number(char *end, unsigned number) {
     size_t digits = 1;
     for (unsigned rest = number / 10; rest > 0; rest /= 10) {
@@ -267,6 +273,8 @@ uint64_t instance_id_hash(const struct instance_id *id) {
     return hash;
 }
 
+/* Returns true if the instance matches what a user has typed to select instances: a given ID, NAME:HOST:PORT, NAME or
+ * NAME:PORT. */
 bool instance_id_selects(const struct instance_id *selector, const struct instance_id *instance) {
     if (selector->given[0] != '\0') {
         return instance_id_equal(selector, instance);

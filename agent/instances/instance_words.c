@@ -1,4 +1,7 @@
-/* The description of an instance as words (instance.h). */
+/* The description of an instance as words (instance.h).
+ *
+ * An example is `web:8081 tag=canary strict`. Blanks separate the words, so free-form values (of id=, tag= and meta=)
+ * are escaped: the byte ESCAPE and two hexadecimal digits stand for one byte. */
 #include "agent/instances/instance.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
@@ -55,6 +58,8 @@ static const char *find_closing_quote(const char *word, const char *at) {
     return strchr(at + 1, *at);
 }
 
+/* Prepares a line of the settings for parsing: replaces each quoted free-form value by its escaped form, so that it is
+ * one word. plain_value then normalizes the line like any other setting. The caller frees the result. */
 char *instance_words_normalize(const char *line) {
     char *escaped = memory_zeroed(strlen(line) + 1, ESCAPED_SIZE);
     char *to = escaped;
@@ -98,6 +103,7 @@ static bool read_words(struct instance_spec *spec, char *text, struct error *err
     return true;
 }
 
+/* Parses and validates the words of an instance in the settings, where separate `check` lines can add checks to it. */
 bool instance_spec_read_setting(struct instance_spec *spec, const char *words, struct error *error) {
     /* The `check` lines are not known here, so this assumes that they use every option. */
     const struct further_checks any = {.has_any = true, .has_request = true, .take_options = true};
@@ -152,6 +158,7 @@ static void append_escaped(char **words, const char *key, const char *name, cons
     free(whole);
 }
 
+/* Appends the words for the given ID, the tags and the metadata. */
 static void append_details(char **words, const struct instance_spec *spec) {
     const json_t *tags = json_object_get(spec->details, "tags"), *value;
     const char *key;
@@ -168,6 +175,7 @@ static void append_details(char **words, const struct instance_spec *spec) {
     }
 }
 
+/* Returns the definition as words in a fixed order, without the options that are not set. The caller frees the text. */
 char *instance_spec_format(const struct instance_spec *spec) {
     const struct check_options *options = &spec->check_options;
     char id[INSTANCE_ID_SIZE];

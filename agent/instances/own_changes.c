@@ -1,4 +1,9 @@
-/* The operations of the table (own_table.h), and their commit. */
+/* The operations of the table (own_table.h), and their commit.
+ *
+ * Operations put the rows that they change into the list `changed`. The lifecycle of a row is CURRENT until it is
+ * REPLACED by a new row with its ID, REMOVED on request, or EVICTED by a conflict. It is WITHDRAWING if a commit has
+ * ended it, but the node still has its entry or record. The file is the one that stores registrations and drains across
+ * a restart. */
 #include "agent/base/own_member.h"
 #include "agent/instances/own_index.h"
 #include "agent/instances/own_records.h"
@@ -90,7 +95,8 @@ static const char *append_text(char **end, const char *text) {
     return copy;
 }
 
-/* Replaces the checks of the instance. The array and its texts are one allocation. */
+/* Replaces the checks of the instance by a copy of these, and updates the index of check IDs. The array and the three
+ * texts of each check, with their NULs, are one allocation. */
 static void copy_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,
                         size_t count) {
     size_t size = count * sizeof *checks + 1;
@@ -164,7 +170,8 @@ void own_table_remove(struct own_table *table, struct own_instance *instance) {
     own_index_set_lifecycle(table, instance, OWN_REMOVED);
 }
 
-/* A new definition of an instance keeps its health, drain and check results, so it stays in or out of rotation. */
+/* Makes `row` the replacement of `old`, which has the same ID. The row takes over the health, the drain, the check
+ * results and the runner of the checks, so that a new definition does not move the instance into or out of rotation. */
 static void inherit_from_row(struct own_table *table, struct own_instance *row, struct own_instance *old) {
     SELKIE_ASSERT(old->origin == row->origin && old->stream == NULL);
     own_index_set_lifecycle(table, old, OWN_REPLACED);
@@ -189,12 +196,14 @@ static void init_row_state(struct own_table *table, struct own_instance *row) {
     if (!table->is_dry_run) {
         own_states_resume(table, row);
     }
-    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_removes_drained(row)) {
+    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_removes_only_drained(row)) {
         row->drain = memory_copy(""); /* a new port must not put a drained service back into rotation */
     }
     row->health = health_of_checks(row, SELKIE_HEALTH_UNCHECKED);
 }
 
+/* Adds a tentative row for the request, unless it conflicts with another instance. The row takes its state from the
+ * instance with the same ID, which it replaces, or else from the previous run. */
 enum service_result own_table_put(struct own_table *table, const struct own_request *request, struct error *error) {
     const struct instance_spec *spec = &request->definition->spec;
     const enum instance_origin origin = request->is_setting ? ORIGIN_SETTINGS : origin_of(request->definition);
@@ -202,7 +211,7 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
     if (result != SERVICE_OK) {
         return result;
     }
-    /* `old` is the offered instance with this ID. `stored` is the same row, or else an inactive registration. */
+    /* `old` is the offered instance with this ID. `stored` is the registration with this ID, which may be inactive. */
     struct own_instance *old = own_table_find(table, &spec->id);
     struct own_instance *stored = request->is_setting ? NULL : own_table_find_registration(table, &spec->id);
     struct own_instance *row = add_tentative_row(table, request->definition, origin, old != NULL ? old : stored);
@@ -214,12 +223,15 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
         init_row_state(table, row);
     }
     if (stored != NULL && stored->is_inactive) {
-        /* Nothing passes from one kind of socket to the other, so the operator evicts the registration of a client. */
+        /* A row replaces only one of its own origin. So if the operator takes the ID of a client's registration, that
+         * registration is evicted. */
         own_index_set_lifecycle(table, stored, stored->origin == origin ? OWN_REPLACED : OWN_EVICTED);
     }
     return SERVICE_OK;
 }
 
+/* Adds an inactive row for a stored registration that could not be restored, so that it stays in the file. If the ID is
+ * registered already, it returns that row instead. */
 struct own_instance *own_table_put_inactive(struct own_table *table, const struct definition *definition) {
     struct own_instance *row = own_table_find_registration(table, &definition->spec.id);
     if (row != NULL) {
@@ -228,7 +240,8 @@ struct own_instance *own_table_put_inactive(struct own_table *table, const struc
     row = add_row(table, definition, origin_of(definition), NULL);
     row->is_inactive = true;
 
-    /* Its drain may be only in the snapshot. But if a setting now has this ID, that drain is the setting's. */
+    /* Takes over the drain of the previous run, which only the snapshot may have. But if an offered instance now has
+     * this ID, the drain belongs to that instance. */
     if (own_table_find(table, own_id(row)) == NULL) {
         own_states_resume(table, row);
     }
@@ -254,11 +267,12 @@ static bool changes_file(const struct own_instance *row) {
     if (!row->is_new || !is_stored(row)) {
         return false;
     }
-    const struct own_instance *old = own_index_replaced_by(row);
+    const struct own_instance *old = own_index_predecessor(row);
     return old == NULL || !definition_equal(&old->definition, &row->definition);
 }
 
-/* Ends a commit or an abort: no row is new any more, and the rows that have ended are freed. */
+/* Ends a commit or an abort: no row is new any more, and the rows that have ended are freed, unless the node still has
+ * their entry or record. Overflowed instances then move into the room that this has made in member data. */
 static void end_change(struct own_table *table) {
     bool has_freed_room = false;
     LIST_EACH_SAFE (row, &table->changed, struct own_instance, changed_link) {
@@ -266,7 +280,7 @@ static void end_change(struct own_table *table) {
         SELKIE_ASSERT(!row->is_inactive || (!row->is_in_member_data && !row->has_record));
         row->is_new = false;
         if (row->is_stale && own_instance_is_offered(row)) {
-            SELKIE_ASSERT(table->has_backlog); /* it stays in the list, for the next step */
+            SELKIE_ASSERT(table->has_backlog); /* a limited commit has left it for the next one, so it stays listed */
         } else if (row->lifecycle == OWN_CURRENT) {
             row->is_stale = false;
             list_remove(&table->changed, &row->changed_link);
@@ -294,7 +308,8 @@ static void drop_changes(struct own_table *table, bool were_published) {
             row->is_stale = were_published;
         }
     }
-    /* The publisher withdraws replaced rows last, so an instance whose previous row returns is never missing. */
+    /* If a new row gives way to a returning one with its ID, it counts as replaced. The publisher withdraws replaced
+     * rows only after it has published the others, so the instance is never missing. */
     OWN_CHANGED_EACH (row, table) {
         if (row->is_new && own_table_find(table, own_id(row)) != NULL) {
             own_index_set_lifecycle(table, row, OWN_REPLACED);
@@ -317,6 +332,8 @@ void own_table_end_dry_run(struct own_table *table) {
     drop_changes(table, false);
 }
 
+/* Publishes the changed rows, and makes the changes final, or undoes them if the node refuses. A committed new row
+ * replaces its held state by its current state. `records_max` limits how many existing records are rewritten now. */
 static enum service_result commit_rows(struct own_table *table, size_t records_max, struct error *error) {
     const enum service_result result = own_table_publish_up_to(table, records_max, error);
     if (result != SERVICE_OK) {
@@ -360,7 +377,8 @@ static bool is_only_in_tags(const struct own_table *table, const char *service) 
     return true;
 }
 
-/* A service that is only in the tags gets a row too, for its drain. Returns true if the table has changed. */
+/* Adds, replaces or removes the row for the service in the tags. That service needs a row to hold its drain, unless
+ * another row describes or hides it. Returns true if the table has changed. */
 static bool follow_tags(struct own_table *table) {
     const struct selkie_node_member self = own_member(table->node);
     const char *service = selkie_node_tag(&self, "service");

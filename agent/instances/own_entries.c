@@ -1,3 +1,7 @@
+/* Computes the entry that member data should have at an endpoint, and makes the node publish it. The scope says which
+ * of the instances there the entry stands for: all offered ones, only those that it stands for already
+ * (`is_in_member_data`), or none. OWN_PEERS_EACH visits all rows that have the same endpoint or service as a row,
+ * including that row. Functions that return an int return 0 or an error of the node. */
 #include "agent/instances/own_entries.h"
 
 #include "agent/base/own_member.h"
@@ -28,8 +32,9 @@ static unsigned rank_in_entry(const struct own_instance *instance) {
     return ranks[instance->health] + (instance->drain == NULL ? NOT_DRAINED : 0);
 }
 
-/* Sets the service, address, tags and has_record of the entry at the row's endpoint. It gets the tags of all instances
- * in the scope, which `merged` collects and holds. Returns false if the scope has no instance. */
+/* Begins the entry for the row's endpoint: sets its service, address, tags and has_record from the instances in the
+ * scope. The entry gets the tags of all of them. `merged` is only the buffer for these tags, and the entry points into
+ * it. Returns false if the scope has no instance. */
 static bool describe_instances(const struct own_instance *row, enum entry_scope scope, struct instance_spec *merged,
                                struct selkie_node_instance *entry) {
     struct error ignored; /* only instances with records share an entry, and the records have all tags */
@@ -50,7 +55,7 @@ static bool describe_instances(const struct own_instance *row, enum entry_scope 
             (void)instance_spec_set(merged, "tag", spec->tags, &ignored);
         }
     }
-    instance_spec_free(merged); /* only the tags that did not fit: merged->tags stays valid */
+    instance_spec_free(merged); /* frees only the list of tags that did not fit: merged->tags stays valid */
     return entry->service != NULL;
 }
 
@@ -84,27 +89,29 @@ static int ignore_unknown(int failed) {
     return failed == SELKIE_NODE_E_UNKNOWN_SERVICE ? 0 : failed;
 }
 
-/* Returns true if this change begins (`is_draining`) or ends the drain of an existing row, and a call for the whole
- * service can do that. */
-static bool can_change_with_service(const struct own_instance *row, bool is_draining) {
+/* Returns true if this existing row has an unpublished change, and wants the drain state `should_drain`, so that a call
+ * for its whole service may set that state. */
+static bool can_drain_with_service(const struct own_instance *row, bool should_drain) {
     if (!own_instance_is_offered(row) || !row->is_stale || row->is_new) {
         return false;
     }
-    if (is_draining) {
+    if (should_drain) {
         return row->drain != NULL;
     }
     /* An instance with checks must be set to "starting" before its drain ends, so its entry needs a call of its own. */
     return row->drain == NULL && row->check_count == 0;
 }
 
-/* Returns true if the row's service has several published instances, and the drain of all of them begins or ends. */
-static bool changes_whole_service(const struct own_instance *row, bool is_draining) {
+/* Returns true if one call to the node can begin (`should_drain`) or end the drain of the row's whole service, instead
+ * of one call for each entry. All published instances of the service must have changed and want that state. With only
+ * one instance, nothing would be saved. */
+static bool can_drain_whole_service(const struct own_instance *row, bool should_drain) {
     size_t count = 0;
     OWN_PEERS_EACH (each, row, OWN_BY_SERVICE) {
         if (!each->is_in_member_data && !each->has_record) {
             continue;
         }
-        if (!can_change_with_service(each, is_draining)) {
+        if (!can_drain_with_service(each, should_drain)) {
             return false;
         }
         count++;
@@ -113,10 +120,10 @@ static bool changes_whole_service(const struct own_instance *row, bool is_draini
 }
 
 /* Each change of member data takes time that grows with the cluster, so one call drains a whole service. */
-static int drain_entry(const struct own_table *table, const struct own_instance *row, bool is_draining) {
+static int drain_entry(const struct own_table *table, const struct own_instance *row, bool should_drain) {
     const struct instance_id *id = own_id(row);
-    const struct selkie_inet *address = changes_whole_service(row, is_draining) ? NULL : &id->address;
-    return ignore_unknown(selkie_node_drain_instance(table->node, id->service, address, is_draining));
+    const struct selkie_inet *address = can_drain_whole_service(row, should_drain) ? NULL : &id->address;
+    return ignore_unknown(selkie_node_drain_instance(table->node, id->service, address, should_drain));
 }
 
 /* Ignores the drain, which the node sets in a separate call. */
@@ -134,9 +141,11 @@ static void mark_published(const struct own_instance *row, enum entry_scope scop
     }
 }
 
+/* Adds the entry `wanted` to member data. The node sets the drain of an entry in a separate call. */
 static int add_entry(const struct own_table *table, const struct own_instance *row, enum entry_scope scope,
                      const struct selkie_node_instance *wanted) {
-    /* The node gossips each step, so an instance must not pass before it is drained. */
+    /* The node gossips each step. So a drained instance is first added as unchecked: otherwise readers would see it
+     * passing until the drain follows. */
     struct selkie_node_instance first = *wanted;
     first.health = wanted->is_draining ? SELKIE_HEALTH_UNCHECKED : wanted->health;
     int failed = selkie_node_set_instance(table->node, &first);
@@ -161,7 +170,9 @@ static int add_entry(const struct own_table *table, const struct own_instance *r
     return drain_entry(table, row, false);
 }
 
-/* A drain begins first and ends last, so the instance does not pass in between. */
+/* Changes the entry in member data from `actual` to `wanted`. The node sets the drain in a separate call, and gossips
+ * each step. So a drain begins before the other changes and ends after them, and the instance gets no traffic in
+ * between. */
 static int change_entry(const struct own_table *table, const struct own_instance *row,
                         const struct selkie_node_instance *actual, const struct selkie_node_instance *wanted) {
     const bool is_current = is_same_entry(wanted, actual); /* the texts of `actual` do not outlast a change */
@@ -201,6 +212,7 @@ static int remove_entry(const struct own_table *table, const struct own_instance
     return ignore_unknown(selkie_node_remove_instance(table->node, own_id(row)->service, &own_id(row)->address));
 }
 
+/* Adds, changes or removes the entry at the row's endpoint, so that it stands for the instances in the scope. */
 static int apply_difference(const struct own_table *table, const struct own_instance *row, enum entry_scope scope) {
     struct instance_spec merged = {.details = NULL};
     struct selkie_node_instance wanted, actual;
@@ -223,6 +235,7 @@ int own_entries_update(const struct own_table *table, const struct own_instance 
     return 0;
 }
 
+/* Describes the error `failed`, with which the node has refused the row's entry. */
 void own_entries_explain(const struct own_table *table, const struct own_instance *row, int failed,
                          struct error *error) {
     const struct selkie_node_member self = own_member(table->node);

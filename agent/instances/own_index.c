@@ -66,7 +66,9 @@ static void leave_group(struct own_table *table, struct own_link *link) {
 
 /* ---- Finding ---- */
 
-/* Returns NULL if the index does not list such an instance. */
+/* Returns the key of this instance in the index, which may be written to `text`. Returns NULL if the index does not
+ * list it by its identity: OWN_BY_LOCAL_SERVICE has only the instances at the member's own address that member data can
+ * hold, and OWN_BY_CHECK has the IDs of checks as keys. */
 static const char *key_of(enum own_index index, const struct instance_id *id, char text[INSTANCE_ID_SIZE]) {
     switch (index) {
     case OWN_BY_ID:
@@ -104,7 +106,8 @@ const struct own_link *own_index_first_peer(const struct own_instance *row, enum
     return LIST_FRONT(&row->links[index].group->links, struct own_link, link);
 }
 
-struct own_instance *own_index_replaced_by(const struct own_instance *row) {
+/* Returns the row that this new row replaces, or NULL. */
+struct own_instance *own_index_predecessor(const struct own_instance *row) {
     if (!row->is_new) {
         return NULL;
     }
@@ -123,7 +126,8 @@ static bool is_removed_setting(const struct own_instance *row) {
     return is_configured && row->lifecycle == OWN_REMOVED;
 }
 
-/* Also updates the counts of removed rows in the row's service. The drain of a removed row does not change, so nothing
+/* Sets the lifecycle, and updates how many settings of the row's service are being removed, and how many of those are
+ * drained. A new setting uses these counts to inherit the drain. The drain of a removed row does not change, so nothing
  * else has to update them. */
 static void assign_lifecycle(struct own_instance *row, enum own_lifecycle lifecycle) {
     struct own_group *service = row->links[OWN_BY_SERVICE].group;
@@ -139,7 +143,7 @@ static void assign_lifecycle(struct own_instance *row, enum own_lifecycle lifecy
     }
 }
 
-bool own_index_removes_drained(const struct own_instance *row) {
+bool own_index_removes_only_drained(const struct own_instance *row) {
     const struct own_group *service = row->links[OWN_BY_SERVICE].group;
     return service->removed_count > 0 && service->removed_drained_count == service->removed_count;
 }
@@ -187,7 +191,8 @@ void own_index_remove_checks(struct own_table *table, struct own_instance *row) 
     row->check_links = NULL;
 }
 
-/* A replacement keeps its place in the group, so a renewal does not reorder the tags of a shared entry. */
+/* Adds the row to its group in one index, if that index lists it. It goes directly after the row that it replaces, or
+ * else to the end. So registering an instance again does not reorder the tags of a shared entry. */
 static void join_group(struct own_table *table, struct own_instance *row, enum own_index index,
                        struct own_instance *replaced) {
     char text[INSTANCE_ID_SIZE];

@@ -21,11 +21,11 @@ void own_index_set_lifecycle(struct own_table *table, struct own_instance *row, 
 void own_index_set_pending(struct own_table *table, struct own_instance *row, bool is_pending);
 
 /* Returns the row that a new row replaces, or NULL. */
-struct own_instance *own_index_replaced_by(const struct own_instance *row);
+struct own_instance *own_index_predecessor(const struct own_instance *row);
 
 /* Returns true if this change removes instances of the row's service from the settings or the tags, and all of them
  * are drained. */
-bool own_index_removes_drained(const struct own_instance *row);
+bool own_index_removes_only_drained(const struct own_instance *row);
 
 /* All rows that have the same key as this row, which is among them. */
 #define OWN_PEERS_EACH(each, row, index) OWN_LINKS_EACH (each, own_index_first_peer(row, index), own_link_itself)

@@ -9,7 +9,11 @@
  * own_table_commit_step leaves some rows stale for the next call: see is_in_this_step.
  *
  * Only the node knows whether an entry fits. If it does not, the entry stands for fewer instances, and the others have
- * only their records: see fit_entry. Functions that return an int return an error of the node. */
+ * only their records: see fit_entry. Functions that return an int return an error of the node.
+ *
+ * OWN_PEERS_EACH visits all rows that have the same endpoint or service as a row, including that row. `has_record` says
+ * that a row needs a record, even if that is not written yet. If the node refuses a new row, `table->refused` is set
+ * and the publication ends. If it refuses the change of an existing row, that row becomes pending. */
 #include "agent/base/own_member.h"
 #include "agent/instances/own_entries.h"
 #include "agent/instances/own_index.h"
@@ -48,8 +52,8 @@ static bool is_in_this_step(struct publication *publication, const struct own_in
 
 /* ---- Records ---- */
 
-/* Leaves the instance to own_table_retry. */
-static void postpone(struct own_table *table, struct own_instance *instance, const struct error *error) {
+/* Turns a stale row into a pending one, which own_table_retry publishes later. */
+static void make_pending(struct own_table *table, struct own_instance *instance, const struct error *error) {
     if (!instance->is_pending && table->host.postponed != NULL) {
         table->host.postponed(table->host.context, instance, error->text);
     }
@@ -57,11 +61,13 @@ static void postpone(struct own_table *table, struct own_instance *instance, con
     instance->is_stale = false;
 }
 
+/* Writes the instance's record. If the store is full while the agent starts, or while the row is pending already, that
+ * is no error: the row is pending, and is retried later. */
 static int publish_record(struct own_table *table, struct own_instance *instance, struct error *error) {
     const int failed = own_records_write(table, instance, error);
     if (failed == SELKIE_NODE_E_KV_FULL && (instance->is_pending || table->is_starting)) {
         /* A full store must not keep the agent from starting, or its instances out of member data. */
-        postpone(table, instance, error);
+        make_pending(table, instance, error);
     } else if (failed != 0) {
         return failed;
     }
@@ -82,8 +88,9 @@ static bool can_do_without_entry(const struct own_table *table, const struct own
     return is_out_already || !needs_member_data(table, instance);
 }
 
-/* Restricts the entry at the row's endpoint to a scope, and first gives a record to each instance outside it. Returns
- * KV_FULL if there is no room for one, and TOO_LARGE if an instance cannot do without the entry. */
+/* Makes the entry at the row's endpoint stand only for the instances in `scope`. Each other instance there first gets a
+ * record, so that it stays visible. Returns KV_FULL if the store has no room for such a record, and TOO_LARGE if an
+ * instance cannot do without the entry. */
 static int restrict_entry(struct own_table *table, const struct own_instance *row, enum entry_scope scope,
                           struct error *error) {
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
@@ -108,7 +115,8 @@ static int restrict_entry(struct own_table *table, const struct own_instance *ro
 }
 
 /* Publishes the largest entry that fits: one for all instances at the endpoint, one for those that it has stood for so
- * far, or none. */
+ * far, or none. After OVERFLOWS_MAX entries have not fitted, the first attempt is skipped to save time, unless the
+ * instance cannot do without member data. */
 static int fit_entry(struct publication *publication, const struct own_instance *row, struct error *error) {
     struct own_table *table = publication->table;
     if (publication->overflows < OVERFLOWS_MAX || needs_member_data(table, row)) {
@@ -135,7 +143,7 @@ static void fail_instance(struct publication *publication, struct own_instance *
     if (instance->is_new) {
         publication->table->refused = instance;
     } else {
-        postpone(publication->table, instance, error);
+        make_pending(publication->table, instance, error);
     }
 }
 
@@ -159,7 +167,7 @@ static void publish_records(struct publication *publication, const struct own_in
             continue;
         }
         const int failed = publish_record(table, each, &error);
-        const struct own_instance *replaced = own_index_replaced_by(each);
+        const struct own_instance *replaced = own_index_predecessor(each);
         if (failed != 0) {
             fail_instance(publication, each, failed, &error);
         } else if (replaced != NULL) {
@@ -173,13 +181,15 @@ static void publish_records(struct publication *publication, const struct own_in
     }
 }
 
+/* Publishes the entry at the row's endpoint. If that fails, all offered instances there fail with it. */
 static void publish_entry(struct publication *publication, const struct own_instance *row) {
     struct error error;
     const int failed = fit_entry(publication, row, &error);
     if (failed == 0) {
         return;
     }
-    if (failed != SELKIE_NODE_E_KV_FULL) { /* the record has described that error */
+    /* KV_FULL comes from writing the record of an overflowed instance, which has set `error` already. */
+    if (failed != SELKIE_NODE_E_KV_FULL) {
         own_entries_explain(publication->table, row, failed, &error);
     }
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
@@ -189,7 +199,9 @@ static void publish_entry(struct publication *publication, const struct own_inst
     }
 }
 
-/* The entry does not wait for a postponed record, so a problem of the store cannot keep a failing instance in DNS. */
+/* Publishes the records at the row's endpoint, and then the entry, if member data can express that endpoint. The entry
+ * is published even if the record of an existing row could not be written, so a problem of the store cannot keep a
+ * failing instance in DNS. */
 static void publish_endpoint(struct publication *publication, const struct own_instance *row) {
     struct own_table *table = publication->table;
     publish_records(publication, row);
@@ -199,7 +211,7 @@ static void publish_endpoint(struct publication *publication, const struct own_i
     if (table->refused != NULL) {
         return;
     }
-    /* `postpone` clears is_stale, so the rows that still have it were published. */
+    /* The rows that have failed above are now pending instead of stale. So the remaining stale rows have succeeded. */
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         if (each->is_stale && own_instance_is_offered(each)) {
             own_index_set_pending(table, each, false);
@@ -221,6 +233,9 @@ static bool must_outlast_tag(const struct own_table *table, const struct own_ins
     return service != NULL && strcasecmp(service, own_id(row)->service) == 0;
 }
 
+/* Returns true if the row has ended, and its entry and record are to be withdrawn now. Replaced rows are withdrawn only
+ * in the second pass (`includes_replaced`), after their successors are published. An evicted row has lost a conflict,
+ * and a withdrawing row is left from a commit that could not withdraw it. */
 static bool must_withdraw(const struct own_table *table, const struct own_instance *row, bool includes_replaced) {
     if (!row->is_stale) {
         return false;
@@ -231,7 +246,7 @@ static bool must_withdraw(const struct own_table *table, const struct own_instan
     case OWN_REPLACED:
         return includes_replaced;
     case OWN_REMOVED:
-        return !must_outlast_tag(table, row);
+        return !must_outlast_tag(table, row); /* a drained service in the tags would pass without its entry */
     case OWN_EVICTED:
     case OWN_WITHDRAWING:
         break;
@@ -239,8 +254,9 @@ static bool must_withdraw(const struct own_table *table, const struct own_instan
     return true;
 }
 
-/* A shared entry can grow when an instance goes, because it gets the weight of another. If it then neither fits nor can
- * be given up, it keeps its former state. */
+/* Updates the entry at the endpoint of a row that has ended, so that it stands only for the remaining instances. The
+ * entry can get larger by that, because it takes the weight of another instance. If it then does not fit, records
+ * replace it. If that is impossible too, the entry stays as it was, which is no error. */
 static int shrink_entry(struct own_table *table, const struct own_instance *row) {
     struct error ignored;
     int failed = own_entries_update(table, row, ENTRY_OF_PUBLISHED);
@@ -253,7 +269,8 @@ static int shrink_entry(struct own_table *table, const struct own_instance *row)
     return failed;
 }
 
-/* After an error, the rows outlast the commit, and the next commit tries again. */
+/* Takes the rows that have ended at this row's endpoint out of the entry, and withdraws their records. If the entry
+ * cannot be changed, they stay marked as published, so the next commit tries again. */
 static void withdraw_endpoint(struct own_table *table, const struct own_instance *row, bool includes_replaced) {
     const int failed = shrink_entry(table, row);
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
@@ -284,8 +301,8 @@ static bool has_overflowed(const struct own_instance *instance) {
     return !instance->is_in_member_data && instance_id_suits_member_data(own_id(instance));
 }
 
-/* Takes the entry of the newest instance that can do without it out of member data. A client displaces no instance of
- * the operator. Returns false if it has not made room. */
+/* Makes room in member data: removes the entry of the newest instance for which a record is enough. If the room is for
+ * instances of clients, only the instance of a client is displaced. Returns false if it has not made room. */
 static bool displace_last_entry(struct own_table *table, bool is_for_client) {
     const struct own_instance *last = NULL;
     struct error ignored;
@@ -317,6 +334,8 @@ static void announce_records(struct own_table *table) {
     }
 }
 
+/* Removes one entry from member data, to make room for a tag or an election. It does so only if an instance of the
+ * operator has overflowed already. Returns false if it has not made room. */
 bool own_table_make_room(struct own_table *table) {
     OWN_INSTANCES_EACH (each, table) {
         if (has_overflowed(each) && each->origin != ORIGIN_CLIENT) {
@@ -342,6 +361,8 @@ enum service_result own_table_publish(struct own_table *table, struct error *err
     return own_table_publish_up_to(table, SIZE_MAX, error);
 }
 
+/* Publishes the stale rows, in the four steps that the top of this file lists. Of the existing instances that are only
+ * records, it publishes at most `records_max`, and the others stay stale for the next call. */
 enum service_result own_table_publish_up_to(struct own_table *table, size_t records_max, struct error *error) {
     struct publication publication = {.table = table, .records_left = records_max, .error = error};
     table->refused = NULL;

@@ -1,3 +1,7 @@
+/* Encodes the records of this member's instances, writes them to the store, and announces their digests in member data.
+ * An own_record tracks one published record: its `writer` is the row that wrote it last, and that row's `written`
+ * points back to it. Both digests and the cost, an estimate of the readers' memory, are sums over all records.
+ * Functions that return an int return 0 or an error of the node. */
 #include "agent/instances/own_records.h"
 
 #include "agent/base/own_member.h"
@@ -17,7 +21,7 @@ struct encoded_record {
     unsigned char bytes[SELKIE_KV_VALUE_MAX];
     size_t size; /* 0: it is too large */
     size_t cost;
-    uint32_t state;
+    uint32_t state_digest;
 };
 
 /* The lists that are built here end after RECORD_ITEMS_MAX + 1 items. That is enough for record_encode to refuse them,
@@ -35,6 +39,8 @@ static void list_tags(struct instance_record *record, const json_t *tags) {
     record->tags = list;
 }
 
+/* Sets the metadata and the tagged addresses of the record from the JSON `details`. The caller frees both arrays. A
+ * list that is too long ends after RECORD_ITEMS_MAX + 1 items, which is enough for record_encode to refuse it. */
 static void list_pairs(struct instance_record *record, const json_t *details) {
     json_t *meta = json_object_get(details, "meta");
     json_t *addresses = json_object_get(details, "tagged_addresses");
@@ -77,7 +83,7 @@ static void encode_record(struct encoded_record *encoded, const struct instance_
     record_key(record.service, record.id, encoded->key);
     encoded->size = record_encode(&record, encoded->bytes);
     encoded->cost = record_cost(&record, encoded->size);
-    encoded->state = record_state_digest(&record);
+    encoded->state_digest = record_state_digest(&record);
     free((void *)record.tags);
     free((void *)record.meta);
     free((void *)record.tagged_addresses);
@@ -95,6 +101,8 @@ static const char *find_type(const json_t *check) {
     return "ttl";
 }
 
+/* Returns false if the record of this instance would be too large. It encodes a trial record with the checks that the
+ * definition lists; their status does not affect the size. */
 bool instance_spec_fits_record(const struct instance_spec *spec) {
     const json_t *named = json_object_get(spec->details, "checks");
     struct record_check *checks = memory_zeroed(json_array_size(named) + 1, sizeof *checks);
@@ -116,7 +124,7 @@ bool instance_spec_fits_record(const struct instance_spec *spec) {
 struct own_record {
     const char *key; /* follows the struct */
     size_t cost;
-    uint32_t state;
+    uint32_t state_digest;
     struct own_instance *writer;
 };
 
@@ -146,8 +154,8 @@ static void remove_own_record(struct own_records *own, struct own_record *remove
     own->count--;
     own->cost -= removed->cost;
     own->digest -= record_key_digest(removed->key);
-    own->state -= removed->state;
-    SELKIE_ASSERT(own->count > 0 || (own->cost == 0 && own->digest == 0 && own->state == 0));
+    own->state_digest -= removed->state_digest;
+    SELKIE_ASSERT(own->count > 0 || (own->cost == 0 && own->digest == 0 && own->state_digest == 0));
     free(removed);
 }
 
@@ -175,16 +183,18 @@ static bool is_stored(const selkie_node *node, const struct selkie_kv_entry *wan
 
 /* ---- The difference ---- */
 
+/* Puts the digest and the state digest into member data, if either has changed. */
 int own_records_announce(const struct own_table *table) {
     const struct selkie_node_member self = own_member(table->node);
     const struct own_records *own = &table->records;
     const bool has_same_digest = selkie_node_record_digest(&self) == own->digest;
-    if (has_same_digest && selkie_node_record_state(table->node, &self.address) == own->state) {
+    if (has_same_digest && selkie_node_record_state(table->node, &self.address) == own->state_digest) {
         return 0;
     }
-    const int failed = selkie_node_announce_records(table->node, own->digest, own->state);
+    const int failed = selkie_node_announce_records(table->node, own->digest, own->state_digest);
     if (failed == SELKIE_NODE_E_TOO_LARGE && !has_same_digest) {
-        /* Readers need the digest, also if the caller cannot make room for the state. */
+        /* Both do not fit. Readers need at least the digest, even if the caller cannot make room. The error is still
+         * returned, so that the caller tries to make room for the state digest. */
         const int digest_failed = selkie_node_set_record_digest(table->node, own->digest);
         if (digest_failed != 0) {
             return digest_failed;
@@ -193,8 +203,8 @@ int own_records_announce(const struct own_table *table) {
     return failed;
 }
 
-/* Returns false if readers would reject the record, or if its key is that of another ID: a key has only the hash.
- * `before` is the published record with this key, or NULL. */
+/* Returns false if readers could not decode the record, or if its key collides with that of another instance: a key has
+ * only a hash of the ID. `before` is the published record with this key, or NULL. */
 static bool is_readable(const struct encoded_record *encoded, const struct own_record *before) {
     char id[INSTANCE_ID_SIZE];
     struct instance_record *decoded = record_decode(encoded->key, encoded->bytes, encoded->size);
@@ -229,7 +239,8 @@ static int validate_record(const struct own_records *own, const struct encoded_r
     return 0;
 }
 
-/* Describes SELKIE_NODE_E_KV_FULL. The node has that one error for two limits, which need different advice. */
+/* Describes SELKIE_NODE_E_KV_FULL. The node has that one error for two limits, which need different advice. So
+ * error->code tells them apart: the space that the store reserves for all records, or this member's share of it. */
 static void explain_full_store(const selkie_node *node, const struct selkie_kv_entry *entry, struct error *error) {
     char text[SELKIE_ERRMSG_SIZE];
     const char *why = selkie_node_kv_validate(node, entry, text);
@@ -241,7 +252,8 @@ static void explain_full_store(const selkie_node *node, const struct selkie_kv_e
     error->code = size > status.limit ? OWN_SPACE_FULL : OWN_SHARE_FULL;
 }
 
-/* `before` is the published record with this key, or NULL. */
+/* Writes the encoded record to the store, unless the store has it already. `before` is the published record with this
+ * key, or NULL. While the agent starts, the record may exceed the store's limit. */
 static int write_entry(const struct own_table *table, const struct encoded_record *encoded,
                        const struct own_record *before, struct error *error) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
@@ -251,8 +263,8 @@ static int write_entry(const struct own_table *table, const struct encoded_recor
                                           .is_ephemeral = true,
                                           .may_be_reserved = true,
                                           .may_exceed_limit = table->is_starting};
-    /* An unchanged record is not written again. A new state is certainly a change, which saves the lookup. */
-    const bool has_new_state = before != NULL && before->state != encoded->state;
+    /* If the state digest differs, the record has certainly changed, which saves the lookup in the store. */
+    const bool has_new_state = before != NULL && before->state_digest != encoded->state_digest;
     if (!has_new_state && is_stored(table->node, &entry)) {
         return 0;
     }
@@ -265,6 +277,8 @@ static int write_entry(const struct own_table *table, const struct encoded_recor
     return failed;
 }
 
+/* Encodes, validates and writes the instance's record, and then updates the sums and makes this row its writer.
+ * `drain_reason` may be NULL. */
 static int write_record(struct own_table *table, struct own_instance *instance, const char *drain_reason,
                         struct error *error) {
     struct own_records *own = &table->records;
@@ -290,8 +304,8 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     }
     own->cost += encoded.cost - record->cost;
     record->cost = encoded.cost;
-    own->state += encoded.state - record->state;
-    record->state = encoded.state;
+    own->state_digest += encoded.state_digest - record->state_digest;
+    record->state_digest = encoded.state_digest;
     record->writer = instance;
     instance->written = record;
     if (own->count == 1) {
@@ -302,6 +316,8 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     return 0;
 }
 
+/* Writes the instance's record, if this member's credential has the rights for that. If the record of a drained
+ * instance does not fit, it tries again without the reason for the drain. */
 int own_records_write(struct own_table *table, struct own_instance *instance, struct error *error) {
     char lower[SERVICE_NAME_SIZE];
     if (!own_rights_require(table->node, "service:", service_name_lower(own_id(instance)->service, lower), error) ||

@@ -1,3 +1,7 @@
+/* Decides which instances of this member can exist side by side. In a conflict, the operator wins: the instance of a
+ * client is refused, or evicted from the table. An instance hides the service in the tags if it has the same name at
+ * the member's address, because readers then ignore the tags. Functions named check_ or admit_ return false and set the
+ * error if they refuse. `old` is the instance with the same ID, or NULL. */
 #include "agent/instances/own_rules.h"
 
 #include "agent/base/own_member.h"
@@ -41,8 +45,10 @@ static bool would_hide_tags(const struct own_table *table, const struct instance
     return own_rules_covers_tags(id, service_tag(table)) && find_hiding(table, id->service, 0) == NULL;
 }
 
+/* Refuses the tags `service` and `port` if an instance hides them, unless that service has an instance at this very
+ * port. */
 bool own_rules_check_tags(const struct own_table *table, const char *service, uint16_t port, struct error *error) {
-    const struct own_instance *hiding = find_hiding(table, service, 0);
+    const struct own_instance *hiding = find_hiding(table, service, 0); /* at any port */
     char id[INSTANCE_ID_SIZE];
     if (hiding == NULL) {
         return true;
@@ -80,12 +86,14 @@ static const char *conflict_reason(const struct own_table *table, const struct i
     return NULL;
 }
 
+/* Refuses the instance of a client if it conflicts with an instance that has the same key in this index. The instance
+ * that it replaces does not count. */
 static bool check_no_conflict_in(const struct own_table *table, enum own_index index, const struct instance_id *client,
                                  const struct own_instance *replaced, struct error *error) {
     char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
     OWN_INSTANCES_LIKE (other, table, index, client) {
         if (other == replaced || other->origin == ORIGIN_TAGS) {
-            continue; /* would_hide_tags covers the service in the tags */
+            continue; /* the callers test the service in the tags separately, with would_hide_tags */
         }
         const char *reason = conflict_reason(table, client, own_id(other));
         if (reason != NULL) {
@@ -145,8 +153,9 @@ static struct selkie_inet server_address(const struct own_table *table, const st
     return address;
 }
 
-/* Refuses `id` if an instance at `endpoint` is the same server in another form. It compares public IDs, because only
- * member data has the port of the service in the tags. */
+/* Refuses `id` if an instance at `endpoint` is an alias: the same server, written once with and once without the
+ * member's address. The other instance counts only if it is in member data, or new. Its public ID is compared, which
+ * for the service in the tags includes the port. */
 static bool check_no_alias_at(const struct own_table *table, const struct instance_id *endpoint,
                               const struct instance_id *id, struct error *error) {
     const struct selkie_inet address = server_address(table, id);
@@ -164,8 +173,9 @@ static bool check_no_alias_at(const struct own_table *table, const struct instan
     return true;
 }
 
-/* NAME:PORT and NAME:ADDRESS:PORT with the member's address are one server, and a drain must not miss half of it.
- * Instances with IDs may share a server. */
+/* Refuses an instance that exists already in another spelling. NAME:PORT and NAME:ADDRESS:PORT with the member's
+ * address are one server, and draining one would leave the other in rotation. Instances with given IDs may share a
+ * server. */
 static bool check_no_alias(const struct own_table *table, const struct instance_id *id, struct error *error) {
     if (id->given[0] != '\0' || !instance_id_suits_member_data(id)) {
         return true;
@@ -183,6 +193,8 @@ static bool check_no_alias(const struct own_table *table, const struct instance_
     return check_no_alias_at(table, &other_form, id, error) && check_no_alias_at(table, &name, id, error);
 }
 
+/* Decides whether the settings may have this instance. An `id` that is a name alone is the service in the tags, set
+ * with --tag. */
 static bool admit_setting(struct own_table *table, const struct instance_id *id, const struct own_instance *old,
                           struct error *error) {
     char text[INSTANCE_ID_SIZE];
@@ -202,7 +214,7 @@ static bool admit_setting(struct own_table *table, const struct instance_id *id,
     if (!instance_id_is_name(id)) {
         return check_no_alias(table, id, error);
     }
-    const struct own_instance *hiding = find_hiding(table, id->service, 0);
+    const struct own_instance *hiding = find_hiding(table, id->service, 0); /* at any port */
     if (hiding != NULL) {
         return error_set(error,
                          "--tag service=%s would have no effect, because %s is registered: use --service instead",
@@ -211,6 +223,7 @@ static bool admit_setting(struct own_table *table, const struct instance_id *id,
     return true;
 }
 
+/* Decides whether this instance may be registered at run time, by a client or by the operator. */
 static bool admit_registration(const struct own_table *table, const struct instance_id *id,
                                const struct own_instance *old, bool is_client, struct error *error) {
     char text[INSTANCE_ID_SIZE];
@@ -293,6 +306,8 @@ static bool check_replaceable(const struct own_table *table, const struct defini
                      old->definition.is_attached ? ", for a running command" : "", own_selector_prefix(id), text);
 }
 
+/* Decides whether the requested instance may be added to the table. For an instance of the operator, it first evicts
+ * the instances of clients that conflict with it. */
 enum service_result own_rules_admit(struct own_table *table, const struct own_request *request,
                                     enum instance_origin origin, struct error *error) {
     const struct instance_spec *spec = &request->definition->spec;
@@ -310,7 +325,7 @@ enum service_result own_rules_admit(struct own_table *table, const struct own_re
         return SERVICE_INVALID;
     }
 
-    /* Without a record, the checks have only default IDs, which contain the ID of the instance. */
+    /* Without a record, the checks have only default IDs. These contain the ID of the instance, so they are unique. */
     const bool has_record = request->needs_record || instance_spec_needs_record(spec);
     if (has_record && !claim_check_ids(table, request, old, is_client, error)) {
         return SERVICE_INVALID;

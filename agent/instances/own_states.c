@@ -1,3 +1,10 @@
+/* Keeps drains and the status of TTL checks across a restart, in the agent's file of registrations. `held_states` is
+ * the JSON object "states" of that file. The keys "operator ID", "client ID" and "tags NAME" have an object with
+ * "drain" and "checks". A drained setting also has a key "setting ID", whose value is its endpoint.
+ *
+ * The node's snapshot has a copy of the drains, by endpoint, and would apply it to any instance there. The file wins if
+ * it has "owns_drains" (`file_has_all_drains`). Earlier versions did not write that field, and kept some drains only in
+ * the snapshot. A definition `is_resumed` if it asks for its state of the previous run. */
 #include "agent/instances/own_states.h"
 
 #include "cli/memory.h"
@@ -76,12 +83,13 @@ static bool has_drained_sharer(const struct own_table *table, const struct own_i
     return false;
 }
 
-/* Makes the node forget a drain of the previous run at this endpoint, and returns true if it had one. */
-static bool take_from_snapshot(const struct own_table *table, const struct instance_id *id) {
+/* Makes the node forget a drain of the previous run at this endpoint, and returns true if it had one. The node does
+ * that when it is asked to remove an instance that this run has not published. */
+static bool remove_from_snapshot(const struct own_table *table, const struct instance_id *id) {
     if (!instance_id_suits_member_data(id)) {
         return false;
     }
-    /* The snapshot stores the drain of the only instance of a service by its name too. */
+    /* If a service had only one instance, the snapshot may have its drain under the name alone, with port 0. */
     struct instance_id name = instance_id_endpoint(id);
     selkie_inet_set_port(&name.address, 0);
     if (find_published(table, id) != NULL || find_published(table, &name) != NULL) {
@@ -105,7 +113,7 @@ static void hold_drain(struct own_table *table, const char *key) {
 
 /* Resolves the flag "drain_in_snapshot" of version 0.4. If the snapshot no longer has such a drain, version 0.3 has
  * ended it in between: then this drops the held drain, and returns false. */
-static bool confirm_drain(const struct own_table *table, const char *key, bool is_in_snapshot) {
+static bool keep_drain_unless_ended(const struct own_table *table, const char *key, bool is_in_snapshot) {
     json_t *state = json_object_get(table->held_states, key);
     const bool has_ended = json_flag_of(state, "drain_in_snapshot") && !is_in_snapshot;
     (void)json_object_del(state, "drain_in_snapshot");
@@ -115,42 +123,45 @@ static bool confirm_drain(const struct own_table *table, const char *key, bool i
     return !has_ended;
 }
 
-/* Returns true if a drained setting of this service has not returned: it may have a new port or ID. */
-static bool misses_setting(const struct own_table *table, const char *service) {
-    struct instance_id endpoint;
+/* Returns true if a setting of this service was drained in the previous run, and the table has no instance with its ID
+ * now. It may have come back with another port or ID. */
+static bool lacks_drained_setting(const struct own_table *table, const char *service) {
+    struct instance_id setting;
     struct error ignored;
     const char *key;
     json_t *value;
     json_object_foreach(table->held_states, key, value) {
         const char *id = id_in_key(key, SETTING);
-        if (id == NULL || !read_endpoint(&endpoint, json_string_value(value))) {
+        if (id == NULL || !read_endpoint(&setting, json_string_value(value))) {
             continue;
         }
-        if (strcasecmp(endpoint.service, service) != 0) {
+        if (strcasecmp(setting.service, service) != 0) {
             continue;
         }
-        if (instance_id_give(&endpoint, id, &ignored) && own_table_find(table, &endpoint) == NULL) {
+        if (instance_id_set_given(&setting, id, &ignored) && own_table_find(table, &setting) == NULL) {
             return true;
         }
     }
     return false;
 }
 
-/* Returns true if a drain that the snapshot has at the instance's endpoint applies, although the file does not have
- * it. */
+/* Returns true if a drain that only the snapshot has at the instance's endpoint applies to the instance. */
 static bool trusts_snapshot(const struct own_table *table, const struct own_instance *instance) {
-    if (!table->file_owns_drains) {
+    if (!table->file_has_all_drains) {
         return true; /* an earlier version has run, which kept some drains only in the snapshot */
     }
     if (instance->definition.is_attached && instance->origin != ORIGIN_CLIENT) {
-        return true; /* a wrapper may return only after a further restart */
+        /* The instance is registered for a running command, which may reconnect only after a further restart. */
+        return true;
     }
     /* A drained setting may have returned with another port or ID. */
-    return instance->origin == ORIGIN_SETTINGS && misses_setting(table, own_id(instance)->service);
+    return instance->origin == ORIGIN_SETTINGS && lacks_drained_setting(table, own_id(instance)->service);
 }
 
-/* Moves a drain at the instance's endpoint from the node's snapshot to the held states, or drops it. The node cannot
- * list its drains, so this has to wait until an instance returns to the endpoint. */
+/* Resolves a drain that the node's snapshot may have at the endpoint of a returning instance. Unless the file has that
+ * drain too, it is removed from the snapshot, and becomes a held state if it still applies. The node cannot list its
+ * drains, so this cannot happen before an instance returns. Version 0.4 set "drain_in_snapshot" on a drain that is
+ * valid only if the snapshot still has it. */
 static void take_over_drain(struct own_table *table, const struct own_instance *instance) {
     char key[KEY_SIZE];
     key_of(key, instance);
@@ -160,11 +171,12 @@ static void take_over_drain(struct own_table *table, const struct own_instance *
     }
     struct instance_id endpoint = instance_id_endpoint(own_id(instance));
     const bool is_client = instance->origin == ORIGIN_CLIENT;
-    const bool is_in_snapshot = take_from_snapshot(table, &endpoint);
+    const bool is_in_snapshot = remove_from_snapshot(table, &endpoint);
 
-    /* own_states_restore has already taken the drains of clients from the snapshot. */
+    /* The drain may have been removed from the snapshot before: at the start if it is a client's, or for another
+     * instance at this endpoint. */
     const bool was_in_snapshot = is_in_snapshot || is_client || has_drained_sharer(table, instance);
-    (void)confirm_drain(table, key, was_in_snapshot);
+    (void)keep_drain_unless_ended(table, key, was_in_snapshot);
     if (!is_in_snapshot || !trusts_snapshot(table, instance)) {
         return;
     }
@@ -179,27 +191,30 @@ static void take_over_drain(struct own_table *table, const struct own_instance *
 
 /* ---- Restoring ---- */
 
+/* Loads the held states from the contents of the file, which may be NULL. Call it before any instance is added. */
 void own_states_restore(struct own_table *table, const json_t *contents) {
     const json_t *states = json_object_get(contents, "states");
     const json_t *drains = json_object_get(contents, "client_drains");
     struct instance_id endpoint;
     char key[KEY_SIZE];
     table->held_states = json_is_object(states) ? json_deep_copy(states) : json_object();
-    table->file_owns_drains = json_flag_of(contents, "owns_drains");
-    /* The drains of clients leave the snapshot first, so that no instance of the operator inherits one. */
+    table->file_has_all_drains = json_flag_of(contents, "owns_drains");
+    /* "client_drains" lists the endpoints at which instances of clients were drained. The snapshot does not know whose
+     * a drain is, so these are removed from it now: otherwise an instance of the operator would inherit one. */
     for (size_t i = 0; i < json_array_size(drains); i++) {
         if (!read_endpoint(&endpoint, json_string_value(json_array_get(drains, i)))) {
             continue;
         }
         format_key(key, CLIENT, &endpoint);
-        const bool is_in_snapshot = take_from_snapshot(table, &endpoint);
-        const bool is_confirmed = confirm_drain(table, key, is_in_snapshot);
-        if (is_confirmed && !table->file_owns_drains) { /* a file that owns the drains has them in "states" */
+        const bool is_in_snapshot = remove_from_snapshot(table, &endpoint);
+        const bool is_still_drained = keep_drain_unless_ended(table, key, is_in_snapshot);
+        if (is_still_drained && !table->file_has_all_drains) { /* otherwise "states" has the drain already */
             hold_drain(table, key);
         }
     }
 }
 
+/* Gives the TTL checks their status of the previous run. `saved` maps the IDs of checks to the names of statuses. */
 static void restore_checks(struct own_instance *instance, const json_t *saved) {
     for (size_t i = 0; i < instance->check_count; i++) {
         struct record_check *check = &instance->checks[i];
@@ -216,6 +231,8 @@ static void restore_checks(struct own_instance *instance, const json_t *saved) {
     }
 }
 
+/* Gives a row that replaces no other its drain and its TTL statuses of the previous run, if it asks for them. In any
+ * case, it resolves a drain that the snapshot has at the row's endpoint. */
 void own_states_resume(struct own_table *table, struct own_instance *instance) {
     char key[KEY_SIZE];
     if (table->held_states == NULL) {
@@ -239,31 +256,35 @@ void own_states_release(struct own_table *table, const struct own_instance *inst
     }
 }
 
+/* Ends the held drains of settings that were removed while the agent was stopped. It runs once, after the settings are
+ * committed. */
 void own_states_drop_removed_settings(struct own_table *table) {
     /* own_states_release has dropped the keys of the settings that have returned, so the others were removed. */
-    json_t *before = json_copy(table->held_states); /* the loop deletes keys */
+    json_t *held_copy = json_copy(table->held_states); /* the loop deletes keys */
     json_t *value;
     struct instance_id endpoint;
     char key[KEY_SIZE];
-    const char *name;
-    json_object_foreach(before, name, value) {
-        if (id_in_key(name, SETTING) == NULL) {
+    const char *setting_key;
+    json_object_foreach(held_copy, setting_key, value) {
+        if (id_in_key(setting_key, SETTING) == NULL) {
             continue;
         }
-        snprintf(key, sizeof key, OPERATOR "%s", id_in_key(name, SETTING));
+        snprintf(key, sizeof key, OPERATOR "%s", id_in_key(setting_key, SETTING));
         release_key(table, key);
-        release_key(table, name);
+        release_key(table, setting_key);
         if (!read_endpoint(&endpoint, json_string_value(value))) {
             continue;
         }
         /* The copy in the snapshot goes too, unless another held drain has this endpoint as its ID. */
         if (held_drain(table, format_key(key, OPERATOR, &endpoint)) == NULL) {
-            (void)take_from_snapshot(table, &endpoint);
+            (void)remove_from_snapshot(table, &endpoint);
         }
     }
-    json_decref(before);
+    json_decref(held_copy);
 }
 
+/* Drops the held states whose instances have not returned in time, because another server may get their endpoint. Only
+ * those of inactive rows stay, which a reload may still restore. */
 void own_states_expire(struct own_table *table) {
     json_t *kept = json_object();
     char key[KEY_SIZE];
@@ -335,7 +356,8 @@ static char *format_state(const struct own_instance *instance) {
     return state;
 }
 
-/* It builds no JSON tree, because a drain can change thousands of instances. */
+/* Rebuilds `state_text`, the text of the instance's fields in "states", and marks the file as unsaved if that has
+ * changed. It builds no JSON tree, because a drain can change thousands of instances. */
 void own_states_update(struct own_table *table, struct own_instance *instance) {
     char key[KEY_SIZE], endpoint[INSTANCE_ID_SIZE];
     char *text = memory_copy("");
@@ -362,7 +384,7 @@ static char *format_client_drains(const struct own_table *table) {
     struct instance_id endpoint;
     char text[INSTANCE_ID_SIZE];
     const char *key;
-    json_append(list, json_null()); /* for version 0.4: see own_states.h */
+    json_append(list, json_null()); /* makes version 0.4 rewrite the file after a downgrade, without "owns_drains" */
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
         if (own_instance_is_offered(each) && each->drain != NULL) {
             json_append(list, json_text(instance_id_format_endpoint(own_id(each), text)));
@@ -382,6 +404,8 @@ static char *format_client_drains(const struct own_table *table) {
     return json_line(list);
 }
 
+/* Returns the text of the file's three fields for states, which the caller frees. "states" has the held states, and
+ * then the prepared `state_text` of each offered instance. */
 char *own_states_format(const struct own_table *table) {
     static const char frame[] = " \"owns_drains\": true,\n \"client_drains\": %s,\n \"states\": {%s";
     char *drains = format_client_drains(table);

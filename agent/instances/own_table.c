@@ -68,6 +68,8 @@ struct own_instance *own_table_find_check(const struct own_table *table, const c
     return NULL;
 }
 
+/* Returns the first instance that an entry of this member's data stands for, or NULL. The service in the tags needs a
+ * second search, because its row is indexed by its name alone, without the entry's port. */
 struct own_instance *own_table_find_by_entry(const struct own_table *table, const struct selkie_node_instance *entry) {
     const struct instance_id endpoint = instance_id_of(entry);
     OWN_INSTANCES_LIKE (each, table, OWN_BY_ENDPOINT, &endpoint) {
@@ -83,6 +85,7 @@ struct own_instance *own_table_find_by_entry(const struct own_table *table, cons
     return NULL;
 }
 
+/* Reads the entry that this member's data has at the endpoint into *entry. Returns false if there is none. */
 bool own_table_find_entry(const struct own_table *table, const struct instance_id *endpoint,
                           struct selkie_node_instance *entry) {
     const struct selkie_node_member self = own_member(table->node);

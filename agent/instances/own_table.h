@@ -118,10 +118,10 @@ struct own_table {
     struct own_records {
         void *by_key; /* a tree of the published records */
         size_t count, cost;
-        uint32_t digest, state; /* sums of record_key_digest and of record_state_digest */
+        uint32_t digest, state_digest; /* sums of record_key_digest and of record_state_digest */
     } records;
-    json_t *held_states; /* of instances that have not returned since the restart: see own_states.h */
-    bool file_owns_drains;
+    json_t *held_states;      /* of instances that have not returned since the restart: see own_states.h */
+    bool file_has_all_drains; /* the file had `owns_drains`: see own_states.h */
 };
 
 /* Returns true if the row is an instance that this member publishes. */

@@ -1,3 +1,6 @@
+/* The format of a record in the store. Its key is RECORD_PREFIX, the service, a slash, and a hash of the ID. Its value
+ * has a version, the lengths of four lists, the fixed fields, and then the lists. Texts end with a NUL. A reader or
+ * writer remembers a failure in `failed`, so callers test it once, at the end. */
 #include "agent/instances/record.h"
 
 #include "agent/base/text_copy.h"
@@ -118,6 +121,7 @@ static void put_lists(struct selkie_writer *writer, const struct instance_record
     }
 }
 
+/* Returns the size of the encoded record, or 0 if it is too large or a list is too long. */
 size_t record_encode(const struct instance_record *record, unsigned char bytes[SELKIE_KV_VALUE_MAX]) {
     struct selkie_writer writer = {bytes, SELKIE_KV_VALUE_MAX, false};
     unsigned flags = record->is_strict ? IS_STRICT : 0;
@@ -175,7 +179,8 @@ static size_t size_of_lists(const struct instance_record *record) {
            record->check_count * sizeof *record->checks;
 }
 
-/* The arrays follow the record in its allocation. */
+/* Decodes the four lists, whose counts are set already. The caller has allocated room for their arrays directly after
+ * the record. */
 static void get_lists(struct selkie_reader *reader, struct instance_record *record) {
     const char **tags = (const char **)(record + 1);
     struct record_meta *meta = (struct record_meta *)(tags + record->tag_count);
@@ -243,7 +248,8 @@ static bool is_valid_record(const struct instance_record *record, const char *ke
     return strcmp(record_key(record->service, record->id, expected), key) == 0;
 }
 
-/* Bytes after the lists are for later versions. */
+/* Returns the record as one allocation, which the caller frees, or NULL if it is invalid or does not belong to this
+ * key. Bytes after the lists are ignored, so that later versions can add fields. */
 struct instance_record *record_decode(const char *key, const void *bytes, size_t size) {
     struct selkie_reader reader = {bytes, size, false};
     struct instance_record counts = {0};

@@ -124,7 +124,7 @@ json_t *by_id_get(struct registry *registry, const char *id) {
     struct instance_id selector = {.service = ""};
     struct error ignored;
     bool is_offered;
-    if (!instance_id_give(&selector, id, &ignored)) {
+    if (!instance_id_set_given(&selector, id, &ignored)) {
         return NULL;
     }
     const struct definition *found = registry_find(registry, &selector, &is_offered);
@@ -140,7 +140,7 @@ static enum service_result begin_change(const struct registry *registry, const c
         error_set(error, "the agent is leaving: try again when it has restarted");
         return SERVICE_UNAVAILABLE;
     }
-    if (id != NULL && !instance_id_give(selector, id, error)) {
+    if (id != NULL && !instance_id_set_given(selector, id, error)) {
         return SERVICE_INVALID;
     }
     return SERVICE_OK;

@@ -48,7 +48,7 @@ bool services_read_selector(const struct services *services, const char *text, s
         return is_valid;
     }
     *selector = *own_id(found);
-    return instance_id_give(selector, instance_id_format(own_id(found), id), error);
+    return instance_id_set_given(selector, instance_id_format(own_id(found), id), error);
 }
 
 struct selection {

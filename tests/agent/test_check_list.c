@@ -210,7 +210,7 @@ static void the_checks_of_an_instance_keep_their_order_in_a_long_list(void **sta
             assert_true(check_list_add(&list, text, &error));
         }
     }
-    assert_true(instance_id_read(&id, "web:db.example:80", &error) && instance_id_give(&id, "shop", &error));
+    assert_true(instance_id_read(&id, "web:db.example:80", &error) && instance_id_set_given(&id, "shop", &error));
     const char *check = NULL;
     for (unsigned i = 0; i < COUNT; i++) {
         check = check_list_next(&list, &id, check);

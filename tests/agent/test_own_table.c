@@ -285,19 +285,19 @@ static void steps_publish_the_same_drain_as_one_commit(void **state) {
     (void)state;
     put_all_records("web");
     assert_int_equal(commit_in_steps(), 1); /* new rows do not wait */
-    const uint32_t passing = table.records.state;
+    const uint32_t passing = table.records.state_digest;
     drain_all("");
     commit();
-    const uint32_t draining = table.records.state;
+    const uint32_t draining = table.records.state_digest;
     drain_all(NULL);
     assert_int_equal(commit_in_steps(), MEMBER_RECORDS_MAX / OWN_STEP_MAX);
-    assert_int_equal(table.records.state, passing);
+    assert_int_equal(table.records.state_digest, passing);
 
     drain_all("");
     assert_int_equal(own_table_commit_step(&table, &error), SERVICE_OK);
     assert_false(own_table_is_published(&table));
     commit();
-    assert_int_equal(table.records.state, draining);
+    assert_int_equal(table.records.state_digest, draining);
     assert_true(own_table_is_published(&table));
 }
 
