@@ -1,4 +1,7 @@
-/* The program's access to entries: validates its writes, and has the public calls that only read. */
+/* The program's access to entries: validates its writes, and has the public calls that only read.
+ *
+ * *Reserved* keys begin with SELKIE_KV_RESERVED_PREFIX, and have a size limit of their own. An entry is *visible* if it
+ * has a value and is not hidden. A `text` parameter receives the error message, and may be NULL. */
 #ifndef SELKIE_NODE_KV_ACCESS_H
 #define SELKIE_NODE_KV_ACCESS_H
 

@@ -11,6 +11,8 @@ static size_t signature_size(const struct kv_signature *signature) {
     return sizeof(struct kv_entry_head) + strlen(signature->author) + 1;
 }
 
+/* Allocates an entry with `content_size` bytes after the struct. For a signed entry, also copies the signature into the
+ * head and the author's name behind the content, and takes a reference to the signer. Returns NULL if out of memory. */
 static struct kv_entry *allocate_entry(selkie_node *node, const struct kv_signature *signature, size_t content_size) {
     const size_t size = sizeof(struct kv_entry) + content_size;
     if (signature->bytes == NULL) {
@@ -141,6 +143,8 @@ const char *kv_entry_author(const struct kv_entry *entry) {
     return claimed[0] != '\0' ? claimed : NULL;
 }
 
+/* `writer` is always 1, because the store does not track writers. The author is given only for a visible value and for
+ * a signed delete, and not for a value that has expired or is hidden. */
 struct selkie_kv_entry kv_entry_describe(const selkie_node *node, const struct kv_entry *entry, uint64_t now) {
     struct selkie_kv_entry described = {.struct_size = sizeof described,
                                         .key = entry->bytes,

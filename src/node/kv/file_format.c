@@ -38,6 +38,8 @@ static bool is_magic_or_zeros(const unsigned char *bytes, size_t size) {
     return true;
 }
 
+/* An invalid header is DAMAGED if the file appears to be a store file, by its magic or its checksum. Otherwise the file
+ * is FOREIGN: it is not a store file at all. */
 enum selkie_kv_file kv_file_header_read(struct selkie_reader *in, uint64_t *salt, bool *is_legacy) {
     const unsigned char *header = in->next;
     const bool may_be_ours = is_magic_or_zeros(header, min_size(in->left, KV_MAGIC_SIZE));
@@ -65,8 +67,9 @@ void kv_block_header_write(unsigned char *header, uint64_t salt, const struct kv
     selkie_put_u64(&out, codec_hash(salt, header, KV_BLOCK_HEADER_SIZE - KV_CHECKSUM_SIZE));
 }
 
-/* The header has a checksum of its own, so that a damaged size does not pass for a short block. The records that it
- * announces may go beyond the end of `in`. */
+/* Returns false if the header is incomplete or invalid. *checksum gets the checksum of the records, which may go beyond
+ * the end of `in`. The header has a checksum of its own, so that a damaged size does not pass for a block that a crash
+ * has cut short. */
 static bool read_block_header(struct selkie_reader in, uint64_t salt, struct kv_block *block, uint64_t *checksum) {
     const unsigned char *header = in.next;
     uint32_t size = 0;
@@ -95,7 +98,8 @@ bool kv_block_read(struct selkie_reader *in, uint64_t salt, uint32_t number, str
     return true;
 }
 
-/* Returns true if these bytes can be the start of the block with this number, and end before it does. */
+/* Returns true if these bytes can be the start of the block with this number, and end before it does. That is what a
+ * crash during an append leaves behind. */
 static bool kv_block_is_short(struct selkie_reader in, uint64_t salt, uint32_t number) {
     struct kv_block block;
     uint64_t checksum;
@@ -119,7 +123,8 @@ static bool next_in_block(bool is_legacy, struct kv_legacy_reader *block, struct
     return block->in.left > 0 && kv_record_read(&block->in, record);
 }
 
-/* Returns false if the records are not those of a file. */
+/* Validates the records of a block, and adds its update count, time and Cluster record to the reader. Returns false if
+ * a record is malformed, or is of a type that does not belong in a file. */
 static bool survey_block(struct kv_file_reader *reader, const struct kv_block *block) {
     struct kv_legacy_reader records = {.in = block->records, .block_time = block->time};
     struct kv_record cluster = {.type = KV_CLUSTER};
@@ -131,8 +136,8 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
     size_t update_count = 0;
     while (next_in_block(reader->is_legacy, &records, &record)) {
         const bool is_shared_update = record.type == KV_UPDATE && !record.update.is_ephemeral;
-        const bool is_legacy = record.type == KV_LEGACY_LIST || record.type == KV_LEGACY_DELTA_END;
-        if (!is_shared_update && !is_legacy && record.type != KV_CERTIFICATE && record.type != KV_HORIZON) {
+        const bool is_legacy_record = record.type == KV_LEGACY_LIST || record.type == KV_LEGACY_DELTA_END;
+        if (!is_shared_update && !is_legacy_record && record.type != KV_CERTIFICATE && record.type != KV_HORIZON) {
             return false;
         }
         update_count += is_shared_update;
@@ -149,7 +154,8 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
     return true;
 }
 
-/* Judges what follows the last valid block. */
+/* Judges what follows the last valid block: nothing (INTACT), an append that a crash has cut short (TORN), or anything
+ * else (DAMAGED). */
 static enum selkie_kv_file survey_end(const struct kv_file_reader *reader) {
     const struct selkie_reader rest = reader->unvalidated;
     if (reader->is_in_rewrite) { /* P39.21: a rewrite is synced before it becomes the file, so no crash explains this */
@@ -195,6 +201,8 @@ void kv_file_reader_init(struct kv_file_reader *reader, const void *bytes, size_
     }
 }
 
+/* Goes through the blocks that the validation has accepted. Skips the Cluster record, which the validation has already
+ * put into the reader. */
 bool kv_file_reader_next(struct kv_file_reader *reader, struct kv_record *record) {
     for (;;) {
         while (next_in_block(reader->is_legacy, &reader->block, record)) {
@@ -238,13 +246,15 @@ static const unsigned char *fingerprint_key(const selkie_node *node, uint32_t in
     return index < authority_count(node) ? node->trust->authorities[index].keys->key : NULL;
 }
 
+/* Returns a hash of the salt and the cluster's name, keyed with our key or authority number `index`. It ties the file
+ * to its cluster without revealing a key (P39.23). */
 static uint64_t cluster_fingerprint(const selkie_node *node, uint64_t salt, uint32_t index) {
     static const char purpose[] = "selkie kv file";
     unsigned char message[sizeof purpose + sizeof salt + sizeof node->cluster];
     struct selkie_writer out = {message, sizeof message, false};
     selkie_put(&out, purpose, sizeof purpose);
     selkie_put_u64(&out, salt);
-    selkie_put(&out, node->cluster, sizeof node->cluster); /* P39.23 */
+    selkie_put(&out, node->cluster, sizeof node->cluster);
 
     const unsigned char *key = fingerprint_key(node, index);
     unsigned char hash[crypto_generichash_BYTES_MIN];

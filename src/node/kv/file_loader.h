@@ -1,4 +1,9 @@
-/* Brings the entries of a file into the store: at the start, or later on purpose (P39.21, P39.23). */
+/* Brings the entries of a file into the store: at the start, or later on purpose (P39.21, P39.23).
+ *
+ * Our file has *matched* if it is of our cluster and has had the whole store. A file of another cluster is *held*: we
+ * do not overwrite it until the host has moved it away. The file is then *aside*, and we do not declare ourselves
+ * synced, since the store may be in that file. A *partial* file was written while its member lacked entries. A *stale*
+ * file is older than tombstones last. A *legacy* file is one of version 0.3. */
 #ifndef SELKIE_NODE_KV_FILE_LOADER_H
 #define SELKIE_NODE_KV_FILE_LOADER_H
 

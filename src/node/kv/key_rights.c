@@ -11,7 +11,8 @@ static const char *skip_prefix(const char *text, const char *prefix) {
     return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
 }
 
-/* The agent keeps the records of a job under selkie/jobs/HASH/. */
+/* Returns true if the key belongs to a job that a `job:` right allows. The agent keeps the records of a job under
+ * selkie/jobs/HASH/, where HASH is the hash of the job's name. */
 static bool allows_job_key(const char *rights, const char *key) {
     const char *rest = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "jobs/");
     if (rest == NULL) {
@@ -54,15 +55,18 @@ const char *kv_terminate_key(char key[SELKIE_KV_KEY_MAX + 1], const struct kv_up
     return key;
 }
 
+/* Every write needs the right to read the store. An ephemeral record of a service instance needs the right to that
+ * service. Any other key needs a matching `store:` or `job:` right, except the member's own ephemeral keys, and the
+ * keys for the lost instances of its services. */
 bool kv_rights_allow(const char *rights, const char *member, const struct kv_update *update) {
     char key[SELKIE_KV_KEY_MAX + 1];
     kv_terminate_key(key, update);
     if (!rights_allow(rights, RIGHT_STORE_READ, NULL)) {
         return false;
     }
-    const char *record = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "services/");
-    if (record != NULL && update->is_ephemeral) { /* it publishes an instance, which `store:*` must not allow */
-        return allows_service_key(rights, record);
+    const char *instance_key = skip_prefix(key, SELKIE_KV_RESERVED_PREFIX "services/");
+    if (instance_key != NULL && update->is_ephemeral) { /* it publishes an instance, which `store:*` must not allow */
+        return allows_service_key(rights, instance_key);
     }
     if (rights_allow(rights, RIGHT_STORE, key) || allows_job_key(rights, key)) {
         return true;

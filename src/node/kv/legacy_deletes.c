@@ -59,6 +59,8 @@ static void delete_legacy_version(const selkie_node *node, struct kv_update *upd
 
 /* ---- Lists. These functions return false if out of memory. ---- */
 
+/* Fills `values` with all visible entries, sorted by writer and time, so that a List can find the entries in its range.
+ * Returns false if out of memory. */
 static bool index_legacy_values(selkie_node *node, struct kv_legacy_versions *values) {
     if (!allocate_legacy_versions(node, values, (size_t)node->kv->entries.visible_count)) {
         return false;
@@ -73,18 +75,20 @@ static bool index_legacy_values(selkie_node *node, struct kv_legacy_versions *va
     return true;
 }
 
+/* Deletes each value of the List's writer that has a time in (list.after, list.last] and is not listed. Both the values
+ * and the listed times ascend, and a step of 0 ends the List. Returns false if out of memory. */
 static bool apply_legacy_list(selkie_node *node, const struct kv_legacy_versions *values, struct kv_legacy_list list) {
-    uint64_t listed = list.after;
+    uint64_t listed_time = list.after;
     for (size_t i = search_legacy_versions(values, list.writer, list.after + 1); i < values->count; i++) {
         struct kv_legacy_version *value = &values->all[i];
         if (value->writer != list.writer || value->time > list.last) {
             break;
         }
-        while (listed < value->time) {
+        while (listed_time < value->time) {
             const uint64_t step = kv_get_number(&list.steps);
-            listed = step != 0 ? listed + step : NEVER;
+            listed_time = step != 0 ? listed_time + step : NEVER;
         }
-        if (listed == value->time || value->entry == NULL) {
+        if (listed_time == value->time || value->entry == NULL) {
             continue;
         }
         struct kv_update update = kv_entry_to_update(node, value->entry);
@@ -97,12 +101,13 @@ static bool apply_legacy_list(selkie_node *node, const struct kv_legacy_versions
     return true;
 }
 
+/* Deletes the loaded values that the Lists of the file leave out (P39.28). Returns false if out of memory. */
 static bool apply_legacy_lists(selkie_node *node, struct kv_file_reader reader) {
     struct kv_legacy_versions values;
     struct kv_record record;
     bool has_memory = index_legacy_values(node, &values);
     while (has_memory && kv_file_reader_next(&reader, &record)) {
-        if (record.type == KV_LEGACY_LIST) { /* P39.28 */
+        if (record.type == KV_LEGACY_LIST) {
             has_memory = apply_legacy_list(node, &values, record.legacy_list);
         }
     }
@@ -128,8 +133,8 @@ static size_t read_delta_ends(struct kv_file_reader reader, struct kv_legacy_ver
     return count;
 }
 
-/* The deltas of a writer have no gaps, so the end of its last delta is its time in the vector. Returns false if out
- * of memory. */
+/* Builds the version vector of the file. The deltas of a writer have no gaps, so the end of its last delta is its time
+ * in the vector. Returns false if out of memory. */
 static bool load_legacy_vector(selkie_node *node, const struct kv_file_reader *reader) {
     struct kv_legacy_versions ends;
     if (!allocate_legacy_versions(node, &ends, read_delta_ends(*reader, NULL))) {
@@ -162,10 +167,11 @@ int kv_legacy_deletes_load(selkie_node *node, const struct kv_file_reader *reade
     return has_memory ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
-/* The file may lack a value with a TTL only because its member's clock was wrong. */
+/* P39.28: a write that the vector covers, but whose key we lack, was deleted. Values with a TTL are exempt: the file
+ * may lack such a value only because its member's clock was wrong. */
 bool kv_legacy_deletes_apply(const selkie_node *node, struct kv_update *update) {
     const struct kv_legacy_versions *vector = &node->kv->legacy_vector;
-    if (update->is_ephemeral || update->ttl_us != 0) { /* P39.28 */
+    if (update->is_ephemeral || update->ttl_us != 0) {
         return false;
     }
     const size_t index = search_legacy_versions(vector, update->tag, update->time);

@@ -1,6 +1,9 @@
 /* Keeps the deletes that a file of version 0.3 has no tombstones for (P39.28). That version has two more ways to record
  * a delete. A *List* names the entries of a writer that remain. And its *version vector* has a time for each writer, up
- * to which every write is either in the file or deleted. */
+ * to which every write is either in the file or deleted.
+ *
+ * A *writer* is a process of version 0.3, and its number is the tag of its entries. A *delta* is a run of its
+ * writes. */
 #ifndef SELKIE_NODE_KV_LEGACY_DELETES_H
 #define SELKIE_NODE_KV_LEGACY_DELETES_H
 

@@ -34,6 +34,8 @@ static void hide_unlisted_members(selkie_node *node) {
     }
 }
 
+/* Checks the signers again. If a signer, the authorities or our own certificate have changed, reopens all links and
+ * starts a review. */
 void kv_review(selkie_node *node) {
     struct kv *kv = node->kv;
     if (kv == NULL) {
@@ -78,6 +80,8 @@ static bool review_own_entry(selkie_node *node, struct kv_entry *entry) {
     return error != SELKIE_NODE_E_NO_MEMORY;
 }
 
+/* Timer: continues the review. Hides, shows or removes the ephemeral entries of other members, and signs our own again
+ * if our certificate has changed. */
 void kv_review_run(selkie_node *node) {
     struct kv_review *review = &node->kv->review;
     if (node->kv->signers.has_unverified) { /* until they are verified, we cannot tell the orphans */
@@ -90,7 +94,7 @@ void kv_review_run(selkie_node *node) {
             kv_wake(node);
             return;
         }
-        const struct kv_cursor former = review->cursor;
+        const struct kv_cursor cursor_before_entry = review->cursor;
         struct kv_entry *entry = kv_entries_next_by_hash(node, &review->cursor, UINT64_MAX);
         /* The pass is complete, but one of our own entries could not be written. Resume at that entry later. */
         if (entry == NULL && review->lacks_memory) {
@@ -110,15 +114,17 @@ void kv_review_run(selkie_node *node) {
         if (!review->lacks_memory) { /* after a failure we still go on, to hide the entries of others */
             steps += KV_STEPS_PER_SIGNATURE;
             review->lacks_memory = !review_own_entry(node, entry);
-            review->retry_from = former;
+            review->retry_from = cursor_before_entry;
         }
     }
 }
 
 /* ---- Replacing orphans ---- */
 
-/* P43.11: a revoked signer may have written a time far in the future. Members that lack the orphan write the key with
- * their normal clocks, and without this exception all their writes would lose. */
+/* Returns true if the signer is revoked, its record has a time in our future, and the competing record, which has
+ * `time`, is not from before the revocation. P43.11: a revoked signer may have written a time far in the future.
+ * Members that lack the orphan write the key with their normal clocks, and without this exception all their writes
+ * would lose. */
 bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, uint64_t orphan_time, uint64_t time) {
     if (signer == NULL || signer->validity != CERTIFICATE_REVOKED || !kv_signer_is_orphaned(node, signer)) {
         return false;
@@ -150,6 +156,8 @@ static struct kv_signature describe_unsigned_write(const selkie_node *node, cons
     return signature;
 }
 
+/* Replaces the shared entry of a key by a copy that we have signed, if the entry needs that. The copy keeps the version
+ * and the author, and counts as our write for later waits. */
 int kv_endorse(selkie_node *node, const char *key) {
     if (key == NULL) {
         return SELKIE_NODE_E_INVALID;
@@ -205,7 +213,7 @@ bool selkie_node_kv_next_record_(const selkie_node *node, const char *after, str
         return false;
     }
     const struct kv_signer *signer = kv_entry_signer(entry);
-    const struct kv_update write = {.key = entry->bytes, .key_size = entry->key_size};
+    const struct kv_update write = {.key = entry->bytes, .key_size = entry->key_size}; /* to test our right */
     struct selkie_kv_record described = {.key = entry->bytes,
                                          .author = kv_entry_author(entry),
                                          .is_delete = entry->is_tombstone,

@@ -1,5 +1,9 @@
 /* What a change of the credential, the keys or the revocations does to the store, and endorsing (P43.8 to P43.12).
- * tests/kv_model checks these rules exhaustively. */
+ * tests/kv_model checks these rules exhaustively.
+ *
+ * An *orphan* is a record without a valid signer, on a member that accepts only signed records. To *endorse* a record
+ * is to sign a copy of it with our certificate, so that it is valid again. A *review* goes through the ephemeral
+ * entries after a change of trust, a few in each run of the timers. */
 #ifndef SELKIE_NODE_KV_ORPHANS_H
 #define SELKIE_NODE_KV_ORPHANS_H
 

@@ -27,6 +27,7 @@ static void remove_horizon(struct kv_prefix_horizons *horizons, unsigned index) 
     memmove(&horizons->all[index], &horizons->all[index + 1], (horizons->count - index) * sizeof *horizons->all);
 }
 
+/* Inserts a horizon in the order of prefixes. If its prefix is already there, only the later time is kept. */
 static void insert_horizon(struct kv_prefix_horizons *horizons, struct kv_horizon_record horizon) {
     unsigned index = 0;
     while (index < horizons->count && compare_prefixes(&horizons->all[index], &horizon) < 0) {

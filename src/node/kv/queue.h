@@ -1,5 +1,8 @@
 /* The entries that some *receiver*, a link or the file, is still to get (P39.14). The queue is intrusive and has each
- * entry once, so a slow receiver costs no memory, and gets only the last of several writes to a key. */
+ * entry once, so a slow receiver costs no memory, and gets only the last of several writes to a key.
+ *
+ * entry->due has a bit for each receiver that has yet to get the entry. Each receiver has a *cursor*: the place in the
+ * queue from which it continues. */
 #ifndef SELKIE_NODE_KV_QUEUE_H
 #define SELKIE_NODE_KV_QUEUE_H
 

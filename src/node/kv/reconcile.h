@@ -5,7 +5,11 @@
  *     |<--- Lists of its hashes in those, ListsEnd -------|
  *     |---- Updates that are not listed, Checked -------->|
  *
- * A List only asks for entries. If the openings show that the stores are equal, only Checked is sent. */
+ * A List only asks for entries. If the openings show that the stores are equal, only Checked is sent.
+ *
+ * A *bucket* has the entries whose hashes have the same top bits, and its *sum* is the sum of those hashes. An
+ * *opening* is the first record of each end, with the count and the sum of its whole store. A session is *salted* if
+ * both ends have a certificate: hashes are then mixed with a random number, so that no writer can make them collide. */
 #ifndef SELKIE_NODE_KV_RECONCILE_H
 #define SELKIE_NODE_KV_RECONCILE_H
 

@@ -1,5 +1,8 @@
 /* Anti-entropy, for network paths that fail while both their members are alive. Every few seconds a member sends its
- * digest to a random member, which opens a temporary link if its own digest differs (P39.17). */
+ * digest to a random member, which opens a temporary link if its own digest differs (P39.17).
+ *
+ * The *digest* is the sum of the hashes of the visible entries. A *source* is a synced member that is not stalled. A
+ * *stalled* member refuses updates because its store is full. A *round* opens a link to each stalled member in turn. */
 #ifndef SELKIE_NODE_KV_REPAIR_H
 #define SELKIE_NODE_KV_REPAIR_H
 

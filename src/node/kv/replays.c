@@ -21,7 +21,8 @@ static struct kv_member_horizon *find_member_horizon(const selkie_node *node, co
     return node_same_identity(&horizon->member, identity) ? horizon : NULL; /* slots are reused */
 }
 
-/* Without memory, a replayed entry appears until its member deletes it again. */
+/* Raises the horizon of an active member's ephemeral entries. Without memory the horizon stays, and a replayed entry
+ * appears until its member deletes it again. */
 static void raise_member_horizon(selkie_node *node, const struct selkie_inet *identity, uint64_t time) {
     struct kv_member_horizons *horizons = &node->kv->member_horizons;
     const struct kv_member_horizon *former = find_member_horizon(node, identity);
@@ -38,6 +39,8 @@ static void raise_member_horizon(selkie_node *node, const struct selkie_inet *id
     }
 }
 
+/* A signed ephemeral tombstone raises the horizon of its member. A shared tombstone counts only if it is lasting, which
+ * means that a value which it has replaced may still exist elsewhere. */
 void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombstone) {
     const struct kv_signer *signer = kv_entry_signer(tombstone);
     if (tombstone->is_ephemeral) {
@@ -76,7 +79,7 @@ static bool is_far_ahead(const selkie_node *node, uint64_t time) {
 }
 
 /* Returns true if a record with this time may be older than a delete that the horizon stands for. */
-static bool is_covered(const selkie_node *node, uint64_t time, uint64_t horizon) {
+static bool is_at_or_before_horizon(const selkie_node *node, uint64_t time, uint64_t horizon) {
     if (time > horizon) {
         return false;
     }
@@ -89,22 +92,25 @@ static bool is_covered(const selkie_node *node, uint64_t time, uint64_t horizon)
     return true;
 }
 
+/* Returns true if the update may be older than a delete of its key whose tombstone is gone. An ephemeral update is
+ * checked against the horizon of its member. A shared update is checked against the horizons of its key's prefixes, our
+ * horizon for all keys, and the one that neighbours without `store:*` have claimed. */
 static bool is_behind_horizon(const selkie_node *node, const struct kv_update *update) {
     const struct kv_tombstones *tombstones = &node->kv->tombstones;
     if (update->is_ephemeral) {
         const struct kv_member_horizon *horizon = find_member_horizon(node, &update->member);
-        return horizon != NULL && is_covered(node, update->time, horizon->time);
+        return horizon != NULL && is_at_or_before_horizon(node, update->time, horizon->time);
     }
     const struct kv_prefix_horizons *prefixes = &node->kv->prefix_horizons;
     for (unsigned i = 0; i < prefixes->count; i++) {
         const struct kv_horizon_record *horizon = &prefixes->all[i];
-        if (is_covered(node, update->time, horizon->time) &&
+        if (is_at_or_before_horizon(node, update->time, horizon->time) &&
             kv_horizon_has_key(horizon, update->key, update->key_size)) {
             return true;
         }
     }
-    return is_covered(node, update->time, tombstones->horizon) ||
-           is_covered(node, update->time, tombstones->claimed_horizon);
+    return is_at_or_before_horizon(node, update->time, tombstones->horizon) ||
+           is_at_or_before_horizon(node, update->time, tombstones->claimed_horizon);
 }
 
 /* ---- Replays (P43.6) ---- */
@@ -151,6 +157,8 @@ static bool is_early_expiry(const selkie_node *node, const struct kv_entry *ours
     return would_end_value || !is_far_ahead(node, signed_start(update));
 }
 
+/* A relayed update is suspect if it ends a value before its signed end, revives a value that has expired, or is not
+ * newer than a horizon. */
 bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
     const bool has_ttl = update->signature.ttl_us != 0;
     if (is_early_expiry(node, ours, update)) {
@@ -179,25 +187,26 @@ void kv_correct_tombstone(const selkie_node *node, struct kv_update *update) {
     update->ttl_us = min_u64(update->ttl_us, lifetime_us);
 }
 
+/* Clamps the remaining TTL of a relayed value, which a relay can forge, to what the signed end and our clock allow. */
 void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, struct kv_update *update) {
-    const bool is_held = ours != NULL && kv_entry_has_version(ours, update);
-    if (update->ttl_us == 0 || (is_held && !ours->is_tombstone)) {
+    const bool has_same_version = ours != NULL && kv_entry_has_version(ours, update);
+    if (update->ttl_us == 0 || (has_same_version && !ours->is_tombstone)) {
         return; /* it never expires, or is a copy that keeps the remaining TTL of our entry */
     }
 
     /* The signed TTL can be any number, but links and files reject a record whose remaining TTL exceeds the limit. */
     const uint64_t longest_us = min_u64(update->signature.ttl_us, SELKIE_KV_TTL_MAX);
     const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), longest_us);
-    const uint64_t latest_us = is_held ? expected_us : time_until(node, latest_end(node, update));
+    const uint64_t latest_us = has_same_version ? expected_us : time_until(node, latest_end(node, update));
 
     /* Lower bound: the value lasts until our clock says that it has expired. If it expired earlier, a relay could
      * revive it again and again. A write in our future gets its whole TTL instead, and its expiry is then not an
      * estimate. */
-    const uint64_t skew_us = is_held || update->is_estimated ? 0 : KV_CLOCK_SKEW_US;
+    const uint64_t skew_us = has_same_version || update->is_estimated ? 0 : KV_CLOCK_SKEW_US;
     update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, skew_us));
     if (expected_us == longest_us) {
         update->is_estimated = false;
-    } else if (is_held) {
+    } else if (has_same_version) {
         update->is_estimated = true;
     }
     /* Upper bound: a relay must not extend the value far beyond its signed end. */

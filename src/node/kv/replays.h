@@ -1,6 +1,10 @@
 /* Replay protection for signed records (P43.5, P43.6, P43.15). A signature stays valid after we have dropped the
  * tombstone that ended its record, and the remaining TTL is not signed. So a *relay*, a neighbour that may not write
- * the key, could revive a deleted value or change its lifetime. This file limits that. */
+ * the key, could revive a deleted value or change its lifetime. This file limits that.
+ *
+ * A *horizon* is the latest time of a delete whose tombstone we have dropped (*collected*), so an older record may be a
+ * replay. The *signed end* of a record is when it was deleted or expires, according to its signed fields. An expiry is
+ * an *estimate* if it rests on a wall clock; another member may then restore the value. */
 #ifndef SELKIE_NODE_KV_REPLAYS_H
 #define SELKIE_NODE_KV_REPLAYS_H
 

@@ -30,7 +30,8 @@ static void warn_of_other_limit(selkie_node *node, const struct kv_link *link) {
            node->kv->limit, link->session.peer.limit, address);
 }
 
-/* Returns false if the session already has an opening. */
+/* Stores the neighbour's description of its store, and starts to reconcile. Returns false unless the opening is the
+ * first record of the session. */
 static bool receive_opening(selkie_node *node, struct kv_link *link, const struct kv_opening *opening) {
     if (link->session.received_types != 0) {
         return false;
@@ -51,7 +52,7 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
 
 static void note_lack_of_memory(selkie_node *node, struct kv_link *link) {
     problem_report(node, PROBLEM_MEMORY, NULL, "the key-value store falls behind");
-    kv_link_break(node, link, KV_MEMORY_RETRY_US); /* P39.14 */
+    kv_link_break(node, link, KV_MEMORY_RETRY_US); /* P39.14: the next session brings the record again */
 }
 
 static void receive_certificate(selkie_node *node, struct kv_link *link, const struct certificate *certificate) {
@@ -91,6 +92,8 @@ static void refuse_for_lack_of_space(selkie_node *node, struct kv_link *link, co
     kv_link_note_refusal(node, link, update);
 }
 
+/* Merges an update from a neighbour, and handles a lack of space or memory. If a temporary link has brought something
+ * new, our link to the parent may be stuck, so it is checked. */
 static void receive_update(selkie_node *node, struct kv_link *link, struct kv_update update) {
     const uint64_t applied_before = node->stats.kv_writes_received;
     (void)kv_signers_resolve(node, &update.signature);
@@ -149,6 +152,7 @@ static bool apply_link_record(selkie_node *node, struct kv_link *link, const str
     }
 }
 
+/* Applies a record and notes that its type has arrived. Returns false if the record is not valid here. */
 static bool receive_link_record(selkie_node *node, struct kv_link *link, const struct kv_record *record) {
     if (!apply_link_record(node, link, record)) {
         return false;
@@ -179,7 +183,9 @@ static uint64_t hash_frame(const struct kv_link *link, const void *bytes, size_t
     return link->session.own.salt != 0 ? codec_hash(0, bytes, size) : 0;
 }
 
-/* P43.2. With a shared key, a link can open before we have the neighbour's data. */
+/* Returns true if we may have a link with this member. With credentials, its member data must announce a store, which
+ * takes the right to the store (P43.2). If we also accept unsigned members, a link can open before that data has
+ * arrived. */
 static bool may_link(const selkie_node *node, const struct selkie_inet *neighbour) {
     if (node->trust == NULL) {
         return true;
@@ -212,10 +218,11 @@ struct kv_frame_head {
     uint8_t first_type; /* of its records */
 };
 
-/* These two return the link that the rest of the frame is for, or NULL if there is nothing more to do. */
+/* Accepts the session that a neighbour opens. `link` is our existing link to it, or NULL. Returns the link that the
+ * rest of the frame is for, or NULL if our own opening wins or we have no room for the link. */
 static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, const struct kv_frame_head *head) {
     const bool is_opening = link != NULL && link->session.state == KV_LINK_OPENING;
-    if (is_opening && kv_compare_ages(head->sender, node_self(node)) < 0) {
+    if (is_opening && kv_compare_ages(head->sender, node_self(node)) < 0) { /* the sender is older */
         /* Both ends open at once, and the session of the younger member wins. But the neighbour may have accepted ours
          * and dropped it since, together with its Accept. */
         link->session.reopen_at = min_u64(link->session.reopen_at, node->now + KV_RETRY_US);
@@ -229,6 +236,8 @@ static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, con
     return link;
 }
 
+/* Returns the link whose session a frame continues or opens. Returns NULL if its records must be ignored: the frame is
+ * a Close, is of another session, or is not the one that we expect next, which breaks the link. */
 static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_head *head) {
     struct kv_link *link = kv_link_find(node, head->sender);
     if (head->number == 0 && head->first_type == KV_OPEN) {
@@ -246,6 +255,7 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
         return NULL;
     }
     const bool is_accept = head->first_type == KV_ACCEPT;
+    /* The number that the next frame must have. */
     const uint64_t position = kv_link_position(link, link->session.received_count, link->session.received_hash);
     if (head->number != position || is_accept != is_opening) { /* P39.14: a frame was lost */
         kv_link_break(node, link, KV_RETRY_US);
@@ -253,6 +263,8 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
     return link->session.state != KV_LINK_BROKEN ? link : NULL;
 }
 
+/* Applies the records of a frame to the link of its sender. A frame is its number in the session, and then records.
+ * Ignores it if we have announced our leave, or may not link with the sender. */
 void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint32_t session, const void *bytes,
                       size_t size) {
     struct selkie_reader in = {bytes, size, false};
@@ -275,7 +287,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
     const uint64_t revision = node->kv->revision;
     if (!receive_link_records(node, link, in)) {
         problem_report(node, PROBLEM_BAD_PACKET, sender, "a record of the key-value store");
-        kv_link_break(node, link, KV_INVALID_RETRY_US); /* P39.1 */
+        kv_link_break(node, link, KV_INVALID_RETRY_US); /* P39.1: an invalid record ends the session */
     }
     if (is_catch_up && node->kv->revision != revision) {
         node->kv->sync.progress_at = node->now;
@@ -337,7 +349,8 @@ static uint64_t keepalive_time(const selkie_node *node, const struct kv_link *li
     return idle_since + interval_us + parent_delay_us;
 }
 
-/* Returns false if the frame ends before the link has sent all that it can. */
+/* Writes what the link has to send, in the order of the protocol: the opening, the reconciliation, queued updates,
+ * Checked, Synced and marks. Returns false if the frame ends before the link has sent all that it can. */
 static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_writer *out) {
     struct kv_session *session = &link->session;
     if (session->sent_count == 0) {
@@ -349,8 +362,8 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
     if (!kv_reconcile_write(node, link, out) || !kv_queue_write(node, link->receiver, out)) {
         return false;
     }
-    session->drained_bytes = node->kv->entries.added_bytes;
-    if (!kv_link_has_received(link, KV_LISTS_END)) { /* P39.15 */
+    session->drained_bytes = node->kv->entries.added_bytes; /* the queue has nothing more for this link */
+    if (!kv_link_has_received(link, KV_LISTS_END)) {        /* P39.15: the neighbour may still ask for more entries */
         return true;
     }
 
@@ -370,7 +383,8 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
 
 /* ---- Sending frames ---- */
 
-/* Each session has a new channel, so that nothing of an earlier session can hold it up. */
+/* Sends the first `size` bytes of the shared frame buffer, or breaks the link if that fails. The first frame of a
+ * session resets the channel, so that nothing of an earlier session can hold it up. */
 static void send_frame(selkie_node *node, struct kv_link *link, const struct selkie_member *member, size_t size) {
     struct kv_session *session = &link->session;
     if (session->sent_count == 0) {
@@ -381,7 +395,7 @@ static void send_frame(selkie_node *node, struct kv_link *link, const struct sel
         return;
     }
     if (session->pending_count == 0) {
-        session->handled_at = node->now;
+        session->handled_at = node->now; /* the wait for an ack starts */
     }
     session->sent_at = node->now;
     session->sent_count++;
@@ -389,7 +403,8 @@ static void send_frame(selkie_node *node, struct kv_link *link, const struct sel
     session->pending_count++;
 }
 
-/* If the channel is full, the link stays urgent, and the next ack resumes it. */
+/* Sends frames until the link has nothing left to send, but at most KV_FRAMES_PER_RUN. If the channel is full, the link
+ * stays urgent, and the next ack resumes it. */
 static void send_frames(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
     struct kv_session *session = &link->session;
     unsigned char *buffer = node->kv->links.buffer;
@@ -413,7 +428,8 @@ static void send_frames(selkie_node *node, struct kv_link *link, const struct se
     }
 }
 
-/* Returns when the link should send next: 0 for immediately, or NEVER. */
+/* Returns when the link should send next: 0 for immediately, or NEVER. Updates wait to be batched. Synced, marks and
+ * keepalives can only follow our Checked. */
 static uint64_t sending_time(const selkie_node *node, const struct kv_link *link) {
     const struct kv_session *session = &link->session;
     if (session->is_urgent) {
@@ -437,6 +453,8 @@ static uint64_t sending_time(const selkie_node *node, const struct kv_link *link
 
 /* ---- Progress ---- */
 
+/* Notes the frames that the neighbour has acknowledged. The *checkpoint* is a count of frames that cover our whole
+ * store: once they are acknowledged, the neighbour has all writes that we had made by then. */
 static void note_handled_frames(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
     struct kv_session *session = &link->session;
     struct kv_own_writes *own = &node->kv->own;
@@ -465,7 +483,8 @@ static void set_checkpoint(const selkie_node *node, struct kv_link *link) {
     }
 }
 
-/* P39.13: every link has a deadline. */
+/* Returns when the link times out (P39.13): if our opening gets no answer, a frame gets no ack, an idle link gets no
+ * keepalive, or the neighbour's next step of the reconciliation does not come. */
 static uint64_t silence_deadline(const struct kv_link *link) {
     const struct kv_session *session = &link->session;
     if (session->state == KV_LINK_OPENING) {
@@ -533,6 +552,8 @@ static bool reopen_if_due(selkie_node *node, struct kv_link *link) {
     return kv_link_open(node, &link->peer) != NULL;
 }
 
+/* Timer of one link. Closes it if the neighbour is gone or unsuitable, reopens it if that is due, and sends what is
+ * due. Then ends the session if it is finished, silent or stuck. */
 static void run_link(selkie_node *node, struct kv_link *link) {
     struct selkie_member member;
     if (!kv_find_active(node, &link->peer, &member)) {

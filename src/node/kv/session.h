@@ -1,4 +1,10 @@
-/* Runs the sessions of links: receives and sends frames, and ends the links that are finished or silent. */
+/* Runs the sessions of links: receives and sends frames, and ends the links that are finished or silent.
+ *
+ * A *session* lasts from one opening of a link to the next, and a *frame* is one message in it. Both ends send an
+ * *opening* (Open or Accept) that describes their store, and then reconcile. Each end sends *Checked* once it has sent
+ * all that the other lacked, and *Synced* if it is synced. A *temporary* link is not part of the tree, and closes after
+ * that. To *break* a link is to give up its session, and open a new one after a delay. An *urgent* session sends
+ * without the pause that batches updates. A *pending* frame is not acknowledged yet. */
 #ifndef SELKIE_NODE_KV_SESSION_H
 #define SELKIE_NODE_KV_SESSION_H
 

@@ -69,6 +69,8 @@ static bool may_keep_untrusted(const selkie_node *node, const struct kv_signer *
     return trust_accepts_unsigned(node) && (is_known || node->kv->signers.count <= count_max);
 }
 
+/* Keeps a received certificate for the updates that follow it. An untrusted certificate from a link is dropped again,
+ * unless we accept unsigned records and have room for it. */
 bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t source) {
     struct kv_signer *signer = kv_signers_add(node, certificate);
     if (signer == NULL) {
@@ -144,6 +146,8 @@ static void add_to_totals(const selkie_node *node, const struct kv_signer *signe
     }
 }
 
+/* Adds up the counts of all signers. The unsigned entries have no signer, so their count and digest are what remains of
+ * the store's totals. */
 struct kv_signer_totals kv_signers_total(const selkie_node *node) {
     struct kv_signer_totals totals = {0};
     uint64_t unsigned_count = node->kv->entries.shared_count;

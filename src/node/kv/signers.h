@@ -1,5 +1,8 @@
 /* The certificates that have signed our records. Each is stored once, and sent once to each receiver (P43.2). A signer
- * also knows whether it still counts, so a revocation changes no shared entry. */
+ * also knows whether it still counts, so a revocation changes no shared entry.
+ *
+ * A signer stays allocated while an entry refers to it, or while a link or file that has brought it (received_from) may
+ * still bring updates that it has signed. An *untrusted* certificate is not from one of our authorities. */
 #ifndef SELKIE_NODE_KV_SIGNERS_H
 #define SELKIE_NODE_KV_SIGNERS_H
 

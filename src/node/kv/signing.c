@@ -45,6 +45,8 @@ bool kv_may_give_horizon(const selkie_node *node, const struct selkie_inet *neig
     return trust_accepts_unsigned(node) || kv_rights_allow(rights_of(node, neighbour), NULL, &update);
 }
 
+/* Compares the signer's name with the certified name of `member`. The result is UNKNOWN if that member is not active or
+ * its signed data is missing. While we accept unsigned records, no entry counts as FORGED. */
 enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_inet *member,
                                  const struct kv_signer *signer) {
     struct selkie_member active;
@@ -70,6 +72,8 @@ struct signed_object {
     size_t size;
 };
 
+/* Serializes what the signature of an update covers. It has the hash of the value instead of the value, so that the
+ * tombstone of an expired value can still be verified. */
 static void write_signed_object(const struct kv_update *update, struct signed_object *object) {
     struct selkie_writer out = {object->bytes, sizeof object->bytes, false};
     unsigned char value_hash[KV_VALUE_HASH_SIZE];
@@ -132,7 +136,8 @@ static bool refuse_update(selkie_node *node, const struct kv_link *link, const s
     return false;
 }
 
-/* P43.3. Whether the signer is still valid is a separate question. */
+/* Returns true if the signature is correct, and the signer may write this key under this author's name (P43.3).
+ * Otherwise logs why not. The caller checks whether the signer's certificate is still valid. */
 static bool verify_update(selkie_node *node, const struct kv_link *link, const struct kv_update *update) {
     const struct kv_signature *signature = &update->signature;
     char key[SELKIE_KV_KEY_MAX + 1];
@@ -149,7 +154,7 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
     if (update->is_ephemeral && kv_check_owner(node, &update->member, signature->signer) == KV_OWNER_FORGED) {
         return refuse_update(node, link, update, "belongs to another member");
     }
-    if (update->time > KV_TIME_AHEAD_MAX + kv_wall_clock(node)) { /* P43.5 */
+    if (update->time > KV_TIME_AHEAD_MAX + kv_wall_clock(node)) { /* P43.5: a later write must be able to exceed it */
         return refuse_update(node, link, update, "has a time that no clock has");
     }
     if (kv_rights_allow(certificate->rights, signature->author, update)) {
@@ -163,7 +168,9 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
     return false;
 }
 
-/* P43.16, P43.18. Members collect a tombstone at different times, so refusing one is routine unless it ends a value. */
+/* Reports an update that we refuse as a possible replay (P43.18), and notes its key, so that this session confirms no
+ * write to that key (P43.16). Members drop a tombstone at different times, so refusing a tombstone is routine, and is
+ * not noted unless it would end a value. */
 static void note_possible_replay(selkie_node *node, struct kv_link *link, const struct kv_entry *ours,
                                  const struct kv_update *update) {
     char key[SELKIE_KV_KEY_MAX + 1];
@@ -176,9 +183,10 @@ static void note_possible_replay(selkie_node *node, struct kv_link *link, const 
     }
 }
 
-/* P43.5, P43.6, P43.17: a record that has once passed a member without the right to its key stays marked as relayed,
- * even if a member with that right forwards it. That member cannot vouch for the record: it may have received its whole
- * store from the relay. */
+/* Refuses a relayed update that may be a replay, and corrects the remaining TTL, which is not signed. P43.5, P43.6,
+ * P43.17: a record that has once passed a member without the right to its key stays marked as relayed, even if a member
+ * with that right forwards it. That member cannot vouch for the record: it may have received its whole store from the
+ * relay. */
 static bool admit_from_neighbour(selkie_node *node, struct kv_link *link, const struct kv_entry *ours,
                                  struct kv_update *update) {
     const bool is_from_owner = update->is_ephemeral && node_same_identity(&link->peer, &update->member);
@@ -200,7 +208,7 @@ static bool admit_from_neighbour(selkie_node *node, struct kv_link *link, const 
 
 bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ours, struct kv_update *update) {
     const struct kv_signature *signature = &update->signature;
-    if (link != NULL && kv_signer_is_orphaned(node, signature->signer)) { /* P43.8 */
+    if (link != NULL && kv_signer_is_orphaned(node, signature->signer)) { /* P43.8: orphans are not replicated */
         const enum validity validity = signature->signer != NULL ? signature->signer->validity : CERTIFICATE_UNTRUSTED;
         return refuse_update(node, link, update, signature->bytes != NULL ? validity_text(validity) : "is not signed");
     }
@@ -211,14 +219,15 @@ bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ou
     if (!verify_update(node, link, update)) {
         return false;
     }
-    const bool keeps_our_timer = ours != NULL && !ours->is_tombstone && kv_entry_has_version(ours, update); /* P43.10 */
+    /* P43.10: a copy of a value that we hold brings only a signature, and our TTL stays. */
+    const bool keeps_our_timer = ours != NULL && !ours->is_tombstone && kv_entry_has_version(ours, update);
     if (!update->is_tombstone && !keeps_our_timer) {
-        /* The remaining TTL cannot exceed the signed TTL. But an endorser may have signed too short a TTL, so the
+        /* P43.5: the remaining TTL cannot exceed the signed TTL. An endorser may have signed too short a TTL, so the
          * expiry counts as an estimate, which another member can undo. */
         if (update->ttl_us > signature->ttl_us + KV_CLOCK_SKEW_US) {
             update->is_estimated = true;
         }
-        update->ttl_us = min_u64(update->ttl_us, signature->ttl_us); /* P43.5 */
+        update->ttl_us = min_u64(update->ttl_us, signature->ttl_us);
     }
     if (link == NULL || trust_accepts_unsigned(node)) {
         return true;

@@ -1,4 +1,8 @@
-/* Signs our records, and decides whether a record from elsewhere is authentic and allowed (P43.1 to P43.4). */
+/* Signs our records, and decides whether a record from elsewhere is authentic and allowed (P43.1 to P43.4).
+ *
+ * `ours` is our entry for the key, or NULL. A *relay* is a neighbour that forwards a record whose key it may not write.
+ * The *owner* of an ephemeral entry is the member that it belongs to. An *endorser* signs a copy of another member's
+ * record. An *orphan* has no valid signer, on a member that accepts only signed records. */
 #ifndef SELKIE_NODE_KV_SIGNING_H
 #define SELKIE_NODE_KV_SIGNING_H
 

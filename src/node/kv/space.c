@@ -39,6 +39,7 @@ static const char *account_name_of(const struct kv_entry *entry) {
     return counts ? kv_entry_signer(entry)->certificate.name : NULL;
 }
 
+/* Adds the cost of a restricted signer's value to the account of its name, and creates that account if necessary. */
 bool kv_space_charge(selkie_node *node, const struct kv_entry *entry) {
     const char *name = account_name_of(entry);
     if (name == NULL) {
@@ -147,10 +148,10 @@ static bool fits_twice_the_shares(const selkie_node *node, const char *name, con
                                   const struct kv_update *update) {
     const struct kv_space *space = space_of_update(node, update);
     const struct kv_account *account = find_account(space, name);
-    const uint64_t of_name = account != NULL ? account->size : 0;
+    const uint64_t size_of_name = account != NULL ? account->size : 0;
     const uint64_t limit = 2 * node->kv->limit;
     return fits_restricted_share(space->restricted_size, old, update, limit) &&
-           fits_size(of_name, is_in_account(old, name) ? old : NULL, update, name_quota(limit));
+           fits_size(size_of_name, is_in_account(old, name) ? old : NULL, update, name_quota(limit));
 }
 
 bool kv_space_accepts(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update) {
@@ -168,8 +169,9 @@ static const char *space_name_of(const struct kv_update *update) {
     return kv_space_of(update) == KV_RESERVED_SPACE ? "the reserved space of the store" : "the store";
 }
 
-/* P43.7: restricted signers must not block our writes. So their hidden values do not count against the limit, and
- * neither does what they have beyond their share. */
+/* Returns true if our write fits into its space, and otherwise puts the reason into `text`. P43.7: restricted signers
+ * must not block our writes. So their hidden values do not count against the limit, and neither does what they have
+ * beyond their share. */
 static bool fits_own_limit(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
                            char *text, size_t text_size) {
     const struct kv_space *space = space_of_update(node, update);
@@ -193,22 +195,22 @@ static bool fits_own_shares(const selkie_node *node, const struct kv_entry *old,
     const char *name = trust_own(node)->name;
     const struct kv_space *space = space_of_update(node, update);
     const struct kv_account *account = find_account(space, name);
-    const uint64_t of_name = account != NULL ? account->size - account->hidden_size : 0;
-    const uint64_t of_all = space->restricted_size - space->restricted_hidden;
+    const uint64_t size_of_name = account != NULL ? account->size - account->hidden_size : 0;
+    const uint64_t size_of_all_restricted = space->restricted_size - space->restricted_hidden;
     const uint64_t cost = kv_cost(update->key_size, update->value_size);
     const uint64_t limit = node->kv->limit;
-    if (!fits_size(of_name, is_in_account(old, name) ? old : NULL, update, name_quota(limit))) {
+    if (!fits_size(size_of_name, is_in_account(old, name) ? old : NULL, update, name_quota(limit))) {
         snprintf(text, text_size,
                  "%s is full for this member: without store:*, its name gets %" PRIu64 " bytes, has %" PRIu64
                  ", and the entry counts %" PRIu64,
-                 space_name_of(update), name_quota(limit), of_name, cost);
+                 space_name_of(update), name_quota(limit), size_of_name, cost);
         return false;
     }
-    if (!fits_restricted_share(of_all, old, update, limit)) {
+    if (!fits_restricted_share(size_of_all_restricted, old, update, limit)) {
         snprintf(text, text_size,
                  "%s is full for members without store:*: together they get %" PRIu64 " bytes, have %" PRIu64
                  ", and the entry counts %" PRIu64,
-                 space_name_of(update), restricted_share(limit), of_all, cost);
+                 space_name_of(update), restricted_share(limit), size_of_all_restricted, cost);
         return false;
     }
     if (!fits_twice_the_shares(node, name, old, update)) {

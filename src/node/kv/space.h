@@ -1,5 +1,8 @@
-/* What counts against the limit (P39.10, P39.11, P43.7). The reserved keys and all other keys each have a *space* of that
- * size, so that a program which fills the store does not stop registrations and jobs, nor the reverse. */
+/* What counts against the limit (P39.10, P39.11, P43.7). The reserved keys and all other keys each have a *space* of
+ * that size, so that a program which fills the store does not stop registrations and jobs, nor the reverse.
+ *
+ * A *restricted* signer lacks `store:*`. All restricted signers together get a *share* of three quarters of the limit.
+ * Those with one certified name get a *quota* of one quarter, and an *account* tracks how much of it they use. */
 #ifndef SELKIE_NODE_KV_SPACE_H
 #define SELKIE_NODE_KV_SPACE_H
 

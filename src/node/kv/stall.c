@@ -9,6 +9,8 @@
 #define KV_STALL_MARGIN_US SELKIE_S(2) /* for the retry, so that the status does not flap */
 #define KV_STALL_US_PER_BYTE 10        /* retries in vain cost the parent at most 100 KB/s */
 
+/* Enters the stalled state, and counts the refused bytes, which set the pause before the retry. Reports only the first
+ * refusal since the last retry. */
 void kv_stall_refuse(selkie_node *node, struct kv_link *link, const struct kv_update *update) {
     struct kv_stall *stall = &node->kv->stall;
     if (stall->refused_bytes == 0) {
@@ -47,6 +49,8 @@ static void retry_when_due(selkie_node *node) {
     stall->has_seen_delete = false;
 }
 
+/* Ends the stall once no update has been refused for longer than a retry takes. Reports it if we may still lack the
+ * refused entries. */
 static void end_stall_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
     if (!kv_due_or_wake_at(node, stall->refused_at + KV_STALL_RETRY_US + KV_STALL_MARGIN_US)) {

@@ -41,6 +41,8 @@ static struct kv_peer describe_peer(bool has_store, uint8_t flags) {
                             .has_orphans = (flags & KV_PEER_ORPHANS) != 0};
 }
 
+/* Returns what the member data of a member says about its store. The first byte of its store section has the flags; a
+ * member without that section has no store. */
 struct kv_peer kv_peer_of(const selkie_node *node, const void *identity) {
     size_t size;
     const void *data = selkie_member_data(node->engine, identity, &size);

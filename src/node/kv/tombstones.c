@@ -30,8 +30,8 @@ uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
 
 /* ---- Values ---- */
 
-/* If the expiry is an estimate, the neighbours get the tombstone, and one that still has the value returns it (P39.6).
- * Returns false if out of memory. */
+/* Replaces an expired value by its tombstone. If the expiry is an estimate, the neighbours get the tombstone, and one
+ * that still has the value returns it (P39.6). Returns false if out of memory. */
 static bool expire_value(selkie_node *node, struct kv_entry *entry) {
     const struct kv_update tombstone = kv_entry_to_update(node, entry);
     const uint64_t links = entry->is_estimated ? KV_ALL_LINKS : entry->due;
@@ -44,6 +44,8 @@ static bool expire_value(selkie_node *node, struct kv_entry *entry) {
     return true;
 }
 
+/* Turns the values that have expired into tombstones, and drops those that have been hidden for too long. Handles at
+ * most KV_ENDS_PER_RUN, and leaves the rest to the next run of the timers. */
 static void end_values(selkie_node *node) {
     for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
         struct kv_entry *entry = kv_entries_first_value_to_end(node);
@@ -95,6 +97,8 @@ static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
     collect_tombstone(node, entry);
 }
 
+/* Handles the tombstones whose lifetime is over, and evicts others while they take too much space. After
+ * KV_ENDS_PER_RUN units of work, leaves the rest to the next run of the timers. */
 static void end_tombstones(selkie_node *node, enum kv_space_id space) {
     for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
         struct kv_entry *entry = kv_entries_first_tombstone_to_end(node, space);

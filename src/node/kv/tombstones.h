@@ -1,7 +1,10 @@
 /* The end of an entry: a value expires and becomes a tombstone, and a tombstone is collected. Each member does both by
  * itself, with its own timers (P39.5 to P39.7).
  *
- *     value --a delete, or its TTL--> tombstone --its lifetime, or lack of space--> gone */
+ *     value --a delete, or its TTL--> tombstone --its lifetime, or lack of space--> gone
+ *
+ * The *end* of an entry is when its TTL or lifetime runs out, or when it has been hidden for too long. To *evict* a
+ * tombstone is to drop it before its end. */
 #ifndef SELKIE_NODE_KV_TOMBSTONES_H
 #define SELKIE_NODE_KV_TOMBSTONES_H
 

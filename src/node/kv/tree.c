@@ -6,7 +6,8 @@ static uint64_t treap_priority(const struct kv_tree *node) {
     return kv_mix((uint64_t)(uintptr_t)node);
 }
 
-/* The node takes the place of the first node with a lower priority, whose subtree is split at the key. */
+/* The node takes the place of the first node on its path that has a lower priority. The subtree there is split at the
+ * key: the lower keys become the node's left subtree, and the higher keys its right subtree. */
 void kv_tree_insert(struct kv_tree **root, struct kv_tree *node, const void *key, kv_order *order) {
     const uint64_t priority = treap_priority(node);
     while (*root != NULL && treap_priority(*root) > priority) {
@@ -24,7 +25,8 @@ void kv_tree_insert(struct kv_tree **root, struct kv_tree *node, const void *key
     *root = node;
 }
 
-/* The two subtrees of the node are merged in its place. */
+/* The two subtrees of the node are merged in its place. At each step, the one whose root has the higher priority goes
+ * on top, and the merge continues on its inner side. */
 void kv_tree_remove(struct kv_tree **root, struct kv_tree *node, const void *key, kv_order *order) {
     while (*root != NULL && *root != node) {
         root = &(*root)->children[order(key, *root) > 0];

@@ -1,5 +1,5 @@
-/* An intrusive search tree: a treap (Seidel and Aragon, 1996). No operation allocates memory, so none can fail, and each
- * takes logarithmic time. A node's priority is a hash of its address, which takes no space and which peers cannot
+/* An intrusive search tree: a treap (Seidel and Aragon, 1996). No operation allocates memory, so none can fail, and
+ * each takes logarithmic time. A node's priority is a hash of its address, which takes no space and which peers cannot
  * choose. Keys are unique. */
 #ifndef SELKIE_NODE_KV_TREE_H
 #define SELKIE_NODE_KV_TREE_H

@@ -1,4 +1,10 @@
-/* Waits until this node's writes are on all members and on enough disks: selkie_node_kv_wait (P39.25, P39.26). */
+/* Waits until this node's writes are on all members and on enough disks: selkie_node_kv_wait (P39.25, P39.26).
+ *
+ * A wait raises our *mark*, a number that is flooded behind our writes, so a member that has the number also has the
+ * writes. The *origin* is the random ID of our mark. We ask each member for a *confirmation*: the number that it has,
+ * and the number that its file has (`stored`). The *tally* sums up the confirmations. The *echo* is the mark coming
+ * back on all our links, which shows that we have all that the others had. An *early write*, made before we were
+ * synced, needs the echo, because it may be *superseded* by a version that we had not received. */
 #ifndef SELKIE_NODE_KV_WAITS_H
 #define SELKIE_NODE_KV_WAITS_H
 
