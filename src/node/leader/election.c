@@ -55,7 +55,9 @@ static bool is_vacant_for_us(const selkie_node *node, const struct election *ele
 
 /* ---- Transitions ---- */
 
-static void end_term(selkie_node *node, struct election *election) {
+/* We stop leading. Decides when our votes may be released, lets other candidates go first if the lease ran out, and
+ * starts the back-off if the term has failed. */
+static void note_end_of_term(selkie_node *node, struct election *election) {
     /* P36.35: a host with a stop timeout may rely on the lease that it read last, until it confirms that it has
      * stopped. So the voters stay bound until then, or until that lease ends. */
     if ((election->settings.stop_timeout_us != 0 || election->campaign.is_stopping) && has_quorum_setting(election)) {
@@ -67,6 +69,7 @@ static void end_term(selkie_node *node, struct election *election) {
     eligibility_start_backoff(node, election);
 }
 
+/* The votes of a campaign are released later, by election_release_votes, after the host has been told. */
 void election_step_down(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     if (campaign->role == ROLE_CANDIDATE || campaign->role == ROLE_LEADER) {
@@ -74,7 +77,7 @@ void election_step_down(selkie_node *node, struct election *election) {
         campaign->release_at = 0;
     }
     if (campaign->role == ROLE_LEADER) {
-        end_term(node, election);
+        note_end_of_term(node, election);
     }
     campaign->role = ROLE_FOLLOWER;
     campaign->is_stopping = false;
@@ -83,7 +86,9 @@ void election_step_down(selkie_node *node, struct election *election) {
     wake_at(node, election, node->now);
 }
 
-/* P36.34 */
+/* P36.34: a leader without a stop timeout steps down at once. Otherwise it keeps leading until its host confirms that
+ * it has stopped, or the timeout has passed. If the reason is a failing health check, the term counts as failed, so
+ * that this node backs off. */
 static void resign(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     uint64_t timeout_us = election->settings.stop_timeout_us;
@@ -100,6 +105,8 @@ static void resign(selkie_node *node, struct election *election) {
     wake_at(node, election, campaign->gives_up_at);
 }
 
+/* The host has stopped the work of this term, so the votes can be released at once. A confirmation for any term but our
+ * latest is ignored. */
 void election_confirm_stop(selkie_node *node, struct election *election, uint64_t term) {
     struct campaign *campaign = &election->campaign;
     if (term != campaign->led_term) {
@@ -119,6 +126,7 @@ static void become_pre_candidate(selkie_node *node, struct election *election) {
     round_start(node, election, REQUEST_PRE_VOTE, 0, 0);
 }
 
+/* Records our term as the highest, and ends the round that has elected us. */
 static void become_leader(selkie_node *node, struct election *election, uint64_t lease_ends) {
     struct campaign *campaign = &election->campaign;
     SELKIE_ASSERT(campaign->role == (has_quorum_setting(election) ? ROLE_CANDIDATE : ROLE_PRE_CANDIDATE));
@@ -160,9 +168,11 @@ static void become_candidate(selkie_node *node, struct election *election) {
     start_vote_round(node, election);
 }
 
+/* The pre-vote has succeeded: chooses the term, and asks for votes. Without a quorum no votes are needed, so this node
+ * leads at once, and its lease never ends. */
 static void finish_pre_vote(selkie_node *node, struct election *election) {
     uint64_t term = terms_next(node, election);
-    if (term == 0) {
+    if (term == 0) { /* the terms are used up */
         abandon_campaign(node, election);
         return;
     }
@@ -174,7 +184,8 @@ static void finish_pre_vote(selkie_node *node, struct election *election) {
     }
 }
 
-/* P36.22, P36.23, P36.34 */
+/* A leader steps down when its lease ends (P36.22), when it is no longer a member or another leader has at least its
+ * term (P36.23), and when its host takes too long to stop (P36.34). */
 static bool may_keep_leading(const selkie_node *node, const struct election *election) {
     const struct campaign *campaign = &election->campaign;
     bool has_lease = node->now < campaign->lease_ends;
@@ -183,6 +194,9 @@ static bool may_keep_leading(const selkie_node *node, const struct election *ele
     return voters_is_member(node) && has_lease && !is_superseded && !is_stop_overdue;
 }
 
+/* Returns false if this node must become a follower. Standing for election needs a vacancy. A pre-candidate must also
+ * be free to vote for itself, and gives way to the successor of a handover. A candidate gives up once another member
+ * has led in its term or a higher one. */
 static bool is_role_justified(const selkie_node *node, const struct election *election) {
     const struct campaign *campaign = &election->campaign;
     switch (campaign->role) {
@@ -198,6 +212,8 @@ static bool is_role_justified(const selkie_node *node, const struct election *el
     return true;
 }
 
+/* Puts the program's settings in force. Turning voting or the quorum on or off waits until this node is a follower. A
+ * new voter casts no vote at first, because a vote that it has forgotten may still bind it. */
 static void apply_settings(selkie_node *node, struct election *election) {
     const struct election_settings *settings = &election->settings;
     if (changes_mode(election) && election->campaign.role != ROLE_FOLLOWER) {
@@ -217,6 +233,7 @@ static void apply_settings(selkie_node *node, struct election *election) {
     }
 }
 
+/* Resigns or steps down if necessary, and then applies the settings, which may have waited for that. */
 static void check_role(selkie_node *node, struct election *election) {
     const struct campaign *campaign = &election->campaign;
     if (campaign->role == ROLE_LEADER && !campaign->is_stopping && !wants_to_lead(node, election)) {
@@ -228,6 +245,7 @@ static void check_role(selkie_node *node, struct election *election) {
     apply_settings(node, election);
 }
 
+/* A follower also wakes when its back-off after a failed term ends, because it may then be a candidate again. */
 void election_review(selkie_node *node, struct election *election) {
     check_role(node, election);
     if (election->campaign.role != ROLE_FOLLOWER) {
@@ -244,6 +262,8 @@ void election_review(selkie_node *node, struct election *election) {
     }
 }
 
+/* Frees our own vote, and then those of the other voters. The campaign number 0 means that we led without a quorum, and
+ * so without votes. The timer then lets this node stand again. */
 void election_release_votes(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     if (!campaign->must_release) {
@@ -263,6 +283,8 @@ void election_release_votes(selkie_node *node, struct election *election) {
 
 /* ---- What each role does. These functions may be called at any time ---- */
 
+/* Polls during a vacancy, and starts a pre-vote once nothing is in the way: our last campaign is released, our vote is
+ * free, the pause after a failed campaign is over, and the candidates that rank higher have had their turn. */
 static void run_follower(selkie_node *node, struct election *election) {
     const struct campaign *campaign = &election->campaign;
     if (!is_vacant_for_us(node, election)) {
@@ -285,7 +307,8 @@ static void run_follower(selkie_node *node, struct election *election) {
     }
 }
 
-/* P36.25 */
+/* P36.25: without a quorum, the pre-vote only asks whether anybody knows a leader. This node leads if no voter has
+ * objected for OBJECTION_WAIT_US, and otherwise asks again. */
 static void run_pre_candidate_without_quorum(selkie_node *node, struct election *election) {
     const struct round *round = &election->round;
     if (node->now - round->started_at >= OBJECTION_WAIT_US) {
@@ -299,7 +322,8 @@ static void run_pre_candidate_without_quorum(selkie_node *node, struct election 
     wake_at(node, election, round->started_at + OBJECTION_WAIT_US);
 }
 
-/* P36.17 */
+/* P36.17: asks the voters, round after round, until a quorum would vote for us. round_send returns when it is due
+ * again. */
 static void run_pre_candidate(selkie_node *node, struct election *election) {
     if (is_round_over(node, election)) {
         round_start(node, election, REQUEST_PRE_VOTE, 0, 0);
@@ -311,6 +335,8 @@ static void run_pre_candidate(selkie_node *node, struct election *election) {
     }
 }
 
+/* Collects votes. This node leads once a quorum has voted and its own vote is stored in the snapshot. It gives up at
+ * the campaign's timeout, or when so many voters have refused that no quorum is possible. */
 static void run_candidate(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     const struct round *round = &election->round;
@@ -332,7 +358,8 @@ static void run_candidate(selkie_node *node, struct election *election) {
     }
 }
 
-/* P36.21 */
+/* P36.21: renews the lease with a round of Renews, RENEW_AFTER_US after the start of the previous round. The lease
+ * counts from the start of the round, because all its votes were cast later. Without a quorum there is no lease. */
 static void run_leader(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     struct round *round = &election->round;
@@ -393,6 +420,8 @@ void election_run(selkie_node *node, struct election *election) {
 
 /* ---- Replies ---- */
 
+/* Counts a reply to the open round, and learns the voter's terms. A leader ignores the voter's floor, which only
+ * matters for choosing the term of a new campaign. */
 void election_receive_reply(selkie_node *node, struct election *election, struct leader_reply reply) {
     if (!has_quorum_setting(election)) { /* P36.25: the pre-vote only looks for a leader that we do not know yet */
         reply.is_granted = !reply.knows_leader;

@@ -7,7 +7,11 @@
  *
  * A leader that no longer wants to lead *resigns*. If its host needs time to stop, it remains the LEADER and renews its
  * lease until the host confirms. However the term of such a host ends, the votes are kept until it confirms or the
- * lease is over. */
+ * lease is over.
+ *
+ * There is a *vacancy* while we know no leader. A *round* sends one request to all voters, and counts their replies.
+ * `election->known` is the other member with the highest term in its data. `election->is_voter` and `election->quorum`
+ * are the settings in force, and `election->settings` those that the program last asked for. */
 #ifndef SELKIE_NODE_LEADER_ELECTION_H
 #define SELKIE_NODE_LEADER_ELECTION_H
 

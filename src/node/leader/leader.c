@@ -12,6 +12,8 @@ static bool knows_leader(const selkie_node *node, const struct election *electio
     return view_leadership(node, election, node->now).term != 0;
 }
 
+/* Replies with our verdict and our terms. Our floor normally includes the *clock floor*, the wall-clock time of our
+ * start, which replaces a floor that was lost with the snapshot. */
 static void send_reply(selkie_node *node, const struct election *election, const struct selkie_inet *to, uint64_t token,
                        bool is_granted) {
     const struct terms *terms = &election->terms;
@@ -28,7 +30,8 @@ static void send_reply(selkie_node *node, const struct election *election, const
 }
 
 /* At the end of a call: sends the deferred reply if its vote is stored. P36.7: a vote that is not on disk could be cast
- * again after a restart. */
+ * again after a restart. The reply is dropped if the vote no longer stands. The campaign 0 means that none is
+ * deferred. */
 static void send_deferred_reply(selkie_node *node, struct election *election) {
     struct deferred_reply *deferred = &election->deferred;
     const struct vote *vote = &election->vote;
@@ -43,7 +46,7 @@ static void send_deferred_reply(selkie_node *node, struct election *election) {
     }
 }
 
-/* P36.10 */
+/* P36.10: we grant a PreVote if we are not bound and know no leader. */
 static bool would_vote(const selkie_node *node, const struct election *election) {
     return election->is_voter && node->now >= vote_free_at(election) && !knows_leader(node, election);
 }
@@ -59,6 +62,8 @@ static void receive_release(selkie_node *node, struct election *election, const 
     }
 }
 
+/* Applies a request of another member, and replies if its type has a reply. Only a member with a quorum sends Votes and
+ * Renews, so we warn if we have none. */
 static void answer_request(selkie_node *node, struct election *election, const struct selkie_inet *from,
                            const struct leader_request *request) {
     if (request->type == REQUEST_VOTE || request->type == REQUEST_RENEW) {
@@ -93,9 +98,11 @@ static void answer_request(selkie_node *node, struct election *election, const s
 
 enum { RESTORED_ELECTIONS_MAX = SELKIE_NODE_CLUSTER_ELECTIONS_MAX + SELKIE_NODE_ELECTIONS_MAX };
 
+/* Restores the terms of one election from the snapshot. If the election cannot be added, its floor goes into
+ * `forgotten_floor`, with which each new election starts, so that its terms still rise. */
 static void restore_terms(selkie_node *node, const struct terms_record *record) {
     uint64_t added_by = 0;
-    (void)selkie_get_u64(&node->snapshot.shares, &added_by); /* P42.20 */
+    (void)selkie_get_u64(&node->snapshot.shares, &added_by); /* P42.20: whose quota of elections it counts towards */
     struct election *election = table_find(node, record->name);
     if (election == NULL && entry_is_name(record->name) && node->leader.named_count < RESTORED_ELECTIONS_MAX) {
         election = table_add_election(node, record->name);
@@ -124,7 +131,7 @@ void leader_free(selkie_node *node) {
 
 /* ---- Payloads. Those about an election that this node does not know are ignored (P36.3) ---- */
 
-/* P42.17 */
+/* P42.17: a peer with a certificate needs the right to vote in this election. */
 static bool peer_may_vote(selkie_node *node, const char *name) {
     return node->peer == NULL || trust_check_right(node, &node->peer->certificate, RIGHT_VOTE, name);
 }
@@ -140,7 +147,9 @@ static bool peer_may_request(selkie_node *node, const char *name, const struct l
     return peer_may_vote(node, name);
 }
 
-/* P42.19: logs a term that the peer has just made us accept, unless it is that of an ordinary campaign. */
+/* P42.19: logs who has made our terms jump, so that an operator can trace it. An ordinary campaign is not logged.
+ * `before` has our terms before the payload, and `request` is NULL for a reply. A *bare* Release names neither a
+ * campaign nor a successor, and only announces a term. */
 static void log_new_term(selkie_node *node, struct election *election, const struct terms *before,
                          const struct leader_request *request) {
     const struct terms *terms = &election->terms;
@@ -172,6 +181,7 @@ void leader_receive_request(selkie_node *node, const struct selkie_inet *from, c
     }
 }
 
+/* The reply must come from the voter that it names, and that voter must have the right to vote. */
 void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                           size_t size) {
     struct leader_reply reply;
@@ -190,6 +200,8 @@ void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, con
 
 /* ---- What happens to the node ---- */
 
+/* Member data can announce new elections, voters and leaders. So each election updates its known leader and its open
+ * round, and then checks our role. */
 void leader_notify(selkie_node *node, const struct selkie_notification *notification) {
     bool is_data = notification->kind == SELKIE_NOTIFY_MEMBER_DATA;
     turn_notify(node, notification);
@@ -217,7 +229,7 @@ void leader_paused(selkie_node *node, uint64_t duration_us) {
     }
 }
 
-/* P36.4, P36.23 */
+/* Steps down (P36.23), and casts no vote for a while (P36.4), because we could be counted at both addresses. */
 void leader_moved(selkie_node *node) {
     FOR_EACH_ELECTION(node, election) {
         election_step_down(node, election);
@@ -255,6 +267,8 @@ static void follow_own_instances(selkie_node *node) {
     }
 }
 
+/* The callback may change or free anything, so this returns after each one, and is called again. Only when the host
+ * knows all leaders do we publish our terms, release votes and send replies. */
 bool leader_deliver(selkie_node *node) {
     follow_own_instances(node);
     FOR_EACH_ELECTION(node, election) {

@@ -22,6 +22,8 @@ static enum verdict verdict_of(const struct round *round, uint32_t slot) {
     return slot < round->capacity ? (enum verdict)round->verdicts[slot] : VERDICT_NONE;
 }
 
+/* Grows the array of verdicts, which has one byte for each member's slot, to include this slot. Returns false if out of
+ * memory. */
 static bool reserve_verdict(selkie_node *node, struct round *round, uint32_t slot) {
     if (slot < round->capacity) {
         return true;
@@ -35,13 +37,14 @@ static bool reserve_verdict(selkie_node *node, struct round *round, uint32_t slo
     if (round->capacity > 0) {
         memcpy(verdicts, round->verdicts, round->capacity);
     }
-    round_free(node, round);
+    round_free(node, round); /* frees only the old array */
     memset(verdicts + round->capacity, VERDICT_NONE, capacity - round->capacity);
     round->verdicts = verdicts;
     round->capacity = capacity;
     return true;
 }
 
+/* Replaces a voter's verdict, and keeps the counts of granted and refused requests in step. */
 static void set_verdict(struct round *round, uint32_t slot, enum verdict verdict) {
     SELKIE_ASSERT(slot < round->capacity);
     enum verdict before = verdict_of(round, slot);
@@ -78,6 +81,7 @@ static uint64_t token_for(const struct round *round, const struct selkie_inet *v
     return token;
 }
 
+/* Keeps the array of verdicts, but clears it. The new secret makes the replies to earlier rounds invalid. */
 void round_start(selkie_node *node, struct election *election, enum request_type type, uint64_t campaign,
                  uint64_t term) {
     struct round *round = &election->round;
@@ -108,6 +112,8 @@ static void send_request(selkie_node *node, const struct election *election, con
     leader_wire_send_request(node, &voter->address, election->name, &request);
 }
 
+/* Sends in batches, so that the replies fit into the socket's buffer. After the last voter it waits for RETRANSMIT_US,
+ * and starts again with the first. */
 uint64_t round_send(selkie_node *node, struct election *election) {
     struct round *round = &election->round;
     struct voter voter;
@@ -140,6 +146,7 @@ void round_release_all(selkie_node *node, const struct election *election, const
 
 /* ---- Replies ---- */
 
+/* A voter that has refused may still grant a repeated request, but a grant is final. */
 bool round_count(selkie_node *node, struct round *round, const struct leader_reply *reply) {
     struct selkie_member member;
     if (!round->is_open || reply->token != token_for(round, &reply->voter)) {

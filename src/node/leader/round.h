@@ -1,7 +1,10 @@
 /* A round: this node sends one request to all other voters, repeats it, and counts the replies.
  *
  * A reply counts only in the round that asked for it, only for the address that was asked, and only once. So every
- * granted vote was cast after the round started, which is when the lease begins. */
+ * granted vote was cast after the round started, which is when the lease begins.
+ *
+ * To that end, each request has a *token* that the reply repeats: a hash of the voter's address under a secret of the
+ * round. It is not the fencing token. A voter's *verdict* is whether it has granted or refused the request. */
 #ifndef SELKIE_NODE_LEADER_ROUND_H
 #define SELKIE_NODE_LEADER_ROUND_H
 

@@ -18,6 +18,8 @@ static struct published_entry current_entry(const selkie_node *node, const struc
                                     .term = term == election->told.term ? term : 0};
 }
 
+/* Writes an entry for each election in which we vote into our member data; for the unnamed election only with
+ * `with_unnamed`. Asks for gossip if the bytes have changed. Returns 0, TOO_LARGE or NO_MEMORY. */
 static int write_entries(selkie_node *node, bool with_unnamed) {
     unsigned char bytes[SELKIE_DATA_MAX];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
@@ -44,9 +46,9 @@ static int write_entries(selkie_node *node, bool with_unnamed) {
     return tags_set_section(node, SECTION_ELECTIONS, bytes, size);
 }
 
-/* Programs that call selkie_node_set_can_lead may have left no space for an entry of the unnamed election. So that
- * entry is written only to say that this node is not a candidate, and only if it fits. Without it, the other candidates
- * merely wait for our turn. */
+/* Writes all entries, and decides whether the unnamed election gets one. Programs that call selkie_node_set_can_lead
+ * may have left no space for it. For them it is written only to say that this node is not a candidate, and only if it
+ * fits. Without it, the other candidates merely wait in vain for us to stand. */
 static int write_section(selkie_node *node) {
     const struct election *unnamed = &node->leader.unnamed;
     if (!unnamed->settings.is_implicit) {
@@ -68,7 +70,8 @@ static int write_unnamed_term(selkie_node *node) {
     return tags_set_candidacy(node, current.is_voter, current.term);
 }
 
-/* Writes the entries of all elections, after their settings have changed. Returns 0, TOO_LARGE or NO_MEMORY. */
+/* Writes the entries of all elections into our member data, and remembers them, to notice later changes. Returns 0,
+ * TOO_LARGE or NO_MEMORY. */
 static int publish_entries(selkie_node *node) {
     int error = write_unnamed_term(node);
     if (error == 0) {
@@ -102,6 +105,8 @@ static bool may_publish(const selkie_node *node) {
     return voters_is_member(node) || trust_is_revoked(node);
 }
 
+/* A write that fails is tried again after PUBLISH_RETRY_US. Gossip starts at once, so that the others learn of a new
+ * leader soon. */
 void publish_changes(selkie_node *node) {
     struct publisher *publisher = &node->leader.publisher;
     if (has_unpublished_changes(node) && may_publish(node)) {
@@ -126,7 +131,8 @@ static void replace_settings(selkie_node *node, struct election *election, const
     eligibility_read_instances(node, election);
 }
 
-/* The entry is written at once, so that the call can fail if it does not fit. Later changes keep its size. */
+/* Applies new settings, and keeps a voter's suspension of its candidacy. The entry is written at once, so that the call
+ * can fail, with the old settings restored, if the entry does not fit. Later changes keep its size. */
 static int become_voter(selkie_node *node, struct election *election, struct election_settings settings) {
     const struct election_settings before = election->settings;
     settings.is_voter = true;
@@ -151,6 +157,8 @@ static uint32_t count_joined_elections(selkie_node *node) {
     return count;
 }
 
+/* Validates the program's options, whose struct may be of another version, and converts them to a name in lower case
+ * and settings. Returns false if they are invalid. */
 static bool read_election_options(const struct selkie_node_election_options *given, char name[ELECTION_NAME_SIZE],
                                   struct election_settings *settings) {
     struct selkie_node_election_options options;
@@ -170,6 +178,8 @@ static bool read_election_options(const struct selkie_node_election_options *giv
     return true;
 }
 
+/* See selkie_node_join_election. Makes this node a voter, or changes its settings. Only a named election in which we do
+ * not vote yet counts towards the limit. */
 int leader_join_election(selkie_node *node, const struct selkie_node_election_options *given) {
     char name[ELECTION_NAME_SIZE];
     struct election_settings settings;
@@ -212,6 +222,7 @@ int leader_leave_election(selkie_node *node, const char *name) {
     return 0;
 }
 
+/* See selkie_node_set_can_lead. Joins or leaves the unnamed election. A voter keeps its other settings. */
 int leader_set(selkie_node *node, bool can_lead, uint32_t quorum) {
     struct election *unnamed = &node->leader.unnamed;
     if (node_is_leaving(node)) {
@@ -243,6 +254,8 @@ int leader_set_candidate(selkie_node *node, const char *name, bool is_candidate)
     return 0;
 }
 
+/* The program reports that its work in this term has failed. The back-off that follows ends our candidacy, so the
+ * review makes a leader resign. A term other than our latest is ignored. */
 int leader_step_down(selkie_node *node, const char *name, uint64_t term) {
     struct election *election = find_joined_election(node, name);
     if (election == NULL) {
@@ -265,7 +278,8 @@ int leader_confirm_stop(selkie_node *node, const char *name, uint64_t term) {
 
 /* ---- Calls on any member ---- */
 
-/* Finds an election for a handover or a raised term. Returns 0, or the error of that call. */
+/* Finds an election for a handover or a raised term, and checks our right to that. A named election without voters
+ * counts as unknown. Returns 0, or the error for the program. */
 static int find_election_to_operate(selkie_node *node, const char *name, struct election **found) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
@@ -294,6 +308,8 @@ int leader_transfer(selkie_node *node, const char *name, const struct selkie_ine
     return error;
 }
 
+/* See selkie_node_raise_election_term. Unless the leader already has a higher term, we act as if a member had led in
+ * `term` + 1. That deposes the leader, and later terms are higher still. */
 int leader_raise_term(selkie_node *node, const char *name, uint64_t term) {
     if (term > SELKIE_NODE_RAISED_TERM_MAX) {
         return SELKIE_NODE_E_INVALID;
@@ -307,7 +323,7 @@ int leader_raise_term(selkie_node *node, const char *name, uint64_t term) {
         terms_note_leader(node, election, term + 1);               /* so that a leader in this very term is stale too */
         snapshot_change(node, true);
         voters_log_raised_term(node, election, true, term + 1);
-        if (trust_own(node) != NULL) { /* P42.19: otherwise the voters would learn the term from the leader */
+        if (trust_own(node) != NULL) { /* P42.19: tell the voters ourselves, so that they log who raised it */
             const struct leader_request release = {.type = REQUEST_RELEASE, .term = election->terms.highest};
             round_release_all(node, election, &release);
         }

@@ -1,4 +1,8 @@
-/* The calls with which a program takes part in elections (selkie/election.h), and the entries that announce that. */
+/* The calls with which a program takes part in elections (selkie/election.h), and the entries that announce that.
+ *
+ * An *entry* is the record in our member data that says that we vote in an election, whether we are a candidate, and in
+ * which term we lead. The *unnamed* election has the name "", and keeps its flag and term in fixed fields of the member
+ * data. Its settings are *implicit* if they come from selkie_node_set_can_lead. */
 #ifndef SELKIE_NODE_LEADER_SETTINGS_H
 #define SELKIE_NODE_LEADER_SETTINGS_H
 

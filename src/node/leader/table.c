@@ -84,8 +84,9 @@ static void forget_election(selkie_node *node, struct election *election) {
     remove_election(node, election);
 }
 
-/* Returns true if this certificate name may add an election. If it has used its share, this drops one of its unused
- * elections, and returns false if there is none. */
+/* Returns true if this certified name may add an election. If it has used its share, this drops one of its unused
+ * elections, and returns false if there is none. Unsigned data has no name, and no share applies. A name that begins
+ * with `*` is that of a group of members. */
 static bool free_slot_in_share(selkie_node *node, const char *certified_name) {
     const uint64_t added_by = certified_name_hash(certified_name);
     uint32_t count = 0;
@@ -121,6 +122,8 @@ bool table_free_slot(selkie_node *node) {
     return leader->named_count < SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
 }
 
+/* Keeps the list sorted by name. The election may have been dropped earlier, so it starts with the highest floor of all
+ * dropped elections. */
 struct election *table_add_election(selkie_node *node, const char *name) {
     struct election *election = node_allocate(node, sizeof *election);
     if (election == NULL) {
@@ -168,6 +171,7 @@ static void search_leader(selkie_node *node, struct election *election) {
     }
 }
 
+/* Keeps the known leader current when a member has new data, is down, or has a new identity. */
 void known_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification) {
     const struct known_leader *known = &election->known;
     const struct selkie_member *member = &notification->member;
@@ -214,6 +218,8 @@ static void warn_of_share(selkie_node *node, const char *certified_name) {
     problem_report(node, PROBLEM_NOT_ALLOWED, NULL, details);
 }
 
+/* Adds an election that another member's data names, and charges it to the share of that member's certified name. Logs
+ * the reason and returns false if that is not possible. */
 static bool add_announced_election(selkie_node *node, const char *name, const char *certified_name) {
     if (!table_free_slot(node)) {
         warn_of_limit(node);
@@ -258,6 +264,8 @@ void known_add_elections_of(selkie_node *node, const struct selkie_member *membe
     }
 }
 
+/* Rescans all members. An election that is still missing sets `rescan_at` again. If none is, the warning about the
+ * limit may be logged again in future. */
 void known_add_missing_elections(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;

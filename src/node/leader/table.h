@@ -1,7 +1,11 @@
 /* The elections that this node knows, whether it votes in them or not: a list by name, which starts with the unnamed
  * election. Elections share nothing but the member data, the snapshot and one deadline.
  *
- * An election without voters stays in the list, with its terms, until another election needs its slot. */
+ * An election without voters stays in the list, with its terms, until another election needs its slot.
+ *
+ * The list has a limited number of *slots*. The data of the members under one certified name may fill only a *share* of
+ * them. An election that could not be added is *missing*, and a periodic *rescan* of all members tries again.
+ * `election->known` is the other member with the highest term in its data; its term is 0 if no other member leads. */
 #ifndef SELKIE_NODE_LEADER_TABLE_H
 #define SELKIE_NODE_LEADER_TABLE_H
 

@@ -54,6 +54,8 @@ static uint64_t known_for(const selkie_node *node, const struct selkie_member *m
     return history != NULL ? node->now - history->known_since : NEVER;
 }
 
+/* Returns false while an active member's data has not arrived, because that member may be the leader. We wait at most
+ * DATA_WAIT_US for each member. */
 static bool has_all_member_data(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -98,7 +100,8 @@ static bool outranks(struct rank one, struct rank other) {
     return one.priority != other.priority ? one.priority > other.priority : one.score > other.score;
 }
 
-/* Members that have just joined are not ready to campaign, so we wait for them only if they have a higher priority. */
+/* Counts the candidates that rank above this node, and so may stand first. Members that have just joined are not ready
+ * to campaign, so we wait for them only if they have a higher priority. */
 static uint32_t count_candidates_ahead(const selkie_node *node, const struct election *election) {
     const struct rank own = own_rank(node, election);
     struct selkie_cursor cursor = {0};
@@ -174,6 +177,9 @@ bool turn_is_yielding(const selkie_node *node, const struct election *election) 
     return has_successor(node, election) && is_candidate_with_score(node, election, election->turn.successor.score);
 }
 
+/* The successor of a handover stands at once. Any other node first waits until it knows the cluster well enough to tell
+ * that nobody leads, and until no successor has precedence. It then waits TURN_US for each candidate that ranks higher,
+ * and longer if it is impaired or has recently lost a lease. */
 bool turn_has_come(selkie_node *node, struct election *election) {
     struct turn *turn = &election->turn;
     if (has_successor(node, election) && turn->successor.score == own_rank(node, election).score) {
@@ -201,7 +207,7 @@ struct successor {
     struct rank rank;
 };
 
-/* P44.11 */
+/* P44.11: a candidate that is not impaired is better, whatever its rank. */
 static struct successor better_successor(struct successor one, struct successor other) {
     if (one.is_healthy != other.is_healthy) {
         return one.is_healthy ? one : other;
@@ -209,7 +215,9 @@ static struct successor better_successor(struct successor one, struct successor 
     return outranks(one.rank, other.rank) ? one : other;
 }
 
-/* Returns the score of the candidate at this address, or of the best one but the leader. 0: there is none. */
+/* Chooses the successor for a handover: the candidate at `to`, or if `to` is NULL the best candidate other than the
+ * leader. Returns the successor's score, which identifies it, or 0 if there is none. This node is considered first,
+ * because voters_next yields only the other members. */
 static uint64_t choose_successor(const selkie_node *node, const struct election *election,
                                  const struct leadership *leader, const struct selkie_inet *to) {
     struct successor best = {0};
@@ -217,7 +225,7 @@ static uint64_t choose_successor(const selkie_node *node, const struct election 
         !leader->is_self && eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE;
     const bool is_self_wanted = to == NULL || selkie_inet_same_address(to, node_self(node));
     if (is_self_candidate && is_self_wanted) {
-        best = (struct successor){!is_impaired(node, node_self(node)), own_rank(node, election)};
+        best = (struct successor){.is_healthy = !is_impaired(node, node_self(node)), .rank = own_rank(node, election)};
     }
     struct selkie_cursor cursor = {0};
     struct voter voter;
@@ -232,6 +240,8 @@ static uint64_t choose_successor(const selkie_node *node, const struct election 
     return best.rank.score;
 }
 
+/* Asks the leader to hand over to `to`, or to the best candidate if `to` is NULL. A Transfer has no reply, so it is
+ * repeated for TRANSFER_FOR_US. If this node leads, it handles the Transfer directly. */
 int handover_request(selkie_node *node, struct election *election, const struct selkie_inet *to) {
     const struct leadership leader = view_leadership(node, election, node->now);
     if (leader.term == 0) {
@@ -256,8 +266,9 @@ int handover_request(selkie_node *node, struct election *election, const struct 
 
 /* ---- The leader ---- */
 
-/* P36.36: the term keeps a late Transfer from ending a later term. The leader does not give up its term for a successor
- * that it does not know as a candidate. */
+/* Records the successor, which makes this leader resign at its next review. `is_own`: this node itself asked for the
+ * handover. P36.36: the term keeps a late Transfer from ending a later term. The leader does not give up its term for a
+ * successor that it does not know as a candidate. */
 void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer,
                                bool is_own) {
     if (transfer->term == view_own_term(election, node->now) && transfer->term != 0 &&
@@ -269,6 +280,8 @@ void handover_receive_transfer(selkie_node *node, struct election *election, con
     }
 }
 
+/* A Release that names a successor is repeated for as long as the others defer to that successor. Without a successor
+ * and without votes to free, nothing is sent. */
 void handover_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct handover *handover = &election->handover;
     /* If a higher term exists, the voters would take our successor for the successor of that term. */
@@ -294,6 +307,8 @@ static bool is_still_wanted(const selkie_node *node, const struct repeated_reque
     return node->now < repeated->until && repeated->request.term == term && voters_is_member(node);
 }
 
+/* Repeats our Transfer to the leader and our Release to the voters, each until its time is over or the term has
+ * changed. */
 void handover_repeat(selkie_node *node, struct election *election) {
     const struct handover *handover = &election->handover;
     bool repeats_transfer = is_still_wanted(node, &handover->transfer, known_leader_term(election));

@@ -1,6 +1,9 @@
 /* When a follower may start a campaign for a vacancy. Candidates take turns in an order that all of them compute alike,
  * so that votes are rarely split: the successor of a handover first, then by priority, then by a hash of the address,
- * the *score*. Safety does not depend on anything here. */
+ * the *score*. Safety does not depend on anything here.
+ *
+ * A *vacancy* is a time in which we know no leader. The score also identifies a candidate in payloads, where 0 means
+ * none. A member is *impaired* if it has published that it loses packets or keeps pausing. */
 #ifndef SELKIE_NODE_LEADER_TURN_H
 #define SELKIE_NODE_LEADER_TURN_H
 

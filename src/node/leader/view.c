@@ -37,6 +37,8 @@ static const char *find_leading_member(const selkie_node *node, const struct ele
     return is_known ? voters_entry_of(node, election, member).service : "";
 }
 
+/* Builds the public description of an election. A voter reports its own quorum, and any other node the lowest quorum
+ * that a voter has published. A leader without a quorum has a lease that never ends. */
 static struct selkie_node_election describe_election(const selkie_node *node, const struct election *election,
                                                      uint64_t now) {
     const struct leadership leader = view_leadership(node, election, now);
@@ -107,7 +109,8 @@ bool selkie_node_election_(const selkie_node *node, const char *name, struct sel
     return found != NULL && copy_out_election(node, found, election, struct_size);
 }
 
-/* The cursor is the number of elections that have been passed. */
+/* Iterates over the elections, and skips those without voters or a leader. The cursor's `next_slot` is the number of
+ * elections that have been passed. */
 bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *cursor,
                                 struct selkie_node_election *election, size_t struct_size) {
     uint32_t passed = 0;
@@ -156,6 +159,9 @@ static bool is_same_term(const struct leadership *one, const struct leadership *
            selkie_inet_same_address(&one->address, &other->address);
 }
 
+/* Reports at most one change, and records it in `told`. The unnamed election is first reported to the deprecated
+ * callback host.leader, and in the next call to host.election. Returns true for a change even if the host has no such
+ * callback. */
 bool view_deliver(selkie_node *node, struct election *election) {
     /* Earlier callbacks of this call may have taken long, so a leader reads the clock again. */
     uint64_t now = election->campaign.role == ROLE_LEADER ? read_clock(node) : node->now;

@@ -19,6 +19,7 @@ uint64_t vote_free_at(const struct election *election) {
     return max_u64(election->vote.expires_at, election->vote.quarantine_until);
 }
 
+/* Returns true if we may bind our vote to this campaign now. */
 static bool may_support(const selkie_node *node, const struct election *election, uint64_t campaign) {
     const struct vote *vote = &election->vote;
     if (!election->is_voter) {
@@ -45,6 +46,8 @@ static void bind_vote(selkie_node *node, struct election *election, uint64_t cam
     vote->is_released = false;
 }
 
+/* A repeated request is granted again, although its first copy has raised the floor to its term. The new floor must
+ * reach the snapshot, so we ask the host to store one. */
 bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
     const struct vote *vote = &election->vote;
     bool is_repeated = campaign == vote->campaign && term == vote->term;
@@ -60,8 +63,8 @@ bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, 
     return true;
 }
 
-/* The floor does not matter here. A lease is only renewed while it runs, so nobody else has led since this campaign
- * won. */
+/* A Renew proves that the campaign leads, so its term is noted even if we refuse. The floor does not matter here: a
+ * lease is only renewed while it runs, so nobody else has led since this campaign won. */
 bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
     terms_note_leader(node, election, term);
     if (!may_support(node, election, campaign)) {

@@ -7,7 +7,9 @@
  *     voter                      |--------------- vote, 3.2 s ---------------|
  *                             request    reply
  *
- * The margin covers a candidate's clock that is 3 % slow together with a voter's that is 3 % fast. */
+ * The margin covers a candidate's clock that is 3 % slow together with a voter's that is 3 % fast.
+ *
+ * A voter is in *quarantine*, and grants nothing, for the length of a vote after it has become a voter or has moved. */
 #ifndef SELKIE_NODE_LEADER_VOTE_H
 #define SELKIE_NODE_LEADER_VOTE_H
 

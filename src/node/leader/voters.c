@@ -19,7 +19,8 @@ enum { FAILURES_MAX = 7 };
 
 _Static_assert(FIRST_BACKOFF_US << (FAILURES_MAX - 1) >= LONGEST_BACKOFF_US, "the back-off reaches its maximum");
 
-/* P36.31 */
+/* P36.31: returns CANDIDATE, or the first reason why this node is no candidate. `by_service` is what the health of our
+ * instance of the election's service allows. */
 enum selkie_candidacy eligibility_of(const struct election *election, uint64_t now) {
     if (!election->settings.is_voter) {
         return SELKIE_CANDIDACY_NOT_VOTER;
@@ -55,6 +56,8 @@ unsigned eligibility_find_instance(const struct selkie_node_member *member, cons
     return count;
 }
 
+/* A candidate needs exactly one instance of the service, which passes its checks and is not draining. SELKIE_NO_SLOT
+ * stands for this node. */
 static enum selkie_candidacy candidacy_by_service(const selkie_node *node, const char *service) {
     const struct selkie_node_member self = member_describe(node, &(struct selkie_member){.slot = SELKIE_NO_SLOT});
     struct selkie_node_instance instance;
@@ -85,6 +88,8 @@ static uint64_t backoff_duration(const struct eligibility *eligibility) {
     return min_u64(duration, LONGEST_BACKOFF_US);
 }
 
+/* The back-off begins only when the term has ended. Until then `backoff_until` is NEVER, which already ends our
+ * candidacy. */
 void eligibility_note_failure(selkie_node *node, struct election *election) {
     struct eligibility *eligibility = &election->eligibility;
     if (eligibility->failed_term == election->campaign.led_term) {
@@ -157,6 +162,9 @@ static bool may_be_running(const selkie_node *node, const struct selkie_member *
            !selkie_inet_same_address(member->identity, node_self(node));
 }
 
+/* Counts this node and the others. Failed members count as voters, by the data that we remember of them, because they
+ * may be running behind a partition. Only members that are alive count as candidates. The summary of a member's data
+ * lets us skip members that vote nowhere without parsing their data. */
 struct voter_count voters_count(const selkie_node *node, const struct election *election) {
     bool is_candidate = eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE;
     struct voter_count count = {.voters = election->is_voter && !node_is_leaving(node),
@@ -220,6 +228,8 @@ void voters_note_quorum_of_other(selkie_node *node, struct election *election) {
     }
 }
 
+/* A quorum that is no majority allows two leaders. The check repeats for as long as that is so. One check is not enough
+ * to warn, because a voter that restarts at another address counts twice for a while. */
 void voters_check_quorum(selkie_node *node, struct election *election) {
     const uint32_t voters = voters_count(node, election).voters;
     const uint32_t majority = voters / 2 + 1;
@@ -252,7 +262,7 @@ bool voters_may_operate(const selkie_node *node, const char *name) {
     return trust_allows(node, RIGHT_VOTE, name) || trust_allows(node, RIGHT_OPERATE, NULL); /* P42.17 */
 }
 
-/* P42.19 */
+/* P42.19: logs who influences an election, at a limited rate. */
 void voters_log_request(selkie_node *node, struct election *election, bool is_own, const char *action) {
     struct certified_sender sender = {0};
     char line[300];

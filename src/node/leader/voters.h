@@ -1,4 +1,7 @@
-/* The voters and candidates of an election, and the check that the quorum is a majority of the voters. */
+/* The voters and candidates of an election, and the check that the quorum is a majority of the voters.
+ *
+ * A member's *entry* is what its member data says about one election. A term *fails* if the leader's work or health
+ * check fails, and that node then *backs off*: it is no candidate for a time that doubles with each failure. */
 #ifndef SELKIE_NODE_LEADER_VOTERS_H
 #define SELKIE_NODE_LEADER_VOTERS_H
 

@@ -56,6 +56,7 @@ static struct voter_entry search_section(const void *data, size_t size, struct v
     return otherwise;
 }
 
+/* If the member does not vote in the election, the result has `is_voter` false. */
 struct voter_entry entry_find(const void *data, size_t size, const char *name) {
     struct voter_entry entry = {.name = name, .service = ""};
     if (data == NULL) {
@@ -141,6 +142,7 @@ static bool read_term(struct selkie_reader *reader, uint64_t *term) {
     return selkie_get_u64(reader, term) && *term <= SELKIE_NODE_TERM_MAX;
 }
 
+/* The buffer is zeroed, because a request is padded to the size of its reply. */
 void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const char *election,
                               const struct leader_request *request) {
     unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX] = {0};
@@ -154,6 +156,8 @@ void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, c
     envelope_send(node, to, bytes, request_size(request->type, election, to));
 }
 
+/* A request must be padded to the size of our reply, so that a forged source address cannot amplify traffic. A Vote or
+ * Renew must have a campaign and a term. */
 bool leader_wire_read_request(const selkie_node *node, char election[ELECTION_NAME_SIZE],
                               struct leader_request *request, const void *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};

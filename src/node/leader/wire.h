@@ -1,4 +1,7 @@
-/* The formats of leader election: entries in member data, requests to voters, and their replies. */
+/* The formats of leader election: entries in member data, requests to voters, and their replies.
+ *
+ * A reply repeats the *token* of its request: a number that ties it to one round and one voter (round.h). It is not the
+ * fencing token. A request without a reply has no token, and uses that field for the successor of a handover. */
 #ifndef SELKIE_NODE_LEADER_WIRE_H
 #define SELKIE_NODE_LEADER_WIRE_H
 

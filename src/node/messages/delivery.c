@@ -27,7 +27,7 @@ struct message *message_new(const selkie_node *node, struct message fields, cons
     if (message != NULL) {
         *message = fields;
         wire_put_frame(message->frame, head);
-        message->frame[message->frame_size] = 0;
+        message->frame[message->frame_size] = 0; /* so that the host can read a text payload as a string */
         *body = (struct selkie_writer){message->frame + FRAME_HEAD, head->size, false};
     }
     return message;
@@ -85,6 +85,7 @@ void delivery_queue_free(selkie_node *node, struct delivery_queue *queue) {
 
 /* ---- What becomes of a delivery that enters or leaves an outbox ---- */
 
+/* Also counts the frame in the node's totals. All channels of answers share one memory limit, `answer_bytes`. */
 void outcome_enqueue(selkie_node *node, struct delivery_queue *queue, struct delivery *delivery) {
     const struct message *message = delivery->message;
     delivery_queue_push(queue, delivery);
@@ -97,6 +98,7 @@ void outcome_enqueue(selkie_node *node, struct delivery_queue *queue, struct del
     }
 }
 
+/* Also takes the frame out of the totals that outcome_enqueue has added it to. The queue must not be empty. */
 struct delivery *outcome_dequeue(selkie_node *node, struct delivery_queue *queue) {
     struct delivery *delivery = delivery_queue_pop(queue);
     const struct message *message = delivery->message;
@@ -109,6 +111,8 @@ struct delivery *outcome_dequeue(selkie_node *node, struct delivery_queue *queue
     return delivery;
 }
 
+/* The receiver has confirmed the message. Counts it, or tells the store that one of its links has made progress. Lets
+ * the route of a message for a key go on, and frees the delivery. */
 void outcome_handled(selkie_node *node, struct delivery *delivery) {
     delivery->message->is_handled = true;
     if (delivery->message->kind == FRAME_LINK) {
@@ -130,7 +134,8 @@ void outcome_report(selkie_node *node, struct delivery *delivery, int why) {
     delivery_queue_push(&node->messages.lost, delivery);
 }
 
-/* Returns true if a message to all was not meant for this receiver, so that its loss is not reported. */
+/* Returns true if a message to all was not meant for this receiver, so that its loss is not reported. That is so if the
+ * receiver takes no messages, or was hidden from the host's member list when the message was sent. */
 static bool is_unintended(const struct delivery *delivery, int why) {
     if (!delivery->message->is_for_all) {
         return false;
@@ -142,7 +147,8 @@ static bool is_unintended(const struct delivery *delivery, int why) {
     return delivery->is_to_hidden && why != SELKIE_NODE_E_BUSY;
 }
 
-/* An answer is not reported, because its query keeps it for retransmission. */
+/* Passes the loss to whoever must react: the module for requests, the store, or for a message the host. A lost
+ * cancellation is only freed. So is an answer, because its query keeps it for retransmission. */
 void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived) {
     const struct message *message = delivery->message;
     if (message->kind == FRAME_MESSAGE) {

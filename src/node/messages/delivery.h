@@ -1,7 +1,11 @@
 /* Outgoing messages and their memory. A message has one delivery per receiver, and its deliveries share it.
  *
  * A delivery is always in exactly one place: an outbox, the queue of messages to this node itself, a route, or a
- * queue of early, lost or dropped messages. It ends when the receiver has handled it, or when the host is notified that it is lost. */
+ * queue of messages that wait for the join, are lost or were dropped. It ends when the receiver has handled it, or
+ * when the host is notified that it is lost.
+ *
+ * A *frame* is a message with its header, as it appears in a channel. Requests, responses, answers to queries and the
+ * data of the store's links are frames too. A *route* keeps the messages for one key in order (routes.h). */
 #ifndef SELKIE_NODE_MESSAGES_DELIVERY_H
 #define SELKIE_NODE_MESSAGES_DELIVERY_H
 
@@ -66,8 +70,10 @@ size_t message_size(const struct message *message);
 /* Returns the bytes that one delivery of a message is charged against the memory limits. */
 size_t message_cost(const struct message *message);
 
-/* Creates a message with one reference. `fields` has its time, and the sizes of what follows the frame. Writes the frame's header and the zero after
- * the frame, and sets *body to the bytes between them. Returns NULL if out of memory. */
+/* Creates a message with one reference, in a single allocation. In `fields`, the caller sets what applies of
+ * created_at, key_size, among_size and owners_max; the last three reserve space behind the frame. Writes the frame's
+ * header, and sets *body to a writer with which the caller fills in the rest of the frame. Returns NULL if out of
+ * memory. */
 struct message *message_new(const selkie_node *node, struct message fields, const struct frame_header *head,
                             struct selkie_writer *body);
 

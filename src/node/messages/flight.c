@@ -64,9 +64,12 @@ static bool is_after_newest_acked(const struct flight *flight, uint64_t number) 
     return sent_at != flight->newest_sent_at ? sent_at > flight->newest_sent_at : number > flight->newest_acked;
 }
 
-/* `echo_before`: a retransmission after this time cannot have been acked yet, so the ack is for its earlier copy. Such
- * an ack must not advance `newest_acked`, or the segments that were sent between the two copies would count as lost. */
-static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_before, struct newly_acked *newly) {
+/* Marks a segment as acked, and adds it to *newly, the summary of the current ack.
+ *
+ * A retransmission that was sent later than `ackable_until` cannot have been acked yet, so the ack is for its earlier
+ * copy. Such an ack must not advance `newest_acked`, or the segments that were sent between the two copies would count
+ * as lost. */
+static void mark_acked(struct flight *flight, uint64_t number, uint64_t ackable_until, struct newly_acked *newly) {
     struct segment *segment = flight_at(flight, number);
     if (segment->state == SEGMENT_ACKED) {
         return;
@@ -79,7 +82,7 @@ static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_bef
     segment->state = SEGMENT_ACKED;
     newly->count++;
     newly->bytes += segment->size;
-    if (is_after_newest_acked(flight, number) && (!segment->is_retransmit || segment->sent_at <= echo_before)) {
+    if (is_after_newest_acked(flight, number) && (!segment->is_retransmit || segment->sent_at <= ackable_until)) {
         flight->newest_acked = number;
         flight->newest_sent_at = segment->sent_at;
     }
@@ -91,18 +94,19 @@ static void mark_acked(struct flight *flight, uint64_t number, uint64_t echo_bef
     }
 }
 
+/* Marks the segments up to the cumulative ack, and then those in the bitmap of selective acks (`sack`). */
 struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack, const struct congestion *cc,
                                     uint64_t now) {
-    uint64_t echo_before = now - min_u64(now, congestion_earliest_ack(cc, flight->in_flight));
+    uint64_t ackable_until = now - min_u64(now, congestion_earliest_ack(cc, flight->in_flight));
     struct newly_acked newly = {0};
     while (flight->acked < ack->up_to) {
-        mark_acked(flight, ++flight->acked, echo_before, &newly);
+        mark_acked(flight, ++flight->acked, ackable_until, &newly);
     }
     for (unsigned i = 0; i < SEGMENTS_MAX && flight->acked + 1 + i <= flight->sent; i++) {
         if (ack->sack[i / 8] == 0) {
-            i += 7; /* most acks have no bits at all */
+            i += 7; /* skips the empty byte: most acks have no bits at all */
         } else if (wire_ack_has(ack, i)) {
-            mark_acked(flight, flight->acked + 1 + i, echo_before, &newly);
+            mark_acked(flight, flight->acked + 1 + i, ackable_until, &newly);
         }
     }
     return newly;
@@ -111,25 +115,25 @@ struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack
 /* A segment is lost if a later segment was acked and the loss delay has passed (RFC 9002, section 6.1.2). */
 struct newly_lost flight_detect_losses(struct flight *flight, const struct congestion *cc, uint64_t now) {
     struct newly_lost newly = {0};
-    uint64_t after = congestion_loss_delay(cc);
+    uint64_t loss_delay_us = congestion_loss_delay(cc);
     flight->loss_time = NEVER;
     for (uint64_t number = flight->acked + 1; number <= flight->sent; number++) {
         struct segment *segment = flight_at(flight, number);
-        bool is_after = is_after_newest_acked(flight, number);
-        if (is_after && !segment->is_retransmit) {
+        bool was_sent_after_acked = is_after_newest_acked(flight, number);
+        if (was_sent_after_acked && !segment->is_retransmit) {
             break; /* all higher numbers were sent later still */
         }
-        if (is_after || segment->state != SEGMENT_IN_FLIGHT) {
+        if (was_sent_after_acked || segment->state != SEGMENT_IN_FLIGHT) {
             continue;
         }
-        if (segment->sent_at + after <= now) { /* P34.23 */
+        if (segment->sent_at + loss_delay_us <= now) { /* P34.23 */
             segment->state = SEGMENT_LOST;
             flight->in_flight--;
             flight->lost++;
             newly.count++;
             newly.sent_at = max_u64(newly.sent_at, segment->sent_at);
         } else {
-            flight->loss_time = min_u64(flight->loss_time, segment->sent_at + after);
+            flight->loss_time = min_u64(flight->loss_time, segment->sent_at + loss_delay_us);
         }
     }
     return newly;

@@ -1,5 +1,8 @@
 /* The segments of a channel that were sent and are not acknowledged cumulatively: which of them are in flight, lost or
- * acknowledged selectively. Detects losses by time, as RACK does (RFC 8985). */
+ * acknowledged selectively. Detects losses by time, as RACK does (RFC 8985).
+ *
+ * The *table* is the ring buffer of these segments. `acked` is the number up to which all segments are acknowledged,
+ * and `sent` that of the last segment sent. `newest_acked` is the acknowledged segment that was sent last. */
 #ifndef SELKIE_NODE_MESSAGES_FLIGHT_H
 #define SELKIE_NODE_MESSAGES_FLIGHT_H
 

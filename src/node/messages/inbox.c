@@ -58,27 +58,25 @@ struct inbox {
     uint64_t round;       /* the last interval in which it sent segments */
 };
 
-/* ---- Reassembly ---- */
-
 enum progress { PROCESSED, BLOCKED, INVALID };
 
-/* Returns true if this process may have received messages under another identity. Each identity has a new
- * generation. */
+/* Returns true if this process may have received messages under another identity, that is, generation. */
 static bool was_renamed(const selkie_node *node) {
     return node->messages.first_generation != selkie_inet_generation(node_self(node));
 }
 
-/* P34.5 */
+/* Validates a frame's header (P34.5), and allocates its message. BLOCKED: the intake is full, or there is no memory. */
 static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     struct frame_header head = wire_get_frame(inbox->head);
-    if (inbox->kind != CHANNEL_MESSAGES && head.kind == FRAME_MESSAGE) {
+    if (inbox->kind != CHANNEL_MESSAGES && head.kind == FRAME_MESSAGE) { /* the channel implies these kinds */
         head.kind = inbox->kind == CHANNEL_ANSWERS ? FRAME_ANSWER : FRAME_LINK;
     }
-    uint32_t min = wire_empty_size_of(head.kind);
-    if (head.size < min || head.size - min > SELKIE_NODE_MESSAGE_MAX || wire_channel_of(head.kind) != inbox->kind) {
+    uint32_t empty_size = wire_empty_size_of(head.kind);
+    const bool is_size_valid = head.size >= empty_size && head.size - empty_size <= SELKIE_NODE_MESSAGE_MAX;
+    if (!is_size_valid || wire_channel_of(head.kind) != inbox->kind) {
         return INVALID;
     }
-    if (head.may_be_renamed && was_renamed(node)) { /* P34.15: the reset tells the sender, and nothing arrives twice */
+    if (head.may_be_renamed && was_renamed(node)) { /* P34.15: we may have got it under a former identity */
         return INVALID;
     }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) { /* P34.12 */
@@ -88,6 +86,7 @@ static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
 }
 
+/* Passes a complete message to the intake. Returns false unless it begins with a name: text that ends with a zero. */
 static bool finish_message(selkie_node *node, struct inbox *inbox) {
     struct received *received = inbox->unfinished;
     if (memchr(received->bytes, '\0', received->size) == NULL || !tags_is_text(received->bytes)) {
@@ -102,7 +101,7 @@ static bool finish_message(selkie_node *node, struct inbox *inbox) {
     return true;
 }
 
-/* Processes the next bytes of a channel. *used counts the bytes processed, also on failure. */
+/* Assembles messages from the bytes of a segment, from offset *used on. Advances *used, also on failure. */
 static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const unsigned char *bytes, size_t size,
                                    uint32_t *used) {
     while (*used < size) {
@@ -117,12 +116,12 @@ static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const
         }
         struct received *received = inbox->unfinished;
         size_t rest = received->size - received->filled;
-        size_t next = min_size(size - *used, rest);
-        if (!intake_append(node, received, bytes + *used, next)) {
+        size_t copy_size = min_size(size - *used, rest);
+        if (!intake_append(node, received, bytes + *used, copy_size)) {
             return BLOCKED;
         }
-        *used += (uint32_t)next;
-        if (next == rest && !finish_message(node, inbox)) {
+        *used += (uint32_t)copy_size;
+        if (copy_size == rest && !finish_message(node, inbox)) {
             return INVALID;
         }
     }
@@ -142,8 +141,8 @@ static bool is_segment_overdue(const selkie_node *node, const struct inbox *inbo
     return inbox->unfinished != NULL && node->now - inbox->awaited_at >= SEGMENT_OVERDUE_US;
 }
 
-/* Until the first segment has arrived, we do not know whether the channel is for this process or for its
- * predecessor. */
+/* Sends nothing until the first segment is processed, because the channel may be for an earlier process at our address.
+ * `is_probe` asks a silent sender whether it still has the channel. */
 static void send_ack(selkie_node *node, struct inbox *inbox) {
     struct ack ack = {.channel = inbox->channel,
                       .is_probe = is_segment_overdue(node, inbox),
@@ -206,7 +205,7 @@ static void free_buffered(selkie_node *node, struct inbox *inbox, struct buffere
     node_release(node, segment, sizeof *segment + segment->size);
 }
 
-/* Complete messages stay in the intake. */
+/* Frees incomplete input, and remembers the channel's ID against late segments. Unhandled messages stay queued. */
 static void close_channel(selkie_node *node, struct inbox *inbox) {
     LIST_EACH_SAFE (segment, &inbox->buffered, struct buffered_segment, link) {
         free_buffered(node, inbox, segment);
@@ -230,7 +229,7 @@ static void close_channel(selkie_node *node, struct inbox *inbox) {
 
 /* Returns true if a segment belongs to a channel that has ended, even if no segment of that channel arrived before. */
 static bool is_obsolete(const struct inbox *inbox, const struct segment_header *head) {
-    if (inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) { /* P34.4 */
+    if (inbox->epoch != 0 && wire_epoch_is_used(wire_epoch(head->channel), inbox->epoch)) { /* P34.4: an old epoch */
         return true;
     }
     for (unsigned i = 0; i < CLOSED_MAX; i++) {
@@ -247,6 +246,7 @@ static void send_reset(selkie_node *node, const struct inbox *inbox, uint64_t ch
     transmit_ack(node, inbox, &reset);
 }
 
+/* Replaces the sender's channel. Notes our generation at the first channel of messages, for was_renamed. */
 static void open_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     struct messages *messages = &node->messages;
     close_channel(node, inbox);
@@ -264,8 +264,8 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct se
 
 /* Returns false if the segment belongs to another channel and cannot open it. A channel is bound to one identity of
  * this node, because the sender reroutes its messages when it learns of a new identity. */
-static bool find_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
-    if (inbox->own_generation != selkie_inet_generation(node_self(node))) { /* P34.3 */
+static bool accept_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
+    if (inbox->own_generation != selkie_inet_generation(node_self(node))) { /* P34.3: our identity has changed */
         close_channel(node, inbox);
     }
     if (head->channel == inbox->channel && head->channel != 0) {
@@ -303,11 +303,14 @@ static size_t abandoned_bytes(const selkie_node *node, const struct inbox *inbox
     return bytes;
 }
 
-/* Returns the memory of the handled messages that wait for a receipt (see remove_handled), if that is overdue. A sender
- * that has closed the channel never sends it. */
+static bool awaits_receipt(const struct inbox *inbox) {
+    return inbox->rejected >> 63 != 0; /* counting another message would push this rejection out of the ack */
+}
+
+/* Returns the memory of the handled messages that wait for an overdue receipt, which may never come. */
 static size_t unreceipted_bytes(const selkie_node *node, const struct inbox *inbox) {
     size_t bytes = 0;
-    if (inbox == NULL || inbox->rejected >> 63 == 0 || node->now - inbox->counted_at < RECEIPT_OVERDUE_US) {
+    if (inbox == NULL || !awaits_receipt(inbox) || node->now - inbox->counted_at < RECEIPT_OVERDUE_US) {
         return 0;
     }
     LIST_EACH (received, &inbox->received, struct received, inbox_link) {
@@ -323,7 +326,7 @@ static size_t unreceipted_bytes(const selkie_node *node, const struct inbox *inb
 void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     struct messages *messages = &node->messages;
     struct intake *intake = &messages->intakes[kind];
-    size_t kept = 0;
+    size_t abandoned_kept = 0;
     bool is_needed =
         intake->bytes >= messages->incoming_max / 2 || intake->buffered_bytes >= messages->incoming_max / 8;
     if (is_needed) { /* even if no segment arrives, this node's own messages may need the memory */
@@ -332,26 +335,26 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     if (!is_needed || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
         return;
     }
-    const bool may_have_paused = node->now - intake->reclaimed_at > SELKIE_S(2); /* then the silence may be ours */
+    const bool may_have_paused = node->now - intake->reclaimed_at > SELKIE_S(2); /* this process */
     intake->reclaimed_at = node->now;
     for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
-        if (inbox != NULL && may_have_paused) {
+        if (inbox != NULL && may_have_paused) { /* the sender's silence may be due to our own pause */
             inbox->awaited_at = node->now;
         }
         size_t bytes = abandoned_bytes(node, inbox) + unreceipted_bytes(node, inbox);
-        if (kept + bytes > messages->incoming_max / 8) { /* P34.9 */
+        if (abandoned_kept + bytes > messages->incoming_max / 8) { /* P34.9: too much is abandoned */
             close_channel(node, inbox);
         } else {
-            kept += bytes;
+            abandoned_kept += bytes;
         }
-        if (inbox != NULL && bytes == 0 && is_segment_overdue(node, inbox)) { /* P34.34 */
+        if (inbox != NULL && bytes == 0 && is_segment_overdue(node, inbox)) { /* P34.34: ask if the sender has closed */
             send_ack(node, inbox);
         }
     }
 }
 
-/* The answer to our probe. It does not name the kind of the channel, since the sender no longer knows it. */
+/* The sender says that it no longer has a channel. It does not know the channel's kind either, so we try each kind. */
 static void receive_close(selkie_node *node, const struct segment_header *head) {
     struct selkie_member member;
     const struct peer *peer = selkie_find(node->engine, &head->sender, &member) ? peers_find(node, member.slot) : NULL;
@@ -365,7 +368,7 @@ static void receive_close(selkie_node *node, const struct segment_header *head) 
 
 /* ---- Segments ---- */
 
-/* Buffers a segment. Returns false if it is a duplicate, or if there is no memory for it. */
+/* Buffers a segment, in the order of the numbers. Returns false if it is a duplicate, or there is no memory for it. */
 static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
                            const unsigned char *bytes, size_t size) {
     struct intake *intake = &node->messages.intakes[inbox->kind];
@@ -393,8 +396,8 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     return true;
 }
 
-/* Processes the next segment in order. If its hash does not match, either the sender's machine was restored to an
- * earlier state, or this first segment is for our predecessor at this address, and the sender will soon learn of us. */
+/* Processes the next segment in order. A wrong hash means that the sender's machine was restored to an earlier state.
+ * In a first segment, it means that the sender has not yet learned that we replaced a process at this address. */
 static enum progress process_segment(selkie_node *node, struct inbox *inbox, uint32_t before,
                                      const unsigned char *bytes, size_t size) {
     if (before != inbox->hash) { /* P34.5 */
@@ -434,9 +437,10 @@ static void reset_channel(selkie_node *node, struct inbox *inbox) {
     close_channel(node, inbox);
 }
 
+/* Processes a segment if it is the next in order, and buffers it if it is early or waits for memory. Then acks. */
 static void receive_segment(selkie_node *node, struct inbox *inbox, const struct segment_header *head,
                             const unsigned char *bytes, size_t size) {
-    bool is_next = head->number == inbox->up_to + 1; /* P34.1 */
+    bool is_next = head->number == inbox->up_to + 1; /* P34.1: in order, and once */
     bool has_gap = !list_is_empty(&inbox->buffered);
     inbox->awaited_at = node->now;
     enum progress progress = is_next ? process_segment(node, inbox, head->before, bytes, size) : PROCESSED;
@@ -459,7 +463,7 @@ static void receive_segment(selkie_node *node, struct inbox *inbox, const struct
     inbox_reclaim(node, inbox->kind);
 }
 
-/* Returns NULL if the sender is not a member, or is an earlier process at a member's address. */
+/* Finds or creates an inbox. NULL: no memory, or the sender is this node, no member, or an earlier process of one. */
 static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sender, enum channel_kind kind) {
     struct selkie_member member;
     if (selkie_inet_same_address(sender, node_self(node)) || !selkie_find(node->engine, sender, &member) ||
@@ -479,7 +483,7 @@ static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sen
     return inbox;
 }
 
-/* P42.16: a channel survives a new certificate and a migration, but no other name may continue it. */
+/* Records the sender's certificate, if any. P42.16: a certificate with another name must not continue the channel. */
 static void note_certificate(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     struct certified_sender *certified = &inbox->certified;
     if (node->peer == NULL) {
@@ -494,14 +498,14 @@ static void note_certificate(selkie_node *node, struct inbox *inbox, const struc
     /* Looking up the member's name is slow, so do it only if the result may differ. */
     const bool has_other_certificate =
         has_other_name || certified->serial != certificate->serial || certified->authority != certificate->authority;
-    const bool lacks_member_name = certified->name[0] == '\0' || certified->name[0] == '*';
+    const bool lacks_member_name = certified->name[0] == '\0' || certified->name[0] == '*'; /* '*': only a group */
     const bool is_new_channel = head->channel != inbox->channel || !node_same_identity(&head->sender, &inbox->sender);
     if (has_other_certificate || lacks_member_name || is_new_channel) {
         *certified = certified_sender_of(node, certificate, &head->sender);
     }
 }
 
-/* Returns false for a late segment from a process whose successor has already sent segments. */
+/* Records who sent a segment. Returns false if it is a late one, of a process whose successor has sent recently. */
 static bool accept_sender(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     uint64_t generation = selkie_inet_generation(&head->sender), latest = selkie_inet_generation(&inbox->sender);
     if (generation < latest && node->now - inbox->received_at < STALE_US) {
@@ -515,7 +519,8 @@ static bool accept_sender(selkie_node *node, struct inbox *inbox, const struct s
     return true;
 }
 
-/* P42.11. An idle channel stays open, because its sender may have a new certificate by now. */
+/* P42.11: closes the channels of revoked senders that have partial input or undelivered messages, and drops those
+ * messages. An idle channel stays open, because its sender may have a new certificate by now. */
 void inbox_review(selkie_node *node) {
     struct messages *messages = &node->messages;
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
@@ -567,11 +572,11 @@ void inbox_resume(selkie_node *node, enum channel_kind kind) {
     }
 }
 
-/* Counts the messages that are handled without a gap. An ack holds the last 64 outcomes, so the count stops
- * before it would push out a rejection that the sender has not seen. */
+/* Counts and removes the oldest messages, as far as the host has handled them, and records which it rejected. The count
+ * stops before an ack would lose a rejection that the sender has not seen. */
 static void remove_handled(selkie_node *node, struct inbox *inbox) {
     LIST_EACH_SAFE (received, &inbox->received, struct received, inbox_link) {
-        if (!received->is_handled || inbox->rejected >> 63 != 0) { /* P34.28 */
+        if (!received->is_handled || awaits_receipt(inbox)) { /* P34.28 */
             break;
         }
         list_remove(&inbox->received, &received->inbox_link);
@@ -594,15 +599,15 @@ void inbox_finish(selkie_node *node, struct received *received) {
     const enum channel_kind kind = wire_channel_of(received->kind);
     struct inbox *inbox = received->inbox;
     received->is_handled = true;
-    if (received->delivery != NULL && received->is_rejected) {
+    if (received->delivery != NULL && received->is_rejected) { /* only a message from this node has a delivery */
         outcome_report(node, received->delivery, SELKIE_NODE_E_REJECTED);
         received->delivery = NULL;
     } else if (received->delivery != NULL && received->own->route != NULL) {
         routes_finish(node, received->own);
     }
-    if (inbox == NULL) {
+    if (inbox == NULL) { /* it is our own, or its channel is closed: nobody gets an ack */
         intake_remove(node, received);
-    } else if (node_is_leaving(node)) { /* P34.12: the program may exit soon */
+    } else if (node_is_leaving(node)) { /* P34.12: ack at once, because the program may exit soon */
         remove_handled(node, inbox);
         send_ack(node, inbox);
     } else {
@@ -615,7 +620,7 @@ void inbox_finish(selkie_node *node, struct received *received) {
 void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected) {
     const struct intake *intake = &node->messages.intakes[CHANNEL_MESSAGES];
     struct received *received = LIST_FRONT(&intake->received, struct received, link);
-    while (received != intake->undelivered && received->id != id) {
+    while (received != intake->undelivered && received->id != id) { /* search only those that the host has seen */
         received = LIST_AFTER(received, struct received, link);
     }
     if (received != intake->undelivered && !received->is_handled) {
@@ -625,7 +630,7 @@ void inbox_confirm(selkie_node *node, uint64_t id, bool is_rejected) {
     }
 }
 
-/* ---- Input ---- */
+/* ---- Input, and freeing ---- */
 
 void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
     (void)from;
@@ -634,7 +639,7 @@ void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsi
     if (!wire_get_segment(&reader, &head) || is_from_other_peer(node, &head.sender)) {
         return;
     }
-    if (head.is_close) { /* P34.34 */
+    if (head.is_close) { /* P34.34: the sender no longer has the channel */
         receive_close(node, &head);
         return;
     }
@@ -647,10 +652,10 @@ void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsi
         return;
     }
     receive_window_count_sender(node, &inbox->round);
-    if (!find_channel(node, inbox, &head)) {
+    if (!accept_channel(node, inbox, &head)) {
         return;
     }
-    uint64_t seen;
+    uint64_t seen; /* in a receipt: the messages whose outcome the sender knows */
     if (head.number == 0 && selkie_get_u64(&reader, &seen)) {
         receive_receipt(node, inbox, seen);
         inbox_resume(node, inbox->kind);
@@ -659,8 +664,6 @@ void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsi
         receive_segment(node, inbox, &head, reader.next, reader.left);
     }
 }
-
-/* ---- Freeing ---- */
 
 static void free_inbox(selkie_node *node, struct inbox *inbox) {
     close_channel(node, inbox);

@@ -2,7 +2,15 @@
  * Messages stay here until the host has handled them.
  *
  * A sender can start a message only while the intake has capacity, and can then always finish it. So memory is bounded,
- * and two senders cannot deadlock. Memory is allocated as the bytes arrive. */
+ * and two senders cannot deadlock. Memory is allocated as the bytes arrive.
+ *
+ * The *intake* is the queue of received messages that all inboxes of one kind of channel share, under one memory limit.
+ * A message is *unfinished* while only a part of it has arrived. Segments are *buffered* while they are out of order or
+ * wait for memory. Each segment carries in `before` the hash of the channel's earlier bytes. The *epoch* is the part of
+ * a channel's ID that rises with each new channel of a sender.
+ *
+ * An ack counts the handled messages, and has a bit for each of the last 64 that says whether the host rejected it. The
+ * sender answers a rejection with a *receipt*, a segment with the number 0, so that we can clear that bit. */
 #ifndef SELKIE_NODE_MESSAGES_INBOX_H
 #define SELKIE_NODE_MESSAGES_INBOX_H
 

@@ -78,6 +78,7 @@ bool intake_append(selkie_node *node, struct received *received, const unsigned 
     return true;
 }
 
+/* Also returns the message's cost to the intake's limit. */
 void intake_free_message(selkie_node *node, struct received *received) {
     struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
     SELKIE_ASSERT(intake->bytes >= intake_cost(node, received));
@@ -127,6 +128,8 @@ void intake_add(selkie_node *node, struct received *received) {
     }
 }
 
+/* Allocates the record of a message, and charges the intake with its full size. `own` is the outgoing message if this
+ * node sent it, and otherwise NULL. Returns NULL if out of memory. */
 static struct received *new_received(selkie_node *node, const struct selkie_inet *sender,
                                      const struct frame_header *head, struct message *own,
                                      const struct certified_sender *certified) {
@@ -159,6 +162,8 @@ bool intake_takes_own(const selkie_node *node) {
     return messages->intakes[CHANNEL_MESSAGES].bytes + messages->own.bytes < messages->incoming_max;
 }
 
+/* Moves the oldest message that this node sent to itself into the intake, if the intake has capacity. Its bytes are not
+ * copied. If an allocation fails, a timer tries again. */
 static void admit_next_own(selkie_node *node) {
     struct messages *messages = &node->messages;
     if (messages->own.count == 0 || messages->intakes[CHANNEL_MESSAGES].bytes >= messages->incoming_max) {
@@ -182,8 +187,9 @@ static bool must_hand_over(const selkie_node *node, const struct message *messag
     return message->route != NULL && (node_is_leaving(node) || owners_has_moved(node, message, node_self(node)));
 }
 
-/* The host keeps the messages that it has received and may still handle them, so for the next owner they are
- * redeliveries. */
+/* The first loop takes the messages that the host has seen. The host keeps them and may still handle them, so this node
+ * counts as an earlier owner (`was_local`). The second loop takes those that still wait to enter the intake.
+ * MEMBER_DOWN is the error that is reported if no other owner can get a message. */
 void intake_return_own(selkie_node *node) {
     struct messages *messages = &node->messages;
     LIST_EACH (at, &messages->intakes[CHANNEL_MESSAGES].received, struct received, link) {
@@ -194,7 +200,7 @@ void intake_return_own(selkie_node *node) {
             at->delivery = NULL;
         }
     }
-    for (size_t left = messages->own.count; left > 0; left--) {
+    for (size_t remaining = messages->own.count; remaining > 0; remaining--) {
         struct delivery *delivery = delivery_queue_pop(&messages->own);
         if (must_hand_over(node, delivery->message)) {
             delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
@@ -236,6 +242,9 @@ enum {
     SEGMENTS_TO_FINISH = 192 /* the largest message in the smallest datagrams */
 };
 
+/* Counts the active senders in intervals (*rounds*) of ROUND_US, because they divide the socket's buffer among them.
+ * The count of the previous round is kept, since that of the current round is incomplete. *round is the last round in
+ * which this sender was counted. */
 void receive_window_count_sender(selkie_node *node, uint64_t *round) {
     struct messages *messages = &node->messages;
     uint64_t current = node->now / ROUND_US;

@@ -1,5 +1,10 @@
 /* The queue of messages that wait for the host, from all senders and from this node itself, and their accounting
- * against max_incoming_bytes. Answers and responses have a separate queue. */
+ * against max_incoming_bytes. Answers and responses have a separate queue.
+ *
+ * A message is *undelivered* until the host has seen it, and *retained* while the host still uses its memory. An *own*
+ * message is one that this node sent to itself: it shares the bytes of the outgoing message, and waits in
+ * `messages.own` until the intake has capacity. A sender's *share* is the number of segments that it may send in a
+ * burst. */
 #ifndef SELKIE_NODE_MESSAGES_INTAKE_H
 #define SELKIE_NODE_MESSAGES_INTAKE_H
 

@@ -16,11 +16,11 @@ bool link_channel_send(selkie_node *node, const struct selkie_member *member, ui
     if (message == NULL) {
         return false;
     }
-    message->kind = FRAME_LINK;
-    selkie_put_u8(&body, 0);
+    message->kind = FRAME_LINK; /* only in memory: the header says FRAME_MESSAGE */
+    selkie_put_u8(&body, 0);    /* the empty name */
     selkie_put(&body, bytes, size);
     struct delivery *delivery = delivery_new(node, message, &outbox->to);
-    message_release(node, message);
+    message_release(node, message); /* the delivery has its own reference */
     if (delivery == NULL) {
         return false;
     }

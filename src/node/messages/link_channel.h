@@ -1,5 +1,7 @@
 /* The channels that carry the links of the key-value store. They have their own queues, so they work without
- * host.message and never wait for the program. The store limits what it queues. */
+ * host.message and never wait for the program. The store limits what it queues.
+ *
+ * A *frame* is one message in such a channel. The store chooses the number in its header. */
 #ifndef SELKIE_NODE_MESSAGES_LINK_CHANNEL_H
 #define SELKIE_NODE_MESSAGES_LINK_CHANNEL_H
 

@@ -49,6 +49,8 @@ struct receivers {
     bool is_for_owner, is_for_all;
 };
 
+/* Copies a validated message of the program into a frame. A message for an owner also stores its key, and has space to
+ * remember its earlier owners. Returns NULL if out of memory. */
 static struct message *make_message(const selkie_node *node, const struct selkie_node_message *given,
                                     const struct receivers *receivers) {
     size_t name_size = strlen(given->name) + 1;
@@ -72,6 +74,8 @@ static struct message *make_message(const selkie_node *node, const struct selkie
     return message;
 }
 
+/* The program's struct may be of another version, so it is copied to one of our size first. A revoked node gets the
+ * error REVOKED. */
 int messages_validate(const selkie_node *node, const struct selkie_node_message *given, size_t capacity,
                       struct selkie_node_message *copy) {
     if (given == NULL || !versioned_take(copy, sizeof *copy, given, VERSIONED_ANY)) {
@@ -109,7 +113,9 @@ static int copy_message(const selkie_node *node, const struct selkie_node_messag
 
 /* ---- Messages to all ---- */
 
-/* Creates an outbox and a delivery for each receiver of a message to all. Returns false if out of memory. */
+/* Creates an outbox and a delivery for each receiver of a message to all: each active member that takes messages and
+ * matches the filter, unless we have waited too long for its signed data. Notes which receivers are hidden from the
+ * host's member list, so that losses to them are not reported. Returns false if out of memory. */
 static bool prepare_deliveries(selkie_node *node, struct message *message, struct delivery_queue *deliveries) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -150,6 +156,8 @@ static int send_to_all(selkie_node *node, struct message *message) {
 
 /* ---- Messages that wait until this node has joined ---- */
 
+/* Queues an early message. The queue has the memory limit of one outbox, but always takes one message. The receiver is
+ * not known yet, so the delivery has our own address. */
 static int hold_until_joined(selkie_node *node, struct message *message) {
     struct delivery_queue *early = &node->messages.early;
     if (early->count > 0 && early->bytes + message_cost(message) > node->messages.outgoing_max) {
@@ -163,10 +171,11 @@ static int hold_until_joined(selkie_node *node, struct message *message) {
     return 0;
 }
 
-/* Sends the messages that were held while this node was joining; with `only_for_all`, only the messages to all. */
-static void release_early(selkie_node *node, bool only_for_all) {
+/* Sends the messages that were held while this node was joining; with `only_for_all`, only the messages to all. The
+ * program's calls have already succeeded, so a message that cannot be sent is reported as lost. */
+static void send_early_messages(selkie_node *node, bool only_for_all) {
     struct messages *messages = &node->messages;
-    for (size_t left = messages->early.count; left > 0; left--) {
+    for (size_t remaining = messages->early.count; remaining > 0; remaining--) {
         struct delivery *delivery = delivery_queue_pop(&messages->early);
         struct message *message = delivery->message;
         if (only_for_all && !message->is_for_all) {
@@ -183,7 +192,7 @@ static void release_early(selkie_node *node, bool only_for_all) {
 }
 
 void messages_joined(selkie_node *node) {
-    release_early(node, false);
+    send_early_messages(node, false);
 }
 
 /* ---- Sending ---- */
@@ -205,22 +214,25 @@ static int send_to_self(selkie_node *node, struct message *message) {
 
 /* P41.5: returns true for a suspect member without valid data, which the host does not list. Such a member that is
  * alive still gets messages, because it may be a newcomer whose data is in flight. */
-static bool is_failed_for_host(const selkie_node *node, const struct selkie_member *member) {
+static bool is_hidden_suspect(const selkie_node *node, const struct selkie_member *member) {
     return member->state == SELKIE_SUSPECT && changes_is_hidden(node, member);
 }
 
+/* A suspect member that is hidden from the host's member list counts as unknown for the program's messages, because the
+ * host has no such member. */
 int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct message *message) {
     struct selkie_member member;
     if (selkie_inet_same_address(to, node_self(node))) {
         return send_to_self(node, message);
     }
-    if (!node_find_active(node, to, &member) || (message->kind == FRAME_MESSAGE && is_failed_for_host(node, &member))) {
+    if (!node_find_active(node, to, &member) || (message->kind == FRAME_MESSAGE && is_hidden_suspect(node, &member))) {
         return SELKIE_NODE_E_UNKNOWN_MEMBER;
     }
     if (!peers_take_messages(node, to)) {
         return SELKIE_NODE_E_NO_MESSAGES;
     }
-    release_early(node, true); /* P37.4: this message must not overtake those to all */
+    const bool only_for_all = true; /* P37.4: this message must not overtake the early messages to all members */
+    send_early_messages(node, only_for_all);
     struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
     return outbox != NULL ? outbox_add(node, outbox, message) : SELKIE_NODE_E_NO_MEMORY;
 }
@@ -262,11 +274,13 @@ int messages_send_to_all(selkie_node *node, const char *among, const struct selk
 
 /* ---- Notifications and timers ---- */
 
+/* Closes all outboxes to a member that is gone or has a new identity. After a graceful leave they wait briefly, because
+ * the member's last acks may still be on their way. */
 static void close_outboxes(selkie_node *node, const struct peer *peer, const struct selkie_notification *notification) {
-    bool left = notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && (notification->member.flags & SELKIE_LEFT) != 0;
+    bool has_left = notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && (notification->member.flags & SELKIE_LEFT) != 0;
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
         struct outbox *outbox = peer->outboxes[kind];
-        if (outbox != NULL && left) { /* P34.10 */
+        if (outbox != NULL && has_left) { /* P34.10 */
             outbox_close_soon(node, outbox);
         } else if (outbox != NULL) {
             outbox_close(node, outbox, SELKIE_NODE_E_MEMBER_DOWN);
@@ -274,6 +288,8 @@ static void close_outboxes(selkie_node *node, const struct peer *peer, const str
     }
 }
 
+/* Ends the channels to a member that is down, removed or has a new identity (RENAME). Its inboxes stay until it is
+ * removed, because a member that is down may return. */
 void messages_notify(selkie_node *node, const struct selkie_notification *notification) {
     uint32_t slot = notification->member.slot;
     struct peer *peer = peers_find(node, slot);
@@ -297,7 +313,7 @@ void messages_notify(selkie_node *node, const struct selkie_notification *notifi
         break;
     }
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN && peer->inboxes[CHANNEL_MESSAGES] != NULL) {
-        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RECLAIM_EVERY); /* own messages may need its memory */
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RECLAIM_EVERY); /* to free unfinished messages */
     }
     if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED) {
         inbox_forget(node, slot);
@@ -322,6 +338,7 @@ void messages_hand_over(selkie_node *node) {
     }
 }
 
+/* An outbox's `missed` is a message to all that did not fit, and whose loss the host has not been told yet. */
 uint64_t messages_count_pending(const selkie_node *node) {
     const struct messages *messages = &node->messages;
     uint64_t count = messages->early.count + messages->queued[FRAME_MESSAGE] + messages->routes.returned.count +
@@ -358,7 +375,8 @@ static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) 
 }
 
 /* Reroutes the unconfirmed messages of stalled members to the next owners. Otherwise each key with such a message would
- * wait for the stalled member. A single message cannot be removed from a channel, so the whole channel ends. */
+ * wait for the stalled member. A single message cannot be removed from a channel, so the whole channel ends. If this
+ * node is itself unavailable, it also passes on the messages that it sent to its own keys. */
 static void take_over_from_stalled(selkie_node *node) {
     LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
         if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) { /* P37.7 */
@@ -388,6 +406,7 @@ static struct selkie_node_message parse_frame(const unsigned char *bytes, size_t
                                         .payload_size = size - name_size};
 }
 
+/* Reports a lost message to host.lost, and frees its delivery. */
 static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
     const struct frame_header head = wire_get_frame(message->frame);
@@ -404,7 +423,9 @@ static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     delivery_free(node, delivery);
 }
 
-/* The host may use the struct until it confirms the message, and during the whole call even if it confirms it there. */
+/* Calls a host that confirms messages itself. Such a host may use the struct until it confirms the message, so it gets
+ * a copy that lives as long as the message. The message is retained during the call, in case the host confirms it
+ * there. Releasing it may free memory for blocked senders. */
 static void deliver_until_confirmed(selkie_node *node, struct received *received,
                                     const struct selkie_node_message *message) {
     struct selkie_node_message *kept = intake_description(node, received);
@@ -415,6 +436,8 @@ static void deliver_until_confirmed(selkie_node *node, struct received *received
     inbox_resume(node, CHANNEL_MESSAGES);
 }
 
+/* Passes a message to host.message. It is confirmed when the callback returns, unless the host confirms messages itself
+ * (`keeps_descriptions`). */
 static void deliver_received(selkie_node *node, struct received *received) {
     struct selkie_node_message delivered = parse_frame((const unsigned char *)received->bytes, received->size);
     delivered.number = received->number;

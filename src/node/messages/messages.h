@@ -1,7 +1,12 @@
 /* Reliable messages between members; selkie/messages.h is the public interface.
  *
  * outbox.h sends and retransmits, congestion.h has the congestion control, inbox.h receives and does the flow control,
- * and routes.h handles messages for the owners of keys. */
+ * and routes.h handles messages for the owners of keys.
+ *
+ * A *frame* is a message, request or response with its header. A *delivery* is one message on its way to one receiver.
+ * `among` is a filter by tag or service. Messages to owners and to all are *early* if they are sent while this node is
+ * joining: they wait, because their receivers are not known yet. A member is *stalled* if it has published that its
+ * program has stopped reading messages. */
 #ifndef SELKIE_NODE_MESSAGES_MESSAGES_H
 #define SELKIE_NODE_MESSAGES_MESSAGES_H
 

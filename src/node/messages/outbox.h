@@ -7,7 +7,12 @@
  *        +------- new channel -------+------------------------------------------------+
  *
  * In each state the outbox is closed when the member fails or restarts, and is CLOSING when the member has left. It is
- * also closed when the channel stalls for too long, or is idle. */
+ * also closed when the channel stalls for too long, or is idle.
+ *
+ * A *delivery* is a queued message, and its *frame* is its bytes in the channel. The *flight* is the table of the
+ * segments that await an ack. A *probe* is an empty segment that asks for an ack. A channel *stalls* while its messages
+ * wait without progress. `missed` is the first message to all that did not fit into the queue: its loss is reported
+ * once the messages before it are handled. The *throttle* limits the rate of all channels together (pacer.h). */
 #ifndef SELKIE_NODE_MESSAGES_OUTBOX_H
 #define SELKIE_NODE_MESSAGES_OUTBOX_H
 

@@ -52,13 +52,14 @@ static INLINE uint64_t score_finish(struct sip *s) {
     return s->a ^ s->b ^ s->c ^ s->d;
 }
 
-/* The score is the highest of one hash per unit of weight. So changing a member's weight moves no key between other
- * members. */
+/* Computes the score from an input of `size` bytes. The unit's number is the byte after the input, so the words before
+ * that byte are hashed only once. Because the score is the highest hash of all units, changing a member's weight moves
+ * no key between other members. */
 static INLINE uint64_t score_of_size(const struct score_key *key, const struct score_input *input, size_t size) {
     const uint64_t *word = input->words;
     const uint64_t *unit_word = word + size / 8; /* the words before it are the same for all units */
     struct sip shared = key->start;
-    if (word < unit_word && *word == 0) {
+    if (word < unit_word && *word == 0) { /* a shortcut for IPv4: this word is already hashed */
         shared = key->after_zero;
         word++;
     }
@@ -170,9 +171,9 @@ static unsigned weight_of(const struct selkie_node_member *member) {
     return (unsigned)min_u64(weight, WEIGHT_MAX);
 }
 
-/* The flags come from the same bytes as the name and tags in the member list, which may be remembered from before a
- * failure or a restart. So members with the same list find the same owners. A member of which nothing is known yet is
- * assumed to have the flag. */
+/* Applies `test` to the member's data. That is the same data as that of the name and tags in the member list, which may
+ * be remembered from before a failure or a restart. So members with the same list find the same owners. A member of
+ * which nothing is known yet is assumed to pass the test. */
 static bool has_flag(const selkie_node *node, const struct selkie_node_member *member,
                      bool (*test)(const void *data, size_t size)) {
     struct selkie_member found;
@@ -198,7 +199,8 @@ static bool is_passed_over(const selkie_node *node, const struct selkie_node_mem
     return peer != NULL && peer->is_leaving;
 }
 
-/* Returns the rights in the member's certificate, or NULL if its data is unsigned. */
+/* Returns the rights in the member's certificate, "" if that certificate no longer counts, or NULL if its data is
+ * unsigned. */
 static const char *rights_of(const selkie_node *node, const struct selkie_inet *address) {
     struct signed_data data;
     if (!signed_data_find(node, address, &data)) {
@@ -208,7 +210,7 @@ static const char *rights_of(const selkie_node *node, const struct selkie_inet *
     return counts ? data.certificate.rights : "";
 }
 
-/* P41.12 */
+/* P41.12: a member with signed data needs the right to own keys, or for a job the right to that job. */
 static bool has_right_to_own(const selkie_node *node, const struct selkie_inet *address,
                              const struct candidate_filter *filter) {
     if (node->trust == NULL || filter->is_any) {
@@ -218,7 +220,8 @@ static bool has_right_to_own(const selkie_node *node, const struct selkie_inet *
     return rights == NULL || rights_allow(rights, filter->is_job ? RIGHT_JOB : RIGHT_OWNER, filter->job);
 }
 
-/* Returns the member's weight, or 0 if it cannot own the key (P35.4). */
+/* Returns the member's weight, or 0 if it cannot own the key: it must be alive or suspect (P35.4), and pass each part
+ * of the filter. */
 static unsigned eligible_weight(const selkie_node *node, const struct selkie_node_member *member,
                                 const struct candidate_filter *filter) {
     if (!member_is_live(member) || !is_among(member, filter->among)) {
@@ -241,6 +244,8 @@ bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_
     return eligible_weight(node, member, &filter) > 0;
 }
 
+/* Fills in the address, the tier and `is_alive`. Taking messages counts more for the tier than being available. Both
+ * come from the summary of the member's data if there is one, which saves parsing the data. */
 static void describe_candidate(const selkie_node *node, const struct selkie_node_member *member,
                                const struct candidate_filter *filter, struct candidate *candidate) {
     struct selkie_member found;
@@ -260,7 +265,8 @@ static void describe_candidate(const selkie_node *node, const struct selkie_node
     candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;
 }
 
-/* Iterates over the candidates, like selkie_node_next. candidate->input points into `words`. */
+/* Iterates over the candidates, like selkie_node_next. candidate->input points into `words`, and holds the member's ID
+ * if it has one, and otherwise its address. */
 static bool candidates_next(const selkie_node *node, const struct candidate_filter *filter,
                             struct selkie_cursor *cursor, struct candidate *candidate,
                             uint64_t words[SCORE_WORDS_MAX]) {
@@ -303,6 +309,8 @@ static bool candidate_is_superseded(const selkie_node *node, const struct candid
 
 /* ---- Noticing changes ---- */
 
+/* Hashes all about one member that can affect which keys it owns, so that a change can be noticed. Its generation is
+ * included only if it has an ID, because only then does the generation matter. */
 static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node_member *member) {
     const bool flags[] = {has_flag(node, member, tags_accept_messages), has_flag(node, member, tags_run_jobs),
                           is_available(node, member)};
@@ -351,6 +359,8 @@ static void free_candidate_list(const selkie_node *node, struct candidate_list *
     *list = (struct candidate_list){0};
 }
 
+/* Appends a candidate, and copies the words of its input into the list. point_to_words later sets its pointer to them.
+ * Returns false if out of memory. */
 static bool append_candidate(const selkie_node *node, struct candidate_list *list, const struct candidate *candidate) {
     uint32_t word_count = (uint32_t)score_word_count(&candidate->input);
     struct candidate *candidates =
@@ -405,6 +415,8 @@ static void find_unique_ids(struct candidate_list *list) {
     }
 }
 
+/* Fills an empty list of the cache with the candidates for a filter. The right to a particular job is checked at each
+ * lookup instead. Returns false if out of memory; the caller then frees the list. */
 static bool fill_candidate_list(const selkie_node *node, struct candidate_list *list,
                                 const struct candidate_filter *filter) {
     if (filter->among != NULL) {
@@ -463,13 +475,15 @@ void candidate_cache_invalidate(selkie_node *node) {
     node->candidate_cache.is_stale = true;
 }
 
-/* Returns a list that is valid until the next call. NULL: there is no memory, or the node is leaving. */
+/* Returns the candidates for a filter, valid until the next call. A miss replaces the least recently used list, and a
+ * change of the member list clears the cache. Returns NULL if out of memory, or while this node is leaving: it then
+ * skips members whose acks say that they are leaving too, and the cache would not notice such an ack. */
 static const struct candidate_list *candidate_cache_get(const selkie_node *node,
                                                         const struct candidate_filter *filter) {
-    if (node_is_leaving(node)) { /* then acks change the candidates, too: see is_for_message */
+    if (node_is_leaving(node)) {
         return NULL;
     }
-    struct candidate_cache *cache = node->candidate_cache.writable;
+    struct candidate_cache *cache = node->candidate_cache.writable; /* the cache changes under a const node */
     uint64_t digest = selkie_view_digest(node->engine);
     if (cache->is_stale || cache->view_digest != digest) { /* P35.8 */
         clear_candidate_cache(node, cache);
@@ -527,6 +541,8 @@ static void insert_owner(struct ranking *ranking, const struct candidate *candid
     ranking->owners[index] = (struct owner){candidate->address, candidate->tier, score};
 }
 
+/* Merges candidates into the ranking of the best owners, and counts those that are alive. The check for a superseded ID
+ * reads the whole member list, so it is made only for a candidate that would enter the ranking. */
 static void rank_candidates(const selkie_node *node, struct ranking *ranking, const struct candidate *candidates,
                             size_t count) {
     for (size_t i = 0; i < count; i++) { /* without candidates, the array may be NULL */
@@ -555,7 +571,8 @@ static void rank_uncached(const selkie_node *node, struct ranking *ranking) {
     }
 }
 
-/* Counts in *alive the members that are alive and can own the key. */
+/* Writes the best owners of a key to `owners`, best first, and returns their number. Counts in *alive the members that
+ * are alive and can own the key. */
 static size_t list_owners(const selkie_node *node, const struct candidate_filter *filter, const void *key,
                           size_t key_size, struct selkie_inet *owners, size_t capacity, size_t *alive) {
     struct ranking ranking;
@@ -613,7 +630,8 @@ size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t j
 
 /* ---- Notifying the host ---- */
 
-/* This runs in every call. The engine's digest is cheap, and changes whenever a member or its data does. */
+/* The callback is due after the join, and whenever the hash of all candidates has changed. This runs in every public
+ * call, so that hash is computed only if the engine's cheap digest of the members and their data has changed. */
 bool owner_changes_deliver(selkie_node *node) {
     struct messages *messages = &node->messages;
     /* Leaving and being revoked also change the owners, but not the engine's digest. */

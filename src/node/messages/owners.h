@@ -1,5 +1,11 @@
 /* Which member owns a key, by rendezvous hashing: selkie/owners.h. Section 35 of docs/protocol/messages.md has the
- * rules. */
+ * rules.
+ *
+ * A *candidate* is a member that could own a key. `among` filters the candidates by tag or service. They rank by
+ * *tier*, which prefers members that take messages and are available, and then by *score*: the highest of one SipHash
+ * per *unit* of the member's weight. The hashed input is the member's address, or its *ID* (the tag `owner-id`), stored
+ * as 64-bit *words*. Of several members with one ID, the latest generation *supersedes* the others. The names of the
+ * agent's *jobs* are keys too. */
 #ifndef SELKIE_NODE_MESSAGES_OWNERS_H
 #define SELKIE_NODE_MESSAGES_OWNERS_H
 

@@ -22,18 +22,18 @@
 #define BURST_US SELKIE_MS(2)     /* timers count milliseconds, and fire late */
 
 enum {
-    SEGMENT_OVERHEAD = 120, /* about: the headers from Ethernet to the segment's, and the encryption */
-    PERIOD_ACKS = 48,       /* fewer would give no usable rate */
-    LOSS_MIN = 50,          /* per mille: less is left to the channels */
-    LOSERS_MIN = 8,         /* the windows of fewer channels handle a bottleneck */
-    INCREASES_MAX = 32      /* of 1/32 each */
+    SEGMENT_OVERHEAD = 120,  /* about: the headers from Ethernet to the segment's, and the encryption */
+    PERIOD_ACKS = 48,        /* fewer would give no usable rate */
+    LOSS_MIN = 50,           /* per mille: less is left to the channels */
+    LOSING_CHANNELS_MIN = 8, /* the windows of fewer channels handle a bottleneck */
+    INCREASES_MAX = 32       /* of 1/32 each */
 };
 
 static void begin_period(struct throttle *throttle, uint64_t now) {
     throttle->period = (struct throttle_period){.began = now};
 }
 
-static unsigned count_losers(const struct throttle_period *period) {
+static unsigned count_losing_channels(const struct throttle_period *period) {
     unsigned count = 0;
     for (uint64_t bits = period->losers; bits != 0; bits &= bits - 1) {
         count++;
@@ -50,13 +50,16 @@ static void begin_trial(struct throttle *throttle, uint64_t now) {
     throttle->ignore_until = now;
 }
 
+/* Judges the loss of a period, in per mille, and begins the next period. High loss on many channels starts a trial at a
+ * lower rate. If the loss then falls to `loss_max`, the rate rises in steps until loss returns or the throttle ends. If
+ * it does not fall, our rate was not the cause, and the throttle stays off for a while. */
 static void end_period(struct throttle *throttle, uint64_t now) {
     const struct throttle_period *period = &throttle->period;
     uint32_t loss = (uint32_t)(UINT64_C(1000) * period->lost / (period->acked + period->lost));
     switch (throttle->state) {
     case THROTTLE_OFF:
-        if (loss > LOSS_MIN && count_losers(period) >= LOSERS_MIN) {
-            throttle->loss_max = max_u32(loss / 6, LOSS_MIN); /* P34.32: some may have other causes */
+        if (loss > LOSS_MIN && count_losing_channels(period) >= LOSING_CHANNELS_MIN) {
+            throttle->loss_max = max_u32(loss / 6, LOSS_MIN); /* P34.32: some loss may have other causes */
             begin_trial(throttle, now);
         }
         break;
@@ -111,6 +114,7 @@ void throttle_on_send(struct throttle *throttle, size_t size, uint64_t now) {
     }
 }
 
+/* Counts them in the current period, which ends once it is long enough and has enough acks to give a rate. */
 void throttle_on_ack(struct throttle *throttle, uint32_t segments, size_t bytes, uint64_t sent_at, uint64_t now) {
     struct throttle_period *period = &throttle->period;
     if (!is_in_period(throttle, sent_at, now)) {
@@ -142,6 +146,8 @@ void pacer_begin_round(selkie_node *node) {
     node->messages.pacer.has_queue = false;
 }
 
+/* Checks the throttle, and then the segments that are left in the current interval. Once the throttle has refused an
+ * outbox, all are refused until the timer serves them in turn (`has_queue`). */
 bool pacer_allows(selkie_node *node) {
     struct pacer *pacer = &node->messages.pacer;
     uint64_t ready_at = throttle_ready_at(&pacer->throttle);

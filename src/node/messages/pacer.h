@@ -1,5 +1,8 @@
 /* Limits what all outboxes send together: a fixed number of segments per interval, and the rate of the throttle.
- * Otherwise messages would fill the buffers of the kernel and the network, which the engine's probes need too. */
+ * Otherwise messages would fill the buffers of the kernel and the network, which the engine's probes need too.
+ *
+ * The *throttle* limits the total rate when many channels lose segments at once. It measures acks and losses in
+ * *periods* of at least 100 ms. Each reduction of the rate is a *trial*, and is kept only if the loss falls. */
 #ifndef SELKIE_NODE_MESSAGES_PACER_H
 #define SELKIE_NODE_MESSAGES_PACER_H
 

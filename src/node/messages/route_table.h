@@ -1,5 +1,8 @@
 /* The hash table of routes, and their message counts. Outboxes record here what happened to a message, and routes.h
- * later decides where it goes next. */
+ * later decides where it goes next.
+ *
+ * A *route* is the state of one key while this node has unhandled messages for it. Its messages are in flight to one
+ * owner, *returned* by an owner that did not handle them, or *held* so that they do not overtake those. */
 #ifndef SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 #define SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 

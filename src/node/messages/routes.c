@@ -19,6 +19,7 @@ static bool keeps_order(const struct route *route, const struct selkie_inet *own
     return route->in_flight == 0 || (!route->has_returned && node_same_identity(&route->owner, owner)); /* P34.17 */
 }
 
+/* `was_local` means that this node has received the message, possibly under another identity than it has now. */
 bool routes_is_earlier_owner(const selkie_node *node, struct message *message, const struct selkie_inet *owner) {
     if (message->was_local && selkie_inet_same_address(owner, node_self(node))) {
         return true;
@@ -50,7 +51,8 @@ void routes_mark_frame(const selkie_node *node, struct message *message, const s
 
 /* ---- Sending ---- */
 
-/* Puts a message in flight to delivery->to. Returns 0, or NO_MEMORY: then the caller keeps the delivery. */
+/* Puts a message in flight to delivery->to, which may be this node, and writes into its header how many owners may have
+ * received it before. Returns 0, or NO_MEMORY: then the caller keeps the delivery. */
 static int dispatch(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
     struct route *route = message->route;
@@ -86,8 +88,9 @@ static bool has_capacity_at(const selkie_node *node, const struct selkie_inet *o
     return outbox == NULL || outbox_has_capacity(node, outbox, cost);
 }
 
-/* The next owner inherits messages beyond its own limit. The limit on the total keeps that from adding up while owners
- * come and go (P34.22). */
+/* Returns true if a new message is within three limits: for all messages to owners, for the held messages if it must
+ * wait, and for its owner. Rerouted messages may exceed the limit of their next owner, and the first limit keeps that
+ * from adding up while owners come and go (P34.22). */
 static bool has_capacity(const selkie_node *node, const struct selkie_inet *owner, size_t cost, bool must_wait) {
     const struct messages *messages = &node->messages;
     const struct routes *routes = &messages->routes;
@@ -101,11 +104,13 @@ static bool has_capacity(const selkie_node *node, const struct selkie_inet *owne
     return has_capacity_at(node, owner, cost);
 }
 
-static int admit(selkie_node *node, struct route *route, struct delivery *delivery, bool is_accepted) {
+/* Adds a message to its route. It is held if it could overtake earlier messages for its key, and sent otherwise.
+ * Returns 0, or BUSY or NO_MEMORY: then the caller keeps the delivery. */
+static int hold_or_dispatch(selkie_node *node, struct route *route, struct delivery *delivery, bool ignores_limits) {
     struct routes *routes = &node->messages.routes;
     size_t cost = message_cost(delivery->message);
     bool must_wait = route->held.count > 0 || !keeps_order(route, &delivery->to); /* P34.17 */
-    if (!is_accepted && !has_capacity(node, &delivery->to, cost, must_wait)) {
+    if (!ignores_limits && !has_capacity(node, &delivery->to, cost, must_wait)) {
         return SELKIE_NODE_E_BUSY;
     }
     delivery->message->route = route;
@@ -121,7 +126,9 @@ static int admit(selkie_node *node, struct route *route, struct delivery *delive
     return 0;
 }
 
-static int route_message(selkie_node *node, struct message *message, bool is_accepted) {
+/* Finds the owner and the route of a message's key, and sends or holds the message. `ignores_limits` is for a message
+ * that we have already accepted from the program. */
+static int route_message(selkie_node *node, struct message *message, bool ignores_limits) {
     struct selkie_inet owner;
     if (!find_owner(node, message, &owner)) {
         return SELKIE_NODE_E_NO_OWNER;
@@ -131,7 +138,7 @@ static int route_message(selkie_node *node, struct message *message, bool is_acc
         return SELKIE_NODE_E_NO_MEMORY;
     }
     struct delivery *delivery = delivery_new(node, message, &owner);
-    int error = delivery != NULL ? admit(node, route, delivery, is_accepted) : SELKIE_NODE_E_NO_MEMORY;
+    int error = delivery != NULL ? hold_or_dispatch(node, route, delivery, ignores_limits) : SELKIE_NODE_E_NO_MEMORY;
     if (error != 0 && delivery != NULL) {
         delivery_free(node, delivery);
     }
@@ -149,7 +156,8 @@ int routes_send_accepted(selkie_node *node, struct message *message) {
 
 /* ---- Returned messages ---- */
 
-/* Sends a message to the current owner of its key. Returns 0, or the reason why it is lost. */
+/* Sends a message to the current owner of its key. Returns 0, or the reason why it is lost. A process that may have
+ * received the message never gets it again: the message is then lost with the error of its last attempt. */
 static int reroute(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
     struct selkie_inet owner;
@@ -175,6 +183,8 @@ static void reroute_or_lose(selkie_node *node, struct delivery *delivery) {
     }
 }
 
+/* Sends a route's held messages in their order, until one would overtake a message in flight. If the key has no owner,
+ * they are reported as lost, but only once nothing is in flight. */
 static void release_held(selkie_node *node, struct route *route) {
     struct selkie_inet owner;
     while (route->held.count > 0) {
@@ -190,7 +200,8 @@ static void release_held(selkie_node *node, struct route *route) {
     }
 }
 
-/* No callback runs in between, so all messages of a key find the same owner. */
+/* Reroutes the returned messages first, because they are older than the held messages of their routes. No callback runs
+ * in between, so all messages of a key find the same owner. */
 void routes_run(selkie_node *node) {
     struct routes *routes = &node->messages.routes;
     for (struct delivery *delivery; (delivery = delivery_queue_pop(&routes->returned)) != NULL;) {

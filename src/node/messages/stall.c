@@ -38,6 +38,8 @@ bool stall_wants_data(const struct stall *stall) {
     return stall->duration_us >= PROBE_AFTER;
 }
 
+/* Returns advice for the operator. From PROBE_AFTER on, small probes accompany the retransmissions. So a recent ack
+ * without progress means that only the small datagrams arrive. */
 static const char *likely_cause(const selkie_node *node, const struct stall *stall, const struct selkie_inet *receiver,
                                 bool has_data) {
     struct selkie_member member;

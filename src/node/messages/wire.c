@@ -17,6 +17,7 @@ _Static_assert(SELKIE_NODE_DELIVERIES_MAX - 1 <= UINT8_MAX >> FRAME_REDELIVERIES
 
 /* ---- Segments ---- */
 
+/* Writes the header of a segment. The flag SEGMENT_HAS_EPOCH is always set: receivers ignore segments without it. */
 void wire_put_segment(struct selkie_writer *writer, const struct segment_header *head) {
     unsigned flags = SEGMENT_HAS_EPOCH;
     flags |= selkie_inet_is_v4(&head->sender) ? 0u : SEGMENT_V6;
@@ -32,6 +33,7 @@ void wire_put_segment(struct selkie_writer *writer, const struct segment_header 
     selkie_put_u32(writer, head->before);
 }
 
+/* Reads the header of a segment. Returns false if it is truncated, or lacks the mandatory flag SEGMENT_HAS_EPOCH. */
 bool wire_get_segment(struct selkie_reader *reader, struct segment_header *head) {
     uint8_t kind, flags;
     if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &flags) || (flags & SEGMENT_HAS_EPOCH) == 0) {
@@ -53,6 +55,8 @@ bool wire_get_segment(struct selkie_reader *reader, struct segment_header *head)
 
 /* ---- Acks ---- */
 
+/* Writes an ack. `rejected` and `share` are left out if they are 0, and so are the trailing zeros of the bitmap of
+ * selective acks. */
 void wire_put_ack(struct selkie_writer *writer, const struct ack *ack) {
     size_t size = sizeof ack->sack;
     while (size > 0 && ack->sack[size - 1] == 0) {
@@ -80,6 +84,8 @@ void wire_put_ack(struct selkie_writer *writer, const struct ack *ack) {
     selkie_put(writer, ack->sack, size);
 }
 
+/* Reads an ack. Absent fields are 0, and the rest of the payload is the bitmap of selective acks. Returns false if the
+ * ack is truncated. */
 bool wire_get_ack(struct selkie_reader *reader, struct ack *ack) {
     uint8_t kind, flags;
     *ack = (struct ack){0};

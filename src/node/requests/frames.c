@@ -15,6 +15,9 @@ enum { STATUS_COUNT = sizeof errors_by_status / sizeof *errors_by_status, REQUES
 
 /* ---- Writing ---- */
 
+/* After its name, a request has its ID, the timeout, the size of the key, the key with a zero, and the payload. The
+ * size is stored plus 1, because 0 means a request to an address. A request for an owner also keeps its key outside the
+ * frame, with space to remember its earlier owners. */
 struct message *frames_new_request(const selkie_node *node, uint64_t id, const struct request_target *target,
                                    const struct selkie_node_message *request) {
     bool is_for_owner = target->address == NULL;
@@ -37,7 +40,7 @@ struct message *frames_new_request(const selkie_node *node, uint64_t id, const s
     }
     selkie_put(&body, request->name, name_size);
     selkie_put_u64(&body, id);
-    selkie_put_u64(&body, 0); /* frames_set_timeout */
+    selkie_put_u64(&body, 0); /* the timeout, which frames_set_timeout writes for each attempt */
     selkie_put_u32(&body, is_for_owner ? fields.key_size + 1 : 0);
     selkie_put(&body, target->key, target->key_size);
     selkie_put_u8(&body, 0);
@@ -54,6 +57,7 @@ void frames_set_timeout(struct message *request, uint64_t timeout_us) {
     selkie_put_u64(&writer, timeout_us);
 }
 
+/* Creates a cancellation or a response: an empty name, the request's ID, and the payload. */
 static struct message *new_nameless_frame(const selkie_node *node, struct frame_header head, uint64_t id,
                                           const void *payload, size_t size) {
     struct selkie_writer body;
@@ -98,6 +102,8 @@ uint64_t frames_read_id(const void *bytes, size_t size) {
     return id;
 }
 
+/* The key's size is stored plus 1, because 0 means a request to an address. A zero follows the key. Neither the ID nor
+ * the timeout may be 0. */
 bool frames_read_request(const void *bytes, size_t size, struct selkie_node_message *request) {
     uint64_t id, timeout_us = 0;
     uint32_t key_field = 0;

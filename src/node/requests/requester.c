@@ -41,7 +41,7 @@ static bool is_for_owner(const struct outgoing_request *request) {
 
 /* ---- The open requests ---- */
 
-/* The table may be a quarter full. */
+/* Returns the memory of an open request. The 8 pointers are its part of the table, which may be only a quarter full. */
 static size_t request_cost(const struct message *message) {
     return heap_cost(message_size(message)) + heap_cost(request_size(message)) + 8 * sizeof(void *);
 }
@@ -56,7 +56,7 @@ static uint64_t next_request_id(selkie_node *node) {
     return ++requests->last_id;
 }
 
-/* Takes a reference to the message. Returns NULL if out of memory. */
+/* Opens a request with the deadline `due`, and takes a reference to the message. Returns NULL if out of memory. */
 static struct outgoing_request *add_request(selkie_node *node, struct message *message, uint64_t id, uint64_t due) {
     struct requests *requests = &node->requests;
     struct outgoing_request *request = node_allocate(node, request_size(message));
@@ -93,7 +93,9 @@ static void fail_request(selkie_node *node, struct outgoing_request *request, in
 
 /* ---- Sending ---- */
 
-/* Returns 0 and the receiver, MUST_WAIT or an error. */
+/* Chooses the owner to which a request for a key goes next. Returns 0 and the owner, MUST_WAIT or an error. The request
+ * waits while our member list may be incomplete. It never goes to a process that may have received it before, and then
+ * fails with the error of its last attempt. */
 static int choose_owner(const selkie_node *node, const struct outgoing_request *request, struct selkie_inet *owner) {
     struct message *message = request->message;
     if (message->owner_count == message->owners_max) { /* P34.16 */
@@ -106,7 +108,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
         return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_NO_OWNER; /* P38.4 */
     }
     if (request->error == SELKIE_NODE_E_LEAVING && node_same_identity(owner, &request->to)) {
-        return MUST_WAIT; /* for the update that it has given up its keys */
+        return MUST_WAIT; /* this owner has refused it: wait until gossip says that it has given up its keys */
     }
     if (routes_is_earlier_owner(node, message, owner)) { /* P38.5 */
         return request->error != 0 ? request->error : SELKIE_NODE_E_MEMBER_DOWN;
@@ -144,7 +146,9 @@ static bool make_frame_writable(selkie_node *node, struct outgoing_request *requ
     return true;
 }
 
-/* Sends a waiting request before its deadline. Returns 0, MUST_WAIT or an error. */
+/* Sends a waiting request, with the time that is left until its deadline. Records the receiver and its certified name,
+ * to check the response, and our own generation, to which the response will be addressed. Returns 0, MUST_WAIT or an
+ * error. */
 static int dispatch_request(selkie_node *node, struct outgoing_request *request) {
     struct selkie_inet to = request->to;
     struct selkie_member member;
@@ -177,6 +181,8 @@ static int dispatch_request(selkie_node *node, struct outgoing_request *request)
     return error;
 }
 
+/* Opens a request, and tries to send it. Returns 0 also if it must wait for its receiver. After an error nothing
+ * remains of it. The open requests share one memory limit, but a single request always fits. */
 static int start_request(selkie_node *node, const struct request_target *target,
                          const struct selkie_node_message *given, uint64_t timeout_us, uint64_t id) {
     const struct requests *requests = &node->requests;
@@ -244,7 +250,8 @@ static bool can_reach_receiver(const selkie_node *node, const struct outgoing_re
     return find_receiver(node, &request->to, &member) == 0 && node_same_identity(member.identity, &request->to);
 }
 
-/* If the notice cannot be sent, the receiver finds out at the deadline. */
+/* Ends the request with CANCELLED, and tells its receiver. If that notice cannot be sent, the receiver finds out at the
+ * deadline. */
 void requester_cancel(selkie_node *node, uint64_t id) {
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, id));
     if (request == NULL || request->state == REQUEST_FAILED) {
@@ -270,7 +277,9 @@ static void send_waiting(selkie_node *node, struct outgoing_request *request) {
     }
 }
 
-/* The receiver will not respond. Only a request for an owner can go elsewhere. */
+/* The receiver will not respond. A request to an address fails, and one for a key tries the key's current owner. If the
+ * request may have arrived, the receiver is remembered: it never gets the request again, but its late response still
+ * counts. */
 static void give_up_on_receiver(selkie_node *node, struct outgoing_request *request, int why, bool may_have_arrived) {
     struct message *message = request->message;
     SELKIE_ASSERT(request->state == REQUEST_SENT);
@@ -291,6 +300,8 @@ static void give_up_on_receiver(selkie_node *node, struct outgoing_request *requ
     send_waiting(node, request);
 }
 
+/* The request may have ended since, or have been sent again as a copy of the frame. The dropped delivery is then
+ * ignored. */
 void requester_take_back(selkie_node *node, struct delivery *delivery) {
     const struct message *message = delivery->message;
     uint64_t id = frames_read_id(message->frame + FRAME_HEAD, message->frame_size - FRAME_HEAD);
@@ -354,7 +365,8 @@ static void end_with_error(selkie_node *node, struct outgoing_request *request, 
     end_request(node, request, (struct selkie_node_response){.error = error, .responder = request->to, .payload = ""});
 }
 
-/* Returns true if the response comes from `receiver`. `name` is the hash of its certified name, or 0 if it had none. */
+/* Returns true if the response comes from `receiver`. `name` is the hash of the certified name that the receiver had
+ * when we asked it, or 0 if it had none. */
 static bool was_asked(const selkie_node *node, const struct received *received, const struct selkie_inet *receiver,
                       uint64_t name) {
     if (!node_same_identity(&received->sender, receiver)) {
@@ -367,7 +379,9 @@ static bool was_asked(const selkie_node *node, const struct received *received, 
     return certified_sender_was_asked(node, intake_sender(node, received), name);
 }
 
-/* P42.21: any member can guess an ID. Under a shared key it could claim any identity as well. */
+/* Returns true if a response is from the latest receiver of the request, or from an earlier owner. P42.21: the ID alone
+ * proves nothing, because any member can guess it. A response under a shared key is not checked, because its sender
+ * could claim any identity. */
 static bool is_from_receiver(const selkie_node *node, const struct outgoing_request *request,
                              const struct received *received) {
     if (certified_sender_name(intake_sender(node, received)) == NULL) {
@@ -382,8 +396,8 @@ static bool is_from_receiver(const selkie_node *node, const struct outgoing_requ
     return has_receiver && was_asked(node, received, &request->to, request->to_name);
 }
 
-/* Accepts a response from any owner that was asked, but a refusal (SELKIE_NODE_E_LEAVING) only from the latest one.
- * `received` is NULL for our own response. */
+/* Ends a request with the response of any member that was asked. A refusal (SELKIE_NODE_E_LEAVING) counts only from the
+ * latest receiver, and lets a request for a key try the next owner. `received` is NULL for our own response. */
 static void receive_response(selkie_node *node, const struct selkie_inet *sender, const struct received *received,
                              struct selkie_node_response response) {
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, response.request));
@@ -425,6 +439,8 @@ static bool deliver_response(selkie_node *node) {
     return true;
 }
 
+/* Responses come first, then requests that have failed or passed their deadline. Once we have announced our leave, the
+ * other open requests end with LEAVING, and count as undelivered. */
 bool requester_deliver(selkie_node *node) {
     if (deliver_response(node)) {
         return true;

@@ -9,7 +9,11 @@
  *          +----------------------------------+---------> FAILED ----------+
  *            the deadline, a cancellation, or no receiver is left
  *
- * Like a message (messages/routes.h), a request remembers the owners that may have received it. */
+ * Like a message (messages/routes.h), a request remembers the owners that may have received it.
+ *
+ * A request is kept as a `struct message`, whose *frame* is its bytes in a channel. `entry.due` is its deadline, and
+ * `to` its latest receiver. A request is *local* if this node is that receiver. A *certified name* is the name in a
+ * member's certificate. */
 #ifndef SELKIE_NODE_REQUESTS_REQUESTER_H
 #define SELKIE_NODE_REQUESTS_REQUESTER_H
 

@@ -22,7 +22,9 @@ void requests_notify(selkie_node *node, const struct selkie_notification *notifi
     }
 }
 
-/* Dropped frames come first: only they tell that a request was never sent, and so does not count as a delivery. */
+/* First takes back the requests and responses that a channel has dropped. Only a dropped frame shows that a request
+ * never left this node, so that its receiver does not count as an earlier owner. Then checks all open requests and
+ * waiting responses, if the members have changed or a retry is due. */
 void requests_reroute(selkie_node *node) {
     struct requests *requests = &node->requests;
     for (struct delivery *delivery; (delivery = delivery_queue_pop(&node->messages.dropped)) != NULL;) {
@@ -55,7 +57,7 @@ bool requests_deliver(selkie_node *node) {
     return false;
 }
 
-/* P38.10 */
+/* P38.10: `awaited` are the incoming requests whose requesters still wait for a response. */
 uint64_t requests_count_pending(const selkie_node *node) {
     const struct requests *requests = &node->requests;
     return requests->outgoing.by_id.count + requests->awaited + requests->unsent.count +

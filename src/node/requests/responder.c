@@ -13,6 +13,8 @@
 
 enum presence { REQUESTER_LIVE, REQUESTER_ABSENT, REQUESTER_GONE };
 
+/* Looks up the process that sent a request. ABSENT: it is unknown, newer than the process that we know, or down, so it
+ * may still become a live member. GONE: it has left, or a later process has its address. */
 static enum presence find_requester(const selkie_node *node, const struct selkie_inet *identity,
                                     struct selkie_member *member) {
     if (!selkie_find(node->engine, identity, member)) {
@@ -58,6 +60,8 @@ static void keep_for_later(selkie_node *node, struct delivery *delivery) {
     }
 }
 
+/* Takes ownership of a response, and sends it if its requester is live and the queue has room. Otherwise keeps it for
+ * later, unless the requester is gone for good or has stopped waiting. */
 static void forward_response(selkie_node *node, struct delivery *delivery) {
     struct selkie_member member;
     enum presence presence = find_requester(node, &delivery->to, &member);
@@ -78,6 +82,8 @@ static void forward_response(selkie_node *node, struct delivery *delivery) {
     }
 }
 
+/* Creates a response that expires when the requester stops waiting, and queues it. Returns 0, BUSY if too many
+ * responses are queued, or NO_MEMORY. */
 static int queue_response(selkie_node *node, const struct requester *requester, int error, const void *payload,
                           size_t size) {
     if (!requester->is_local && !has_capacity(node, backlog_of(node, &requester->identity), error != 0 && size == 0)) {
@@ -187,6 +193,8 @@ static void remove_incoming(selkie_node *node, struct incoming_request *request)
     node_release(node, request, sizeof *request);
 }
 
+/* Closes the request. The response is sent only if the requester still waits. Closing frees memory in the intake, so
+ * blocked senders may continue. */
 int responder_respond(selkie_node *node, uint64_t id, int error, const void *payload, size_t size) {
     struct incoming_request *request = incoming_of(request_table_find(&node->requests.incoming, id));
     bool is_allowed = error == 0 || error == SELKIE_NODE_E_REJECTED || error == SELKIE_NODE_E_NO_REQUESTS ||
@@ -221,7 +229,9 @@ static int admit_request(selkie_node *node, struct received *received, uint64_t 
     return add_incoming(node, received, id, due) ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
-/* An invalid frame, or one with the ID of an open request, is dropped: no correct requester sends them. */
+/* Passes a request to the host, or responds with an error if we cannot take it. The frame is confirmed at once, so that
+ * a slow handler does not hold up the channel. An invalid frame, or one with the ID of an open request, is dropped: no
+ * correct requester sends them. */
 static void deliver_request(selkie_node *node, struct received *received) {
     struct selkie_node_message request = {.struct_size = sizeof request,
                                           .number = received->number,
@@ -254,6 +264,8 @@ static void receive_cancel(selkie_node *node, struct received *received) {
     inbox_finish(node, received);
 }
 
+/* Tells the host of one request that has timed out or was cancelled. The request stays open until the host responds.
+ * Returns false if there is none. */
 static bool deliver_expiry(selkie_node *node) {
     struct request_entry *entry = request_table_first(&node->requests.incoming);
     if (entry == NULL || entry->due > node->now) {
@@ -262,7 +274,7 @@ static bool deliver_expiry(selkie_node *node) {
     request_table_set_due(&node->requests.incoming, entry, NEVER);
     node->requests.awaited--;
     if (node->host.cancelled != NULL) {
-        node->host.cancelled(node->host.ctx, entry->by_id.hash);
+        node->host.cancelled(node->host.ctx, entry->by_id.hash); /* the hash is the ID */
     }
     return true;
 }

@@ -1,5 +1,9 @@
 /* Incoming requests, from host.request until selkie_node_respond. Their frames stay charged to the intake meanwhile, so
- * a program that falls behind slows its requesters down. */
+ * a program that falls behind slows its requesters down.
+ *
+ * The *intake* is the queue of received messages, which has a memory limit. An incoming request is *awaited* until its
+ * timeout passes or it is cancelled. Its `entry.due` is that time, and NEVER once the host has been told. A *bare
+ * error* is a response without a payload that reports a failure. */
 #ifndef SELKIE_NODE_REQUESTS_RESPONDER_H
 #define SELKIE_NODE_REQUESTS_RESPONDER_H
 

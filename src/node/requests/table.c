@@ -51,6 +51,8 @@ bool request_table_add(selkie_node *node, struct request_table *table, struct re
     return true;
 }
 
+/* The last entry of the heap takes the place of the removed one. The heap shrinks when it is less than a quarter
+ * full. */
 void request_table_remove(selkie_node *node, struct request_table *table, const struct request_entry *entry) {
     const size_t index = entry->index;
     SELKIE_ASSERT(index < table->by_id.count && table->heap[index] == entry);
