@@ -18,6 +18,8 @@ selkie_node *call_begin(selkie_node *node) {
     return node;
 }
 
+/* Takes the next event that is due, and passes it to the host, or to the queries if it carries a query. Other kinds are
+ * internal, and are skipped. Returns false if no event is due. */
 static bool deliver_event(selkie_node *node) {
     struct event_copy event;
     if (!events_next(node, &event)) {
@@ -31,7 +33,9 @@ static bool deliver_event(selkie_node *node) {
     return true;
 }
 
-/* Delivers one queued item. Returns false if there is none. */
+/* Delivers one queued item to the host, from the first module that has one. Returns false if there is none. Before
+ * that, it catches up on what an earlier callback or packet may have changed: the credentials, and the receivers of
+ * waiting messages and requests. */
 static bool deliver_next(selkie_node *node) {
     if (node->needs_review) {
         credentials_review(node);
@@ -43,14 +47,15 @@ static bool deliver_next(selkie_node *node) {
            messages_deliver(node) || requests_deliver(node) || kv_deliver(node) || leave_deliver(node);
 }
 
+/* Asks the host to wake the node at the next deadline, unless its timer is already set to that time. */
 static void arm_host_timer(selkie_node *node) {
     const uint64_t due = deadlines_next(node);
     /* If the time has passed, the host's timer may have fired already, and has to be set again. */
-    const bool is_armed = due == node->woken_at && due > node->now;
+    const bool is_armed = due == node->host_timer_at && due > node->now;
     if (!is_armed && node->host.wake_at != NULL) {
         node->host.wake_at(node->host.ctx, due);
     }
-    node->woken_at = due;
+    node->host_timer_at = due;
 }
 
 int call_end(selkie_node *node, int result) {
@@ -60,7 +65,7 @@ int call_end(selkie_node *node, int result) {
         if (!node->freed) {
             arm_host_timer(node);
         }
-        node->last = node->now;
+        node->last = node->now; /* the next call detects a pause from this */
     }
     if (--node->depth == 0 && node->freed) {
         node_destroy(node);

@@ -58,6 +58,8 @@ static const char *copy_structs(struct options *options, const struct selkie_nod
     return NULL;
 }
 
+/* Adds what the node needs to the engine's configuration: packets that leave room for encryption, members that can
+ * refute being declared down, anti-entropy, and the notifications that the modules follow. */
 static void complete_config(struct options *options) {
     struct selkie_config *config = &options->config;
     config->max_packet_size = options->given.max_datagram_size - ENVELOPE_MAX;
@@ -113,6 +115,8 @@ static const char *validate_messages(const struct options *options) {
     return NULL;
 }
 
+/* Checks the options, and completes the engine's configuration, which the last checks need. Returns a message that says
+ * what is expected, or NULL. */
 static const char *validate(struct options *options) {
     const struct selkie_inet *address = &options->given.address;
     if (options->host.now == NULL || options->host.send == NULL) {
@@ -169,7 +173,8 @@ static const char *validate(struct options *options) {
     return selkie_config_validate(&options->config);
 }
 
-/* Also gives the name its default. Returns 0, INVALID, BAD_CREDENTIAL or NOT_ALLOWED. */
+/* Parses the credential, and checks that the other options agree with it. A node without a name gets the certified
+ * name. Returns 0; or INVALID, BAD_CREDENTIAL or NOT_ALLOWED, and then sets *message. */
 static int read_credential(struct options *options, const char **message) {
     struct selkie_node_options *given = &options->given;
     const struct selkie_credential_info *info = &options->credential;
@@ -177,7 +182,7 @@ static int read_credential(struct options *options, const char **message) {
     if (*message != NULL) {
         return SELKIE_NODE_E_BAD_CREDENTIAL;
     }
-    if (info->name[0] == '\0') {
+    if (info->name[0] == '\0') { /* the credential has no certificate */
         return 0;
     }
     if (given->max_datagram_size < CREDENTIALS_DATAGRAM_MIN) {
@@ -202,7 +207,8 @@ static int read_credential(struct options *options, const char **message) {
     return 0;
 }
 
-/* Returns 0, or an error. Except with INSECURE, *message is then a static text that gives the reason. */
+/* Copies the program's options, applies the defaults and validates them. Returns 0, or an error with a static text in
+ * *message. INSECURE has no text: it means that the node would use plaintext on a network where that is not allowed. */
 static int options_read(struct options *options, const struct selkie_node_options *given, const char **message) {
     memset(options, 0, sizeof *options);
     *message = copy_structs(options, given);
@@ -233,17 +239,21 @@ const char *selkie_node_options_validate(const struct selkie_node_options *given
 
 /* ---- The engine's callbacks: notifications, which fan out to the modules, sending, and timers ---- */
 
+/* Passes a notification of the engine to each module. The member list is updated first, so that the other modules see
+ * the new state, and releases the member's old data only after them. */
 static void on_notify(void *ctx, const struct selkie_notification *notification) {
     selkie_node *node = ctx;
-    if (node->engine == NULL) {
+    if (node->engine == NULL) { /* it is still being created */
         return;
     }
+    /* DEFUNCT: this node is down for good. That is only a problem if it is not leaving or moving. */
     if (notification->kind == SELKIE_NOTIFY_DEFUNCT && node->life_cycle == NODE_RUNNING) {
         problem_report(node, PROBLEM_DEFUNCT, NULL, NULL);
     }
     if (notification->kind == SELKIE_NOTIFY_DEFUNCT) {
-        node->since_us = node->now;
+        node->since_us = node->now; /* our own status has changed */
     }
+    /* Sessions and the owners of keys cache results that depend on the member list. */
     node->pairwise.epoch++;
     candidate_cache_invalidate(node);
     events_notify(node, notification);
@@ -253,6 +263,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     seeds_notify(node, notification);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_MEMBER_DOWN ||
         notification->kind == SELKIE_NOTIFY_MEMBER_DATA || notification->kind == SELKIE_NOTIFY_REJOIN) {
+        /* A rejoin may change our generation, which has to be stored at once. */
         snapshot_change(node, notification->kind == SELKIE_NOTIFY_REJOIN);
     }
     leader_notify(node, notification);
@@ -260,7 +271,7 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     requests_notify(node, notification);
     kv_notify(node, notification);
     members_finish_notify(node, notification);
-    candidate_cache_invalidate(node); /* again, because remembered data has only changed now */
+    candidate_cache_invalidate(node); /* again, because the data kept of down members has just changed */
     absent_notify(node, notification);
 }
 
@@ -313,27 +324,30 @@ void node_destroy(selkie_node *node) {
 
 /* ---- Creating ---- */
 
-/* Returns our identity, with a higher generation than in the previous run. A generation is the wall-clock time of the
- * start, in milliseconds. */
+/* Returns our identity, with a higher generation than in the previous run, so that other members accept it as the newer
+ * one (P33.4). A generation is the wall-clock time of the start, in milliseconds. If the clock is far behind, a random
+ * amount is added, so that two starts from the same snapshot are unlikely to get the same identity. */
 static struct selkie_inet choose_identity(selkie_node *node, const struct options *options) {
     struct selkie_inet identity = options->given.address;
     const uint64_t now = selkie_inet_generation(&identity);
     const uint64_t before = selkie_inet_generation(&node->snapshot.self);
     node->snapshot.started_ms = now;
-    uint8_t spread = 0;
+    uint8_t random_offset = 0;
     if (before > now + CLOCK_TOLERANCE_MS) {
         char details[80];
-        node_random(node, &spread, sizeof spread); /* a restored snapshot must not repeat an identity */
+        node_random(node, &random_offset, sizeof random_offset);
         snprintf(details, sizeof details, "it went backwards by %" PRIu64 " s, which does no harm",
                  (before - now) / 1000);
         problem_report(node, PROBLEM_CLOCK, NULL, details);
     }
     if (now <= before && before < CODEC_GENERATION_MAX) {
-        selkie_inet_set_generation(&identity, min_u64(before + 1 + spread, CODEC_GENERATION_MAX)); /* P33.4 */
+        selkie_inet_set_generation(&identity, min_u64(before + 1 + random_offset, CODEC_GENERATION_MAX));
     }
     return identity;
 }
 
+/* Creates the engine, with the node's identity, codec and callbacks. Events travel as the engine's broadcasts. Returns
+ * 0, or an error of the engine. */
 static int create_engine(selkie_node *node, const struct options *options) {
     struct selkie_inet identity = choose_identity(node, options);
     struct selkie_codec codec;
@@ -379,6 +393,7 @@ static int init_modules(selkie_node *node, const struct options *options) {
     return error;
 }
 
+/* Allocates a node, and initialises its modules from validated options. On an error, nothing stays allocated. */
 static int create_node(selkie_node **created, const struct options *options) {
     selkie_node *node = options->allocator.resize(options->allocator.ctx, NULL, 0, sizeof *node);
     if (node == NULL) {
@@ -395,20 +410,21 @@ static int create_node(selkie_node **created, const struct options *options) {
     life_cycle_init(node, &options->given);
     node->seeds.default_port = (uint16_t)options->given.seed_port;
     node->seeds.second_port = (uint16_t)options->given.second_seed_port;
-    node->woken_at = node->last = NEVER;
+    node->host_timer_at = node->last = NEVER;
     for (unsigned i = 0; i < DEADLINE_COUNT; i++) {
         node->deadlines[i] = NEVER;
     }
     node->now = node->created_at = node->since_us = node->host.now(node->host.ctx);
     selkie_cluster_prefix(options->given.cluster, node->cluster);
     handshake_init(node);
-    sent_new_session(node, 0);
+    sent_new_session(node, 0); /* starts the first session, under which we encrypt */
     node_random(node, &node->ping_secret, sizeof node->ping_secret);
     int error = init_modules(node, options);
     if (error != 0) {
         node_destroy(node);
         return error;
     }
+    /* Warn if secrets are in memory that could not be locked against swapping. */
     const bool has_unlocked_keys = node->keys.count > 0 && !node->keys.locked;
     const bool has_unlocked_credential = node->trust != NULL && !node->trust->is_locked;
     if (has_unlocked_keys || has_unlocked_credential) {

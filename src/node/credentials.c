@@ -13,6 +13,8 @@
 
 /* ---- The credential ---- */
 
+/* The engine gets its hooks for member data with or without a credential, because they also track our data's
+ * version. */
 int credentials_init(selkie_node *node, const char *text, const char *revocations) {
     struct credential credential;
     uint32_t line;
@@ -20,7 +22,7 @@ int credentials_init(selkie_node *node, const char *text, const char *revocation
         signed_data_set_hooks(node);
         return 0;
     }
-    (void)credential_parse(&credential, text, &line);
+    (void)credential_parse(&credential, text, &line); /* the options were validated */
     const int error = trust_set_credential(node, &credential);
     signed_data_set_hooks(node);
     sodium_memzero(&credential, sizeof credential);
@@ -30,16 +32,17 @@ int credentials_init(selkie_node *node, const char *text, const char *revocation
     return revocations_from_options(node, revocations);
 }
 
-/* Returns the error for a change to this certificate, which may be empty. */
+/* Returns 0 if this node can change to this certificate, or else the error. An empty certificate removes the current
+ * one, which is refused if the node would then have neither a key nor a certificate. */
 static int validate_change(selkie_node *node, const struct certificate *certificate) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     if (certificate->bytes == NULL) {
-        const bool would_be_open =
-            node->keys.count == 0 && trust_own(node) != NULL; /* with neither a key nor a certificate */
-        return would_be_open ? SELKIE_NODE_E_INSECURE : 0;
+        const bool would_be_unencrypted = node->keys.count == 0 && trust_own(node) != NULL;
+        return would_be_unencrypted ? SELKIE_NODE_E_INSECURE : 0;
     }
+    /* The sum is the option max_datagram_size, which must leave room for a certificate. */
     if (node->max_payload_size + ENVELOPE_MAX < CREDENTIALS_DATAGRAM_MIN) {
         return SELKIE_NODE_E_INVALID;
     }
@@ -49,6 +52,7 @@ static int validate_change(selkie_node *node, const struct certificate *certific
     return tags_validate_certificate(node, certificate);
 }
 
+/* Replaces our credential, if the change is allowed. A credential without authorities turns credentials off. */
 static int change_credential(selkie_node *node, const struct credential *credential) {
     const struct certificate certificate = credential_certificate(credential);
     const int error = validate_change(node, &certificate);
@@ -99,6 +103,8 @@ static void describe_own(const selkie_node *node, struct selkie_credential_info 
     }
 }
 
+/* Describes the certificate of the member at this address, or our own credential if the address is NULL or ours.
+ * Returns false if this node has no credential, or holds no signed data of that member. */
 bool selkie_node_find_credential_(const selkie_node *node, const struct selkie_inet *address,
                                   struct selkie_credential_info *info, size_t struct_size) {
     struct selkie_credential_info described = {0};
@@ -119,6 +125,7 @@ bool selkie_node_find_credential_(const selkie_node *node, const struct selkie_i
     return true;
 }
 
+/* Iterates over the revocations of all trusted authorities. The cursor counts those that were already returned. */
 bool selkie_node_next_revocation_(const selkie_node *node, struct selkie_cursor *cursor,
                                   struct selkie_revocation *revocation, size_t struct_size) {
     uint32_t index = cursor->next_slot;

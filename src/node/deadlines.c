@@ -38,7 +38,8 @@ int selkie_node_wait_ms(const selkie_node *node) {
 }
 
 void deadlines_detect_pause(selkie_node *node) {
-    /* The host should have called us at the next deadline. If it calls much later, the process was paused. */
+    /* The host should have called us at the next deadline. If it calls much later, the process was paused.
+     * node->last is the time of the previous call, or NEVER if there was none. */
     uint64_t since = max_u64(deadlines_next(node), node->last);
     if (node->last != NEVER && since != NEVER && node->now > since && node->now - since >= PAUSE_MIN_US) {
         char length[40];

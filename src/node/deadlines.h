@@ -7,7 +7,7 @@
 /* Returns when the next timer is due, or NEVER. */
 uint64_t deadlines_next(const selkie_node *node);
 
-/* If a timer is long overdue, this process was paused: notifies the engine and the leader election. */
+/* If a timer is long overdue, this process was paused: logs that, and notifies the engine and the modules. */
 void deadlines_detect_pause(selkie_node *node);
 
 /* Runs all timers that are due. A deadline is cleared before its handler is called. */

@@ -111,7 +111,8 @@ static void print_counters(struct text *text, const struct counter *counters, si
     }
 }
 
-/* Also prints the services of active members, so that the member list is read only once. */
+/* Prints the number of members by status, of impaired members, and of the services of active members by state. One pass
+ * over the member list counts them all. */
 static void print_members(struct text *text, const selkie_node *node) {
     uint32_t counts[SELKIE_MEMBER_FAILED + 1] = {0}, service_counts[SELKIE_SERVICE_DRAINING + 1] = {0};
     uint32_t impaired = 0;
@@ -143,7 +144,8 @@ static void print_members(struct text *text, const selkie_node *node) {
     }
 }
 
-/* Omits trailing zeros, as other exporters do. Avoids %f, whose decimal point depends on the locale. */
+/* Prints the upper bound of a histogram's bucket in seconds. Omits trailing zeros, as other exporters do. Avoids %f,
+ * whose decimal point depends on the locale. */
 static void print_bucket_bound(struct text *text, uint64_t us) {
     uint64_t fraction = us % 1000000;
     int digits = 6;
@@ -172,6 +174,7 @@ static void print_propagation(struct text *text, const struct selkie_node_propag
     print(text, "selkie_propagation_seconds_count %" PRIu64 "\n", count);
 }
 
+/* Prints the gauges of the key-value store. A node without a store has the limit 0, and prints none. */
 static void print_kv(struct text *text, const selkie_node *node) {
     struct selkie_kv_status status;
     selkie_node_kv_get_status(node, &status);
@@ -204,7 +207,8 @@ static void print_kv(struct text *text, const selkie_node *node) {
     }
 }
 
-/* A member without a certificate trusts a key, or nothing at all. */
+/* Counts the live members that still accept a shared key, including this node. Signed data says whether its member
+ * does. A member without signed data is counted as long as we accept a shared key ourselves. */
 static uint32_t count_members_trusting_key(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;

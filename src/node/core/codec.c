@@ -114,6 +114,8 @@ static bool skip_extension(struct selkie_reader *reader) {
 
 /* ---- Headers ---- */
 
+/* Returns the second byte of a header: which of its identities are IPv6, and whether the sender of a PingReq wants a
+ * Nack. The peer is the third member in an indirect probe. */
 static uint8_t header_bits(const struct selkie_header *header) {
     uint8_t bits = 0;
     if (is_v6(header->source)) {
@@ -145,6 +147,8 @@ static bool encode_header(const struct selkie_codec *codec, struct selkie_writer
     return !selkie_message_has_peer(header->message) || codec_put_identity(writer, header->peer);
 }
 
+/* Reads the first two bytes of a header: the kind of message, and its HEADER_ bits. An unknown kind or a reserved bit
+ * comes from a later version. A bit that does not apply to the kind is an error. */
 static int decode_start(struct selkie_reader *reader, struct selkie_header *header, uint8_t *bits) {
     if (!selkie_get_u8(reader, &header->message) || !selkie_get_u8(reader, bits)) {
         return SELKIE_E_DECODE;
@@ -207,6 +211,8 @@ static bool is_valid_member(unsigned state, bool left, bool accused) {
     return state <= SELKIE_DOWN;
 }
 
+/* Writes an update about a member: a byte with its state and MEMBER_ bits, its identity, its incarnation, and the
+ * accuser, which is the member that suspects it, if there is one. */
 static bool encode_member(const struct selkie_codec *codec, struct selkie_writer *writer,
                           const struct selkie_member *member) {
     (void)codec;
@@ -271,6 +277,8 @@ void codec_fill(struct selkie_codec *codec) {
         .struct_size = sizeof *codec,
         .can = SELKIE_CAN_LEFT | SELKIE_CAN_ACCUSER | SELKIE_CAN_NACK | SELKIE_CAN_SYNC,
         .identity_size = sizeof(struct selkie_inet),
+        /* A header: the kind and the bits, the source, its incarnation, the destination, and the probe number. A
+         * member: the bits, the identity, the incarnation, and perhaps the accuser. */
         .header_max = 2 + V6_SIZE + 2 + V6_SIZE + 1,
         .member_min = 1 + V4_SIZE + 2,
         .member_max = 1 + V6_SIZE + 2 + V6_SIZE,

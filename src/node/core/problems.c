@@ -42,7 +42,8 @@ static bool should_log(selkie_node *node, enum problem problem, const char *reas
     return true;
 }
 
-/* Returns true if a line was logged. `suppressed`: how many occurrences were not logged since the last line. */
+/* Formats a problem, and logs it unless the same line is still backing off. Returns true if it was logged.
+ * `suppressed`: how many occurrences were not logged since the last line. */
 static bool write_line(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details,
                        uint64_t suppressed) {
     char line[LINE_SIZE];
@@ -75,7 +76,8 @@ void problem_allow_next(selkie_node *node, enum problem problem) {
     memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);
 }
 
-/* P42.6. A revoked member counts as a stranger. Its slot remembers the revocation even after its authority is gone. */
+/* Returns true if the address belongs to a member that is down, and not revoked. The flag is read from the member's
+ * slot, which remembers the revocation even after its authority is gone. */
 static bool is_down_and_not_revoked(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member = {.struct_size = sizeof member};
     if (!selkie_find(node->engine, address, &member) || member.state != SELKIE_DOWN) {
@@ -99,7 +101,8 @@ static struct refusal *choose_refusal(struct refusal refusals[REFUSALS_PER_KIND]
     return oldest;
 }
 
-/* P42.6. A revoked member counts as a stranger. Its slot remembers that, also once its authority is gone. */
+/* Records a sender that we could not authenticate (P42.6). Members that are down have the first half of the table, so
+ * that strangers and revoked members cannot displace them. */
 static void record_refusal(selkie_node *node, const struct selkie_inet *address) {
     const size_t first = is_down_and_not_revoked(node, address) ? 0 : REFUSALS_PER_KIND;
     struct refusal *chosen = choose_refusal(&node->problems.refusals[first], address);

@@ -1,5 +1,7 @@
 /* Runtime problems, with rate-limited logging. Every occurrence is counted, and each kind is logged at most once a
- * second. An identical line is repeated after 1 s, 2 s, 4 s and so on, up to five minutes. */
+ * second. An identical line is repeated after 1 s, 2 s, 4 s and so on, up to five minutes.
+ *
+ * A *refusal* records a sender whose packets this node could not authenticate, for a minute. */
 #ifndef SELKIE_NODE_CORE_PROBLEMS_H
 #define SELKIE_NODE_CORE_PROBLEMS_H
 

@@ -25,6 +25,8 @@ static int broadcast(selkie_node *node, const unsigned char *datagram, size_t si
     return node->host.discover(node->host.ctx, datagram, size);
 }
 
+/* Broadcasts a request under the shared key, padded to the full size. Remembers its counter at `index`, because a reply
+ * names that counter. */
 static int ask_with_key(selkie_node *node, unsigned index, uint8_t flags) {
     struct lan *lan = &node->seeds.lan;
     unsigned char request[PAYLOAD_MAX] = {flags}, datagram[DATAGRAM_MAX];
@@ -35,7 +37,8 @@ static int ask_with_key(selkie_node *node, unsigned index, uint8_t flags) {
     return broadcast(node, datagram, node->max_payload_size + SEALED_OVERHEAD);
 }
 
-/* P40.10 */
+/* Broadcasts a request under the gate key, padded to the full size (P40.10). Remembers its random id at `index`,
+ * because a reply echoes that id. */
 static int ask_with_gate_key(selkie_node *node, unsigned index, uint8_t flags) {
     uint64_t *id = &node->seeds.lan.ids[index];
     unsigned char request[GATED_MAX] = {0}, datagram[DATAGRAM_MAX];
@@ -48,12 +51,13 @@ static int ask_with_gate_key(selkie_node *node, unsigned index, uint8_t flags) {
     return broadcast(node, datagram, sizeof request + SEALED_OVERHEAD);
 }
 
+/* Sends the request under each kind of secret that we have, and starts collecting its replies anew. */
 const char *lan_ask(selkie_node *node) {
     struct lan *lan = &node->seeds.lan;
     const uint8_t flags = selkie_active_count(node->engine) > 0 ? HAS_OTHERS : 0;
-    const unsigned index = lan->asked++ % LAN_REQUESTS;
+    const unsigned index = lan->asked++ % LAN_REQUESTS; /* replaces the oldest request */
     lan->answers = 0;
-    lan->retries = 0;
+    lan->retry_sender_count = 0;
     int error = 0;
     if (node->keys.count > 0) {
         error = ask_with_key(node, index, flags);
@@ -76,24 +80,28 @@ bool lan_is_own_id(const selkie_node *node, uint64_t id) {
     return false;
 }
 
+/* Sends a Who to each of the first LAN_ANSWERS machines that reply to one of our requests (P40.10). */
 void lan_receive_answer(selkie_node *node, const struct selkie_inet *from, const struct opened *answer) {
     struct lan *lan = &node->seeds.lan;
-    for (uint32_t i = 0; i < lan->retries; i++) {
-        if (memcmp(lan->retried[i].ip, from->ip, sizeof from->ip) == 0) { /* one machine must not fill all slots */
+    for (uint32_t i = 0; i < lan->retry_sender_count; i++) {
+        if (memcmp(lan->retry_senders[i].ip, from->ip, sizeof from->ip) ==
+            0) { /* one machine must not fill all slots */
             return;
         }
     }
-    if (lan_is_own_id(node, answer->discovery_id) && lan->retries < LAN_ANSWERS) {
-        lan->retried[lan->retries++] = *from;
+    if (lan_is_own_id(node, answer->discovery_id) && lan->retry_sender_count < LAN_ANSWERS) {
+        lan->retry_senders[lan->retry_sender_count++] = *from;
         who_ask(node, from, answer->discovery_id, NULL);
     }
 }
 
+/* If the datagram is a challenge to one of our recent requests, and not a replay, remembers the sender's session.
+ * lan_is_verified then waits for that session to complete the handshake. */
 void lan_note_answer(selkie_node *node, const struct opened *opened) {
     struct lan *lan = &node->seeds.lan;
     /* A reply is a challenge, which names the counter of the datagram that caused it. */
-    uint64_t missed = handshake_missed(node, opened);
-    if (missed == 0 || lan->session != node->sent.session) {
+    uint64_t challenged_counter = handshake_missed(node, opened);
+    if (challenged_counter == 0 || lan->session != node->sent.session) {
         return;
     }
     const struct session *sender = sessions_find(&node->sessions, opened->nonce.session);
@@ -101,7 +109,7 @@ void lan_note_answer(selkie_node *node, const struct opened *opened) {
         return;
     }
     for (unsigned i = 0; i < LAN_REQUESTS; i++) {
-        if (lan->requests[i] == missed && lan->answers < LAN_ANSWERS) {
+        if (lan->requests[i] == challenged_counter && lan->answers < LAN_ANSWERS) {
             lan->answered[lan->answers++] = opened->nonce.session;
             return;
         }
@@ -111,9 +119,10 @@ void lan_note_answer(selkie_node *node, const struct opened *opened) {
 bool lan_is_verified(selkie_node *node, const struct selkie_inet *from, const struct opened *opened) {
     struct lan *lan = &node->seeds.lan;
     for (uint32_t i = 0; i < lan->answers; i++) {
-        const struct session *there = sessions_at(&node->sessions, from);
-        if (lan->answered[i] == opened->nonce.session && there != NULL && there->id == opened->nonce.session) {
-            lan->answered[i] = 0;
+        const struct session *verified_session = sessions_at(&node->sessions, from);
+        if (lan->answered[i] == opened->nonce.session && verified_session != NULL &&
+            verified_session->id == opened->nonce.session) {
+            lan->answered[i] = 0; /* so that this member is reported only once */
             return true;
         }
     }
@@ -184,7 +193,8 @@ static void answer_request(selkie_node *node, const struct selkie_inet *from, co
     }
 }
 
-/* P31.31 */
+/* Only about six members reply, so that the replies together stay smaller than the request: the NEAREST members by
+ * address, and about OTHERS random ones (P31.31). */
 void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     uint64_t random;
     if (!node->seeds.lan.is_on || node_is_leaving(node) || selkie_inet_is_placeholder(node_self(node)) ||

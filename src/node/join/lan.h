@@ -5,7 +5,11 @@
  * used like any seed. The request is larger than all replies together, so it cannot amplify traffic.
  *
  * With a certificate, the request travels under the gate key, and the reply is a Retry. The node then sends Who, which
- * opens a session, and uses the member that answers it. */
+ * opens a session, and uses the member that answers it.
+ *
+ * Retry is the gate key's counterpart of a challenge. The *gate key* is a key that all members with the same authority
+ * share. Who asks for the identity at an address. We remember our latest LAN_REQUESTS requests, to recognize the
+ * replies. */
 #ifndef SELKIE_NODE_JOIN_LAN_H
 #define SELKIE_NODE_JOIN_LAN_H
 
@@ -21,8 +25,8 @@ struct lan {
     uint32_t asked;                  /* requests sent */
     uint64_t answered[LAN_ANSWERS];  /* sessions that replied to the latest request; 0: none */
     uint32_t answers;
-    struct selkie_inet retried[LAN_ANSWERS]; /* who has answered under the gate key since the latest request */
-    uint32_t retries;
+    struct selkie_inet retry_senders[LAN_ANSWERS]; /* who has answered under the gate key since the latest request */
+    uint32_t retry_sender_count;
     uint32_t received; /* requests of other nodes since received_since */
     uint64_t received_since;
 };

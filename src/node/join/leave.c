@@ -24,12 +24,12 @@ static uint32_t witnesses_wanted(const selkie_node *node) {
 }
 
 /* Every running member replies to our gossip. If others were leaving too and the replies have stopped, all are gone. */
-static bool is_last(const selkie_node *node) {
-    return node->leave.others_leave && node->now - node->leave.answered_at >= SILENCE_US;
+static bool are_all_others_gone(const selkie_node *node) {
+    return node->leave.are_others_leaving && node->now - node->leave.answered_at >= SILENCE_US;
 }
 
 static bool is_confirmed(const selkie_node *node) {
-    return node->leave.witness_count >= witnesses_wanted(node) || is_last(node);
+    return node->leave.witness_count >= witnesses_wanted(node) || are_all_others_gone(node);
 }
 
 static void finish_leaving(selkie_node *node, bool confirmed) {
@@ -39,6 +39,7 @@ static void finish_leaving(selkie_node *node, bool confirmed) {
     node->deadlines[DEADLINE_LEAVE] = node->deadlines[DEADLINE_LEFT] = NEVER;
 }
 
+/* Finishes the leave if enough members have confirmed it. Otherwise gossips it again, and schedules the next repeat. */
 static void repeat_announcement(selkie_node *node) {
     if (is_confirmed(node)) {
         finish_leaving(node, true);
@@ -49,7 +50,8 @@ static void repeat_announcement(selkie_node *node) {
     }
 }
 
-/* Returns false if there is no memory, and retries later. */
+/* Has the engine announce our leave, and starts repeating it. Returns false if there is no memory, and retries
+ * later. */
 static bool announce_leave(selkie_node *node) {
     int error = selkie_leave(node->engine);
     node_check(node, error);
@@ -74,6 +76,7 @@ void leave_give_up(selkie_node *node) {
     finish_leaving(node, !node->leave.delays_announcement && is_confirmed(node));
 }
 
+/* Records a member that has confirmed our leave, once, and finishes the leave if that makes enough witnesses. */
 static void add_witness(selkie_node *node, const struct selkie_inet *witness) {
     struct leave *leave = &node->leave;
     if (node->life_cycle == NODE_LEFT || leave->witness_count == LEAVE_WITNESSES) {
@@ -100,17 +103,19 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
         add_witness(node, &notice->source);
     } else if (memcmp(&notice->about, &notice->source, sizeof notice->about) == 0) {
         /* The sender announces its own leave. */
-        node->leave.others_leave = true;
+        node->leave.are_others_leaving = true;
     } else {
+        /* The notice is about somebody else, so the sender may not know of our leave yet. Tell it. */
         notice_send_left(node, &notice->source, node_self(node));
     }
 }
 
-/* P32.11 */
+/* Returns true while messages, requests, events or writes are still on their way, which delays the announcement of our
+ * leave (P37.5). That includes events that wait for the join (P32.11). */
 static bool has_work_in_flight(const selkie_node *node) {
-    bool has_early_events = node_is_joining(node) && node->events.queue.count > 0;
+    bool has_events_awaiting_join = node_is_joining(node) && node->events.queue.count > 0;
     return messages_are_in_flight(node) || requests_count_pending(node) > 0 || events_are_in_flight(node) ||
-           has_early_events || kv_is_in_flight(node);
+           has_events_awaiting_join || kv_is_in_flight(node);
 }
 
 uint64_t selkie_node_undelivered(const selkie_node *node) {
@@ -138,22 +143,25 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
         return SELKIE_NODE_E_LEAVING;
     }
     node->life_cycle = NODE_LEAVING;
-    inbox_ack_all(node, true);
+    inbox_ack_all(node, true); /* sends all delayed acks now */
     node_set_deadline(node, DEADLINE_LEFT, timeout_us);
     node->leave.delays_announcement = true;
+    /* selkie_node_undelivered counts only the messages that are lost from now on. */
     node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
     kv_hand_over(node);
-    if (has_work_in_flight(node)) {             /* P37.5 */
-        if (!availability_is_suspended(node)) { /* if this fails, the others learn it from the leave update */
+    if (has_work_in_flight(node)) {
+        /* P37.5: the announcement waits for that work. Meanwhile our data says that we take no new keys. If publishing
+         * that fails, the others learn it from the announcement. */
+        if (!availability_is_suspended(node)) {
             (void)availability_publish(node, AVAILABILITY_LEAVING);
         }
         /* The work gets half of the timeout, and the announcement gets the rest. */
         node_set_deadline(node, DEADLINE_LEAVE, min_u64(timeout_us / 2, HANDOVER_MAX));
     } else {
-        leave_repeat(node);
+        leave_repeat(node); /* which makes the first announcement */
     }
-    snapshot_change(node, true); /* with the clock of events */
+    snapshot_change(node, true); /* stores the latest clock of events at once */
     return 0;
 }
 
@@ -175,8 +183,9 @@ static void remove_forced(selkie_node *node) {
     node_release(node, forced, sizeof *forced);
 }
 
-/* Gossip occasionally misses a member, and anti-entropy covers only active members. So each member gets a notice. They
- * are paced, because thousands at once would block the host's loop. */
+/* Tells the next active members of the forced leaves. Gossip occasionally misses a member, and anti-entropy does not
+ * repair the state of a member that is down, so each member gets a notice. The notices are paced, because thousands at
+ * once would block the host's loop. */
 void leave_notify_next(selkie_node *node) {
     struct selkie_member member;
     for (unsigned sent = 0; !list_is_empty(&node->leave.forced) && sent < NOTICES_PER_MS;) {

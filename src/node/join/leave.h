@@ -1,5 +1,8 @@
 /* Graceful leave. The node first gives up its keys and its leadership, and finishes what is in flight. Then it repeats
- * the engine's leave update, until other members, the *witnesses*, confirm it. */
+ * the engine's leave update, until other members, the *witnesses*, confirm it.
+ *
+ * A *notice* is a gossip packet about one member (transport/notice.h). A *forced* leave is one that an operator
+ * declares for another member. */
 #ifndef SELKIE_NODE_JOIN_LEAVE_H
 #define SELKIE_NODE_JOIN_LEAVE_H
 
@@ -12,9 +15,9 @@ struct leave {
     bool delays_announcement; /* for lack of memory, or to finish work that only a member can do */
     bool is_delivered;        /* host.left has been called */
     bool confirmed;
-    bool others_leave;    /* other members have announced their own leave */
-    uint64_t answered_at; /* when gossip last arrived */
-    uint64_t lost_before; /* messages.lost_count when the leave began */
+    bool are_others_leaving; /* other members have announced their own leave */
+    uint64_t answered_at;    /* when gossip last arrived */
+    uint64_t lost_before;    /* messages.lost_count when the leave began */
     uint32_t repeats;
     uint32_t witness_count;
     struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that have confirmed */

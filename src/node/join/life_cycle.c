@@ -14,7 +14,8 @@ void life_cycle_init(selkie_node *node, const struct selkie_node_options *option
 int life_cycle_join(selkie_node *node, const char *seeds) {
     struct joining *joining = &node->joining;
     int error = seeds_join(node, seeds);
-    if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && seeds_expect_members(node)) { /* P37.1 */
+    /* P37.1: a node that is alone becomes JOINING, unless there is nobody to wait for. */
+    if (error == 0 && joining->state == SELKIE_NODE_STATE_ALONE && seeds_expect_members(node)) {
         joining->state = SELKIE_NODE_STATE_JOINING;
         joining->ends_at = node->now + joining->timeout_us;
         joining->awaits_seeds = true;
@@ -24,13 +25,14 @@ int life_cycle_join(selkie_node *node, const char *seeds) {
     return error;
 }
 
-/* Searches from the cursor for a live member whose data has arrived, or without `with_data`, has not arrived. The
- * cursor stays before the member that was found. */
+/* Searches from the cursor for an active member whose data has arrived; or, if `with_data` is false, whose data has not
+ * arrived. The cursor stays before the member that was found. A member whose signed data is long overdue is skipped,
+ * because nothing waits for it any longer (P41.5). */
 static bool find_by_data(const selkie_node *node, struct selkie_cursor *cursor, bool with_data) {
     struct selkie_member member;
     size_t size;
     for (struct selkie_cursor next = *cursor; selkie_next(node->engine, &next, &member); *cursor = next) {
-        if (member.state == SELKIE_DOWN || signed_data_is_overdue(node, &member)) { /* P41.5 */
+        if (member.state == SELKIE_DOWN || signed_data_is_overdue(node, &member)) {
             continue;
         }
         const bool has_data = selkie_member_data(node->engine, member.identity, &size) != NULL;
@@ -41,12 +43,12 @@ static bool find_by_data(const selkie_node *node, struct selkie_cursor *cursor, 
     return false;
 }
 
-static bool has_some_data(const selkie_node *node) {
+static bool has_data_of_any_member(const selkie_node *node) {
     return find_by_data(node, &(struct selkie_cursor){0}, true);
 }
 
 /* This runs in every call of a joining node, so the search resumes where it ended last time. */
-static bool lacks_some_data(selkie_node *node) {
+static bool lacks_data_of_any_member(selkie_node *node) {
     if (find_by_data(node, &node->joining.lacking, false)) {
         return true;
     }
@@ -54,7 +56,8 @@ static bool lacks_some_data(selkie_node *node) {
     return find_by_data(node, &node->joining.lacking, false);
 }
 
-/* Owners depend on tags, so joining ends only when the data of all members has arrived. */
+/* Returns true once the join has timed out, there is nobody to wait for, or the data of all members has arrived. The
+ * data matters because the owners of keys depend on tags. */
 static bool is_done_joining(selkie_node *node) {
     if (node->now >= node->joining.ends_at) {
         return true;
@@ -62,22 +65,26 @@ static bool is_done_joining(selkie_node *node) {
     if (selkie_active_count(node->engine) == 0) {
         return !seeds_expect_members(node);
     }
-    return !lacks_some_data(node);
+    return !lacks_data_of_any_member(node);
 }
 
+/* Returns ALONE, JOINING or JOINED. JOINING lasts until the join is done (P37.2). JOINED begins when we have the member
+ * data of at least one other member, and lasts while any other member is active. */
 static enum selkie_node_state next_state(selkie_node *node) {
     enum selkie_node_state state = node->joining.state;
-    if (state == SELKIE_NODE_STATE_JOINING && !is_done_joining(node)) { /* P37.2 */
+    if (state == SELKIE_NODE_STATE_JOINING && !is_done_joining(node)) {
         return state;
     }
     if (selkie_active_count(node->engine) == 0) {
         return SELKIE_NODE_STATE_ALONE;
     }
-    const bool has_joined = state == SELKIE_NODE_STATE_JOINED || has_some_data(node);
+    const bool has_joined = state == SELKIE_NODE_STATE_JOINED || has_data_of_any_member(node);
     return has_joined ? SELKIE_NODE_STATE_JOINED : SELKIE_NODE_STATE_ALONE;
 }
 
-/* A seed that answers late gets as much time for the data of its members as one that answers at once. */
+/* Returns true while we have not met the cluster that the seeds lead to, even after the join has timed out. Once the
+ * first member appears, we wait up to one more join timeout for the data of all members, so a late seed gets as much
+ * time as a prompt one. */
 static bool still_awaits_seeds(selkie_node *node) {
     struct joining *joining = &node->joining;
     if (selkie_active_count(node->engine) == 0) {
@@ -86,9 +93,11 @@ static bool still_awaits_seeds(selkie_node *node) {
     if (joining->data_due_at == 0) {
         joining->data_due_at = node->now + joining->timeout_us;
     }
-    return node->now < joining->data_due_at && lacks_some_data(node);
+    return node->now < joining->data_due_at && lacks_data_of_any_member(node);
 }
 
+/* Does one step per call: reports a state that the host has not seen yet, or else computes the next state. When joining
+ * ends, the messages and requests that have waited for the member list go out. */
 bool life_cycle_deliver(selkie_node *node) {
     struct joining *joining = &node->joining;
     const enum selkie_node_state visible = selkie_node_get_state(node);

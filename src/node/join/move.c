@@ -39,9 +39,10 @@ static bool took_effect(selkie_node *node, int engine_error) {
     return engine_error == 0 || engine_error == SELKIE_E_TIMER_LOST;
 }
 
-/* The old identity leaves first; otherwise other members would report it as failed. */
+/* Changes the engine's identity. The old identity leaves first; otherwise other members would report it as failed.
+ * Returns 0 or NO_MEMORY. */
 static int switch_identity(selkie_node *node, const struct selkie_inet *identity) {
-    inbox_ack_all(node, true);
+    inbox_ack_all(node, true); /* sends all delayed acks while we still have the old identity */
     node->life_cycle = NODE_MOVING;
     bool has_moved = took_effect(node, reserve_updates(node)) &&
                      took_effect(node, evict_previous_member(node, identity)) &&

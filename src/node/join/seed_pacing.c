@@ -15,6 +15,9 @@ uint64_t seed_pacing_pause(const selkie_node *node, uint32_t silent) {
     return load > UNPACED_MAX ? min_u64(load * PAUSE_PER_TARGET_US, PAUSE_MAX_US) : 0;
 }
 
+/* Only a large certificate needs a limit, because each request then starts with a large handshake packet (Hello). The
+ * seed gets its share of the send buffer, less the requests that may still be in it. The snapshot's targets have no
+ * limit. */
 uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed) {
     const struct seeds *seeds = &node->seeds;
     const struct certificate *own = node->trust != NULL ? trust_own(node) : NULL;

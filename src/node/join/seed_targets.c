@@ -76,6 +76,8 @@ const char *targets_explain_silence(const selkie_node *node) {
            "authority?" FIREWALL_QUESTION;
 }
 
+/* The target counts as silent until it replies. After a few requests without a reply that is logged, and then
+ * rarely. */
 void target_ask(selkie_node *node, struct target *target) {
     note_whether_left(node, target);
     target->is_silent = true;
@@ -89,6 +91,8 @@ void target_ask(selkie_node *node, struct target *target) {
     seed_ports_ask(node, target);
 }
 
+/* Counts a missing target, and also as lost if it once replied, as expected unless its member has left, and as silent
+ * if its latest request has no reply. */
 static void count_missing_target(struct target_summary *summary, const struct target *target) {
     summary->missing++;
     if (target->answered) {
@@ -148,7 +152,7 @@ struct target_summary targets_ask_missing(selkie_node *node, uint32_t seed) {
             continue;
         }
         if (!target_is_missing(node, target)) {
-            target->unjoined_answers = 0;
+            target->unjoined_answers = 0; /* the join through this target has succeeded */
         } else if (!target->is_silent || node->now - target->asked_at >= pause_us) {
             target_ask(node, target);
             if (--budget == 0) {

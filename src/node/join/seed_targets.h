@@ -47,7 +47,7 @@ void target_ask(selkie_node *node, struct target *target);
 
 struct target_summary targets_summarize(const selkie_node *node, uint32_t seed);
 
-/* Logs the addresses of a seed, once until it has none again. */
+/* Logs the addresses of a seed once. They are logged again only after a lookup or a LAN search has failed. */
 void targets_log_found(selkie_node *node, uint32_t seed);
 
 /* Sends a Who to the missing targets of a seed, as far as pacing allows. If the budget runs out, the next round begins

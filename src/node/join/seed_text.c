@@ -55,9 +55,12 @@ static bool is_source(const char *text) {
     return false;
 }
 
+/* Parses one seed, and returns false if it is invalid. A *source* (`srv:NAME`, `find:NAME`) is resolved as a whole, and
+ * provides its own ports. Anything else is an IP address or a name, with an optional port. This cuts the port off
+ * `text`. */
 static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed) {
     char address[SEED_HOST_SIZE + sizeof "[]:65535"];
-    bool is_bare = is_bare_v6(text);
+    bool lacks_brackets = is_bare_v6(text);
     *seed = (struct seed_text){.port = default_port};
     memcpy(seed->text, text, strlen(text) + 1);
     seed->is_lan = strcmp(text, "lan") == 0;
@@ -66,11 +69,11 @@ static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed
         memcpy(seed->host, text, strlen(text) + 1);
         return true;
     }
-    if (!is_bare && !split_port(text, &seed->port)) {
+    if (!lacks_brackets && !split_port(text, &seed->port)) {
         return false;
     }
     seed->has_default_port = !seed->is_lan && strcmp(text, seed->text) == 0; /* split_port has removed nothing */
-    snprintf(address, sizeof address, is_bare ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
+    snprintf(address, sizeof address, lacks_brackets ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
     seed->is_address = selkie_inet_parse(&seed->address, address);
     if (seed->is_address) {
         return selkie_inet_member_validate(&seed->address) == NULL;

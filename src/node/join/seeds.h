@@ -6,7 +6,11 @@
  *
  * A seed can lead to this node itself: all nodes may have the same list, or the seed may be a load balancer that picks
  * a random member. Such a reply joins nothing, so the seed is rechecked at intervals that are long enough for routers
- * to forget the flow. */
+ * to forget the flow.
+ *
+ * Who asks for the identity at an address, and Me is the reply. A *target* is one address of a seed. A target is
+ * *missing* while no active member is known there, and *silent* while its latest Who has no reply. A *lookup* is a
+ * request to the host to resolve a seed's name. Targets refer to their seed by its index in the list of seeds. */
 #ifndef SELKIE_NODE_JOIN_SEEDS_H
 #define SELKIE_NODE_JOIN_SEEDS_H
 
@@ -35,10 +39,10 @@ struct seed {
     uint16_t second_port;             /* at which its targets are asked too; 0: none */
     uint32_t lookup;                  /* id of the pending lookup; 0: none */
     uint32_t first_target;            /* where the next round of requests begins */
-    uint32_t not_found;               /* consecutive failed lookups */
+    uint32_t failed_lookups;          /* in a row; for `lan`, searches without a result */
     bool is_logged;                   /* its addresses have been logged since then */
     char last_error[SEED_ERROR_SIZE]; /* error of the last lookup, or "" */
-    uint64_t silent_at;               /* since when it is silent; 0: it replied, or has left */
+    uint64_t silent_since;            /* since when it is silent; 0: it replied, or has left */
     uint64_t resolved_at;             /* when the latest lookup began */
     uint64_t recheck_at;              /* if it leads to this node: when to ask it again */
     uint64_t recheck_interval_us;

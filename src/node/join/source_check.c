@@ -24,9 +24,9 @@ void source_check_ask_for_new_data(selkie_node *node) {
     }
 }
 
-/* P41.6: returns true unless we hold data for this identity under another certified name than the peer's. In that case,
- * either the peer impersonates the member, or somebody else has taken the peer's identity. We send the peer that data,
- * so that a legitimate peer can renew its identity. */
+/* Returns false if we hold data for this member under another certified name than that of the peer, the sender of the
+ * current packet (P41.6). Then either the peer impersonates the member, or somebody else has taken the peer's identity.
+ * So we send the peer that data, at most once a second, and a legitimate peer renews its identity. */
 static bool has_name_of_peer(selkie_node *node, const struct selkie_member *member) {
     const char *name = signed_data_certified_name(node, member);
     const struct selkie_inet identity = node_identity_of(member);
@@ -53,6 +53,8 @@ static void forget_if_implausible(selkie_node *node, const struct selkie_member 
     }
 }
 
+/* The *source* is the identity that a packet of the engine claims, and `origin` is the address that it came from. Other
+ * payloads claim no identity, and always pass. */
 bool source_check_admit(selkie_node *node, const struct selkie_inet *origin, const unsigned char *payload,
                         size_t size) {
     struct selkie_inet source;

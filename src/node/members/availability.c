@@ -3,7 +3,8 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-/* P35.11: a member that returns has its former data until the new data arrives, but it is no longer leaving. */
+/* While the engine has no data of a member, this reads the data that we kept when the member went down. If that old
+ * data says "leaving", it is about the previous process, so the member counts as available (P35.11). */
 enum availability availability_of(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
     if (selkie_inet_same_address(address, node_self(node))) {
@@ -12,8 +13,9 @@ enum availability availability_of(const selkie_node *node, const struct selkie_i
     size_t size = 0;
     const void *data = selkie_find(node->engine, address, &member) ? history_data(node, &member, &size) : NULL;
     const enum availability value = tags_read_availability(data, size);
-    const bool has_returned = value == AVAILABILITY_LEAVING && selkie_member_data(node->engine, address, &size) == NULL;
-    return has_returned ? AVAILABLE : value;
+    const bool is_from_previous_process =
+        value == AVAILABILITY_LEAVING && selkie_member_data(node->engine, address, &size) == NULL;
+    return is_from_previous_process ? AVAILABLE : value;
 }
 
 bool availability_is_suspended(const selkie_node *node) {
@@ -23,10 +25,12 @@ bool availability_is_suspended(const selkie_node *node) {
 int availability_publish(selkie_node *node, enum availability availability) {
     SELKIE_ASSERT(availability != AVAILABILITY_IMPAIRED);
     const uint8_t value = (uint8_t)availability;
+    /* Being impaired is published separately, so here it counts as AVAILABLE. */
     const enum availability current = availability_is_suspended(node) ? node->tags.availability : AVAILABLE;
     if (availability == current) {
         return 0;
     }
+    /* AVAILABLE is published by removing the section, which size 0 does. */
     int error = tags_set_section(node, SECTION_AVAILABILITY, &value, availability != AVAILABLE ? sizeof value : 0);
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));

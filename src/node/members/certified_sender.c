@@ -7,8 +7,9 @@
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
 
-/* Returns the name of the member at this address if its data has the certificate's name. Otherwise the address may be
- * forged, and this returns the certificate's name. */
+/* Returns the name under which the host sees a sender. That is the name of the member at the claimed address, if that
+ * member's data is signed under the same certified name. Otherwise the address may be forged, and this returns the
+ * certified name. */
 static const char *member_name_of(const selkie_node *node, const struct certificate *certificate,
                                   const struct selkie_inet *address) {
     struct signed_data data;
@@ -48,13 +49,14 @@ uint64_t certified_name_hash(const char *name) {
     return name != NULL ? codec_hash(0, name, strlen(name)) | 1 : 0;
 }
 
-/* P42.21 */
+/* An answer counts only from a peer with the certified name that the asked member had (P42.21). A sender without a
+ * certificate has no name to compare. `name_hash` is 0 if the member had no certificate when we asked it. */
 bool certified_sender_was_asked(const selkie_node *node, const struct certified_sender *sender, uint64_t name_hash) {
     if (certified_sender_name(sender) == NULL) {
         return true;
     }
     if (name_hash == 0) {
-        return trust_accepts_unsigned(node); /* in a migration, the member may have got its first certificate since */
+        return trust_accepts_unsigned(node); /* while a shared key is in use, it may have got a certificate since */
     }
     return name_hash == certified_name_hash(sender->certificate_name);
 }

@@ -27,12 +27,14 @@ static struct reported_member *reserve_reported(selkie_node *node, uint32_t slot
 
 /* ---- The queue ---- */
 
+/* Makes room for one more change at the end of the queue. If the array is full, this moves the queued changes to its
+ * start, and grows it unless that frees at least half of it. Returns false if there is no memory. */
 static bool reserve_change(selkie_node *node) {
     struct changes *changes = &node->changes;
     if (changes->end < changes->capacity) {
         return true;
     }
-    if (changes->first < changes->capacity / 2 || changes->capacity == 0) { /* otherwise compacting frees enough */
+    if (changes->first < changes->capacity / 2 || changes->capacity == 0) {
         struct change *items = node_grow_array(node, changes->items, &changes->capacity, sizeof *items,
                                                changes->capacity, INITIAL_CAPACITY);
         if (items == NULL) {
@@ -51,7 +53,8 @@ static void free_item(selkie_node *node, const struct change *item) {
     node_release(node, item->strings, item->strings_size);
 }
 
-static void note_gap(selkie_node *node) {
+/* Records a gap. DEADLINE_CHANGES then reconciles what the host knows with the member list. */
+static void note_dropped_change(selkie_node *node) {
     problem_report(node, PROBLEM_MEMORY, NULL, "membership notifications are delayed");
     node->changes.has_gaps = true;
     if (node->deadlines[DEADLINE_CHANGES] == NEVER) {
@@ -59,7 +62,8 @@ static void note_gap(selkie_node *node) {
     }
 }
 
-/* `former`: the failed member that this one replaces, or NULL. */
+/* Appends a change to the queue, with a deep copy of the member. `former` is the failed member that this one replaces,
+ * or NULL. Returns false if there is no memory. */
 static bool append_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
                           const struct selkie_member *former) {
     struct selkie_node_member described = member_describe(node, member);
@@ -68,6 +72,7 @@ static bool append_change(selkie_node *node, enum selkie_node_change change, con
         described.former_tags = member_describe(node, former).tags;
     }
     struct change item = {.change = change};
+    /* Without a buffer, this call only measures the strings. */
     item.strings_size = selkie_node_copy_member(&item.member, &described, NULL, 0);
     item.strings = reserve_change(node) ? node_allocate(node, item.strings_size) : NULL;
     if (item.strings == NULL) {
@@ -104,9 +109,9 @@ static void note_reported(const selkie_node *node, struct reported_member *repor
                           const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
     if (change == SELKIE_NODE_FORGOTTEN) {
-        reported->status = 0;
+        reported->status = REPORTED_NOTHING;
     } else if (!is_about_data(change)) {
-        reported->status = 1 + (unsigned)described.status;
+        reported->status = 1 + (unsigned)described.status; /* REPORTED_ALIVE, ... */
     }
     if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
         reported->generation = selkie_inet_generation(&described.address);
@@ -114,26 +119,28 @@ static void note_reported(const selkie_node *node, struct reported_member *repor
     if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED || change == SELKIE_NODE_IMPAIRMENT) {
         reported->is_impaired = described.is_impaired != 0;
     }
+    /* From here on, the record describes a report of this run, and no longer the snapshot. */
     reported->is_inherited = false;
     reported->labels_hash = hash_labels(node, member);
     reported->services_hash = hash_services(node, member);
 }
 
 static bool is_active_for_host(const struct reported_member *reported) {
-    return reported->status == 1 + SELKIE_MEMBER_ALIVE || reported->status == 1 + SELKIE_MEMBER_SUSPECT;
+    return reported->status == REPORTED_ALIVE || reported->status == REPORTED_SUSPECT;
 }
 
-/* P31.51: once a change has been dropped, later changes are held back too, so that the host sees them in order. */
+/* Queues a change for the host, and records that the host knows it. Once a change has been dropped, later changes are
+ * held back too, so that the host sees them in order (P31.51). */
 static void queue_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
     if (node->host.changed == NULL) {
         return;
     }
     struct reported_member *reported = reserve_reported(node, member->slot);
     if (node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN) {
-        return; /* reconcile reports it later, which it cannot do for a member that is forgotten */
+        return; /* reconcile reports it later. It only visits listed members, so FORGOTTEN cannot wait */
     }
     if (reported == NULL || !append_change(node, change, member, NULL)) {
-        note_gap(node);
+        note_dropped_change(node);
         return;
     }
     note_reported(node, reported, change, member);
@@ -141,18 +148,21 @@ static void queue_change(selkie_node *node, enum selkie_node_change change, cons
 
 /* ---- Members that are replaced ---- */
 
+/* Reports that `live` is the failed member at a new address. The host then no longer knows the old address. */
 static void queue_moved(selkie_node *node, const struct selkie_member *live, const struct selkie_member *failed) {
     if (node->changes.has_gaps) {
         return;
     }
     if (append_change(node, SELKIE_NODE_MOVED, live, failed)) {
-        find_reported(node, failed->slot)->status = 0;
+        find_reported(node, failed->slot)->status = REPORTED_NOTHING;
     } else {
-        note_gap(node);
+        note_dropped_change(node);
     }
 }
 
-/* Reports a failure, or a move if a live member with the same name replaces the failed member. */
+/* Reports a failure. If a live member with the same name replaces the failed member, the program has restarted at
+ * another address. A host that wants moves then gets MOVED. Other hosts get FAILED and FORGOTTEN for the old address,
+ * and UPDATED for the new one. */
 static void queue_failed(selkie_node *node, const struct selkie_member *member) {
     struct selkie_member live;
     if (!duplicate_names_find_live(node, member, &live)) {
@@ -167,14 +177,14 @@ static void queue_failed(selkie_node *node, const struct selkie_member *member) 
     queue_change(node, SELKIE_NODE_FAILED, member);
     queue_change(node, SELKIE_NODE_FORGOTTEN, member);
     const struct reported_member *reported = live.slot != SELKIE_NO_SLOT ? find_reported(node, live.slot) : NULL;
-    if (reported != NULL && reported->status != 0) { /* otherwise JOINED is still to come */
+    if (reported != NULL && reported->status != REPORTED_NOTHING) { /* otherwise JOINED is still to come */
         queue_change(node, SELKIE_NODE_UPDATED, &live);
     }
 }
 
 static void queue_forgotten(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
-    if (reported != NULL && reported->status != 0) {
+    if (reported != NULL && reported->status != REPORTED_NOTHING) {
         queue_change(node, SELKIE_NODE_FORGOTTEN, member);
     }
 }
@@ -193,7 +203,8 @@ static void queue_name_taken(selkie_node *node, const struct selkie_member *memb
     queue_change(node, SELKIE_NODE_NAME_TAKEN, member);
 }
 
-/* Queues a change that carries the member's name and tags, and checks for duplicate names. */
+/* Queues a change that carries the member's name and tags, after forgetting the failed members that it replaces under
+ * that name. If the member has our own name, reports that conflict too. */
 static void queue_with_labels(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
     const char *own = tags_read(node->tags.data, node->tags.size).name;
@@ -203,6 +214,7 @@ static void queue_with_labels(selkie_node *node, enum selkie_node_change change,
         return;
     }
     if (duplicate_names_may_be_former(node, member)) {
+        /* It may be our own previous process, whose crash has not been detected yet. Check again later. */
         node->deadlines[DEADLINE_NAME] = node->created_at + DUPLICATE_NAMES_OVERLAP_US;
     } else {
         queue_name_taken(node, member);
@@ -225,7 +237,9 @@ static void queue_accused(selkie_node *node, const struct selkie_member *member)
 
 /* ---- Active members ---- */
 
-/* P31.47, P31.48: unchanged data often arrives again, for example after a partition, and is not reported. */
+/* Reports what differs between a member's data and what the host knows: its labels or else its services, and whether it
+ * is impaired (P44.9). Unchanged data often arrives again, for example after a partition, and is not reported (P31.47,
+ * P31.48). */
 static void report_data(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
     if (reported == NULL || reported->labels_hash != hash_labels(node, member)) {
@@ -233,7 +247,7 @@ static void report_data(selkie_node *node, const struct selkie_member *member) {
     } else if (reported->services_hash != hash_services(node, member)) {
         queue_change(node, SELKIE_NODE_SERVICES, member);
     }
-    if (reported != NULL && reported->is_impaired != member_describe(node, member).is_impaired) { /* P44.9 */
+    if (reported != NULL && reported->is_impaired != member_describe(node, member).is_impaired) {
         queue_change(node, SELKIE_NODE_IMPAIRMENT, member);
     }
 }
@@ -247,6 +261,7 @@ static void report_active(selkie_node *node, const struct reported_member *repor
     struct selkie_member alive = *member;
     alive.state = SELKIE_ALIVE;
     alive.accuser = NULL;
+    /* A member that the host only knows from the snapshot (is_inherited) is new in this run. */
     if (!is_active_for_host(reported) || reported->is_inherited) {
         queue_with_labels(node, SELKIE_NODE_JOINED, &alive);
     } else if (reported->generation != selkie_inet_generation(&identity)) {
@@ -254,7 +269,7 @@ static void report_active(selkie_node *node, const struct reported_member *repor
     } else {
         report_data(node, member->state == SELKIE_DOWN ? &alive : member);
     }
-    bool is_suspect_for_host = reported->status == 1 + SELKIE_MEMBER_SUSPECT;
+    bool is_suspect_for_host = reported->status == REPORTED_SUSPECT;
     if (member->state == SELKIE_SUSPECT && !is_suspect_for_host) {
         queue_change(node, SELKIE_NODE_SUSPECTED, member);
     } else if (member->state == SELKIE_ALIVE && is_suspect_for_host) {
@@ -264,10 +279,12 @@ static void report_active(selkie_node *node, const struct reported_member *repor
 
 /* ---- Waiting for data ---- */
 
+/* Postpones the report of a member that has joined or restarted until its data arrives. DEADLINE_CHANGES ends the wait
+ * if the data takes too long. */
 static void await_data(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = reserve_reported(node, member->slot);
     if (reported == NULL) {
-        note_gap(node);
+        note_dropped_change(node);
         return;
     }
     if (!reported->waits_for_data) {
@@ -288,6 +305,7 @@ void changes_withdraw(selkie_node *node, const struct selkie_member *member) {
         queue_change(node, SELKIE_NODE_FAILED, &failed);
     }
     queue_forgotten(node, &failed);
+    /* An active member is reported again when valid data arrives. */
     reported->waits_for_data = member->state != SELKIE_DOWN;
 }
 
@@ -296,8 +314,9 @@ bool changes_is_hidden(const selkie_node *node, const struct selkie_member *memb
     return signed_data_is_missing(node, member) && (reported == NULL || !is_active_for_host(reported));
 }
 
-/* Reports a member that is waiting for its data. Returns false if it is not waiting. */
-static bool stop_waiting(selkie_node *node, const struct selkie_member *member) {
+/* Ends the wait for a member's data: reports the member, or withdraws it if it lacks the signed data that it needs.
+ * Returns false if the member was not waiting. */
+static bool report_if_waiting(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = find_reported(node, member->slot);
     if (reported == NULL || !reported->waits_for_data) {
         return false;
@@ -324,7 +343,7 @@ void changes_review(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* P31.46: returns when the member is reported without its data, or withdrawn. */
+/* Returns when we stop waiting for a member's data, and report the member without it, or withdraw it (P31.46). */
 static uint64_t wait_ends_at(const selkie_node *node, const struct selkie_member *member,
                              const struct reported_member *reported) {
     if (signed_data_is_missing(node, member)) {
@@ -342,30 +361,33 @@ static void queue_down(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* A member that never had valid data is only reported if the host knows a former identity of it as active. */
+/* Reports that a member has failed or left. If its join is still unreported, that is reported first. A member without
+ * valid signed data is only reported if the host knows its address as active. */
 static void report_down(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member alive = *member;
-    alive.state = SELKIE_ALIVE; /* as stop_waiting would report it */
+    alive.state = SELKIE_ALIVE; /* the check for missing data is stricter for an active member */
     if (reported != NULL && (signed_data_is_missing(node, &alive) || signed_data_is_revoked(node, member->slot))) {
         reported->waits_for_data = false;
         if (!is_active_for_host(reported)) {
             return;
         }
     }
-    (void)stop_waiting(node, member);
+    (void)report_if_waiting(node, member);
     queue_down(node, member);
 }
 
-/* The host's handlers may still rely on the member, so its failure has to be reported once. */
+/* The host's handlers may still rely on a member that was alive in the previous run, so its failure has to be reported
+ * once. A failure that the host already knows is only recorded, and the member is no longer listed if a live member
+ * with its name replaces it. */
 void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported) {
     struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member live;
-    if (reported->status == 1 + SELKIE_MEMBER_FAILED) {
+    if (reported->status == REPORTED_FAILED) {
         is_unreported = false; /* it has failed in this run, without its data */
     }
-    reported->status = 1 + (unsigned)(is_unreported ? SELKIE_MEMBER_ALIVE : SELKIE_MEMBER_FAILED);
-    reported->is_inherited = true;
+    reported->status = is_unreported ? REPORTED_ALIVE : REPORTED_FAILED;
+    reported->is_inherited = true; /* the status comes from the snapshot */
     if (is_unreported) {
         queue_down(node, member);
     } else if (duplicate_names_find_live(node, member, &live)) {
@@ -373,11 +395,12 @@ void changes_add_absent(selkie_node *node, const struct selkie_member *member, b
     }
 }
 
-/* Queues the difference between a member and what the host knows about it. */
+/* After a gap: queues the difference between a member and what the host knows about it. A member that waits for its
+ * data is reported when that wait ends. */
 static void reconcile(selkie_node *node, const struct selkie_member *member) {
     struct reported_member *reported = reserve_reported(node, member->slot);
     if (reported == NULL) {
-        note_gap(node);
+        note_dropped_change(node);
         return;
     }
     if (reported->waits_for_data) {
@@ -396,9 +419,11 @@ static void reconcile(selkie_node *node, const struct selkie_member *member) {
  * the end of the wait changes nothing for the host. */
 static bool is_withdrawn(const selkie_node *node, const struct selkie_member *member,
                          const struct reported_member *reported) {
-    return reported->status == 0 && member->state != SELKIE_DOWN && signed_data_is_missing(node, member);
+    return reported->status == REPORTED_NOTHING && member->state != SELKIE_DOWN && signed_data_is_missing(node, member);
 }
 
+/* Reports the members whose data has not arrived in time, and sets the deadline for those that still wait. It reports
+ * at most REPORTS_PER_WAKE members at a time, so that the host's loop is not blocked. */
 static void end_overdue_waits(selkie_node *node) {
     struct selkie_member member;
     struct selkie_cursor cursor = {0};
@@ -422,7 +447,7 @@ static void end_overdue_waits(selkie_node *node) {
             return;
         }
         count++;
-        (void)stop_waiting(node, &member);
+        (void)report_if_waiting(node, &member);
     }
 }
 
@@ -449,7 +474,7 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
         }
         break;
     case SELKIE_NOTIFY_MEMBER_DATA:
-        if (stop_waiting(node, member)) {
+        if (report_if_waiting(node, member)) {
             node->changes.data_arrived_at = node->now;
         } else {
             report_data(node, member);
@@ -481,8 +506,8 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
 
 /* ---- Delivery ---- */
 
-/* P44.9: any change of our data can add or remove the impairment. Hosts without wants_moves are never told of
- * themselves. */
+/* Tells the host if this node has become impaired or has recovered (P44.9). Any change of our data can cause that, so
+ * this runs before each delivery. Only a host that has set wants_moves expects changes about its own node. */
 static void queue_own_impairment(selkie_node *node) {
     struct changes *changes = &node->changes;
     const bool is_impaired = node->tags.availability == AVAILABILITY_IMPAIRED;
@@ -490,10 +515,11 @@ static void queue_own_impairment(selkie_node *node) {
         changes->has_gaps || node_is_leaving(node)) {
         return;
     }
+    /* A member without a slot stands for this node. */
     if (append_change(node, SELKIE_NODE_IMPAIRMENT, &(struct selkie_member){.slot = SELKIE_NO_SLOT}, NULL)) {
         changes->is_self_impaired = is_impaired;
     } else {
-        note_gap(node);
+        note_dropped_change(node);
     }
 }
 

@@ -4,7 +4,11 @@
  * A member that joins or restarts is reported once its name and tags have arrived, which takes a moment longer.
  *
  * If there is no memory to queue a change, the node later reconciles: it reports how each member differs from what the
- * host knows. */
+ * host knows.
+ *
+ * A change is *reported* once it is queued. The *labels* of a member are its name, tags and certified name. A *gap* is
+ * a change that was dropped for lack of memory. With credentials, a member that lacks valid signed data is *withdrawn*:
+ * it is kept from the host until such data arrives. */
 #ifndef SELKIE_NODE_MEMBERS_CHANGES_H
 #define SELKIE_NODE_MEMBERS_CHANGES_H
 
@@ -17,9 +21,17 @@ struct change {
     size_t strings_size;
 };
 
+/* The status that the host knows: an enum selkie_member_status plus 1, so that 0 is left for an unknown member. */
+enum {
+    REPORTED_NOTHING,
+    REPORTED_ALIVE = 1 + SELKIE_MEMBER_ALIVE,
+    REPORTED_SUSPECT = 1 + SELKIE_MEMBER_SUSPECT,
+    REPORTED_FAILED = 1 + SELKIE_MEMBER_FAILED
+};
+
 /* What the host knows about a member. */
 struct reported_member {
-    unsigned status;      /* 1 + its status; 0: the host does not know the member */
+    unsigned status;      /* REPORTED_NOTHING, REPORTED_ALIVE, ... */
     uint32_t labels_hash; /* of its name and tags */
     uint32_t services_hash;
     uint64_t generation;
@@ -38,7 +50,8 @@ struct changes {
     uint64_t data_arrived_at; /* when awaited data last arrived */
 };
 
-/* Follows the engine. */
+/* Handles a notification of the engine: queues the change for the host. A member that joins or restarts (RENAME) first
+ * waits for its data, and suspicions of it are not reported during that wait. */
 void changes_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Adds a member of the previous run that has not come back. `is_unreported`: the host still knew it as alive. */

@@ -20,7 +20,8 @@ static bool check_memory(selkie_node *node, int error) {
     return error != SELKIE_E_NO_MEMORY;
 }
 
-/* The engine renews its identity when it learns that this one is down for good. */
+/* Gives this node a new identity. The engine renews its identity when it learns that the current one is down for good,
+ * so this feeds it such an update, without gossiping it. */
 static void renew_identity(selkie_node *node) {
     const struct selkie_inet identity = *node_self(node);
     const struct selkie_member update = {.struct_size = sizeof update,
@@ -31,11 +32,12 @@ static void renew_identity(selkie_node *node) {
     (void)check_memory(node, selkie_apply_many(node->engine, &update, 1, false));
 }
 
-/* Verifies data that has counted as unsigned so far, or whose authority is no longer trusted, and drops it if it is
- * invalid. */
+/* Verifies held data that has counted as unsigned so far, or whose authority is no longer trusted. If the data is no
+ * longer acceptable, the member is reported as gone, and the data is dropped. Revoked data is left to
+ * expel_if_revoked. */
 static void verify_again(selkie_node *node, const struct selkie_member *member) {
     const struct selkie_inet identity = node_identity_of(member);
-    const bool was_signed = signer_at(node, member)->section_at != 0;
+    const bool was_signed = signer_at(node, member)->section_at != 0; /* it has a signature section */
     const enum data_verdict verdict = signed_data_verify_held(node, member);
     if (verdict == DATA_REVOKED) {
         return;
@@ -46,6 +48,7 @@ static void verify_again(selkie_node *node, const struct selkie_member *member) 
         changes_withdraw(node, member); /* while it still has its name */
         signed_data_forget(node, member);
     }
+    /* Unless the data was unsigned and still counts as that, the engine has to check its own copy again. */
     if ((was_signed || !counts_as_unsigned) && selkie_member_data(node->engine, &identity, &size) != NULL) {
         (void)selkie_check_data(node->engine, &identity); /* which drops refused data, and notifies all modules */
     }
@@ -59,7 +62,9 @@ static bool await_new_data(selkie_node *node, const struct selkie_member *member
     struct data_signer *signer = signer_at(node, member);
     const struct authority *authority = trust_find_authority(node, data->certificate.authority);
     const uint64_t before = revocation_set_find(&authority->revocations, data->certificate.name)->revocation.before;
-    const bool keeps_a_certificate = before % SELKIE_SERIAL_STEP == 0; /* `before` is the serial of that certificate */
+    /* The revocation covers the serials below `before`. Serials are multiples of the step, so if `before` is one, it
+     * names a newer certificate that the member keeps. */
+    const bool keeps_a_certificate = before % SELKIE_SERIAL_STEP == 0;
     if (!keeps_a_certificate || member->state == SELKIE_DOWN || signer->is_revoked) {
         return false;
     }
@@ -92,6 +97,7 @@ static void expel_if_revoked(selkie_node *node, const struct selkie_member *memb
 
 void data_review_member(selkie_node *node, const struct selkie_member *member) {
     const struct data_signer *signer = signer_at(node, member);
+    /* section_at is 0 if the data counts as unsigned. */
     if (signer->section_at == 0 || trust_find_authority(node, signer->authority) == NULL) {
         verify_again(node, member);
     }

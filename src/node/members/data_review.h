@@ -1,4 +1,8 @@
-/* What a change of the credential, the revocations or the use of a shared key does to member data (P41.8). */
+/* What a change of the credential, the revocations or the use of a shared key does to member data (P41.8).
+ *
+ * *Held* data is the member data that we keep of another member, and its *signer* is our note of who signed it. Our
+ * identity is *disputed* if data under another certified name exists for it. To *expel* a revoked member is to declare
+ * it down. */
 #ifndef SELKIE_NODE_MEMBERS_DATA_REVIEW_H
 #define SELKIE_NODE_MEMBERS_DATA_REVIEW_H
 

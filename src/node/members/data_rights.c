@@ -26,7 +26,8 @@ static bool allow_tag(const char *rights, const char *tag, struct needed_right *
     return value_if_key(tag, "weight=") != NULL || has_right(rights, RIGHT_TAG, tag, needed);
 }
 
-/* An entry with port 0 is no instance. It may remain from draining a service in an earlier run. */
+/* Returns true if the rights allow the service of each instance. An entry with port 0 is not an instance, and needs no
+ * right: it may remain from draining a service in an earlier run. */
 static bool allow_instances(const char *rights, const char *list, struct needed_right *needed) {
     struct instance_cursor cursor = {0, 0};
     struct instance instance;
@@ -43,7 +44,9 @@ static const char *read_entry_string(struct selkie_reader *reader) {
     return end != NULL ? (const char *)reader_take(reader, (size_t)(end - reader->next) + 1) : NULL;
 }
 
-/* This covers all entries that entry_next reads, and also those that it rejects for their contents. */
+/* Returns true if the rights allow voting in each election of the section. An entry has the election's name, a second
+ * string, and numbers. Their values are not validated, so this checks at least the entries that the elections accept. A
+ * truncated entry ends the section. */
 static bool allow_elections(const char *rights, struct selkie_reader section, struct needed_right *needed) {
     for (;;) {
         const char *election = read_entry_string(&section);
@@ -64,6 +67,7 @@ bool data_rights_allow(const char *rights, const void *data, size_t size, struct
             return false;
         }
     }
+    /* The flag can_lead is about the unnamed election, whose name is "". */
     if (tags_read_candidacy(data, size).can_lead && !has_right(rights, RIGHT_VOTE, "", needed)) {
         return false;
     }

@@ -10,6 +10,8 @@ enum {
     RENEWAL_STEP_MAX = 16 /* a renewal adds 1 to a generation, and a restart the milliseconds between the two starts */
 };
 
+/* Counts that one process has taken an address from another, and warns once that has happened SERIES_MIN times in a
+ * series. A long gap starts a new series. */
 static void count_takeover(selkie_node *node, struct takeovers *takeovers, const struct selkie_inet *address,
                            const char *details) {
     takeovers->count = node->now - takeovers->latest_at <= SERIES_GAP_MAX_US ? takeovers->count + 1 : 1;

@@ -23,6 +23,8 @@ static void link_entry(selkie_node *node, uint32_t slot) {
     *head = slot + 1;
 }
 
+/* Rebuilds the index after the array of slots has grown. Each slot holds the head of one bucket, so the number of
+ * buckets follows the capacity of the array. An entry with hash 0 has no name, and is not indexed. */
 static void rehash(selkie_node *node) {
     node->name_index.bucket_count = node->slots.capacity;
     for (uint32_t slot = 0; slot < node->slots.capacity; slot++) {
@@ -46,6 +48,7 @@ static uint32_t name_index_hash_of(const selkie_node *node, uint32_t slot) {
     return slot < node->slots.capacity ? entry_at(node, slot)->hash : 0;
 }
 
+/* Unlinks the member in this slot from the chain of its name. Hash 0 marks a member that is not indexed. */
 void name_index_remove(selkie_node *node, uint32_t slot) {
     uint32_t hash = name_index_hash_of(node, slot);
     if (hash == 0) {
@@ -65,6 +68,7 @@ void name_index_update(selkie_node *node, const struct selkie_member *member) {
     if (slots_reserve(node, member->slot) == NULL) {
         return;
     }
+    /* Each slot holds the head of one bucket, so a grown array has more buckets. */
     if (node->name_index.bucket_count != node->slots.capacity) {
         rehash(node);
     }
@@ -110,7 +114,8 @@ static bool get_member_named(const selkie_node *node, uint32_t slot, const char 
            strcmp(history_name(node, member), name) == 0;
 }
 
-/* Gossip can revive a revoked member in the engine. */
+/* Returns true if the member is active and has the signed data that it needs. Being active is not enough, because
+ * gossip can revive a revoked member in the engine. */
 static bool is_live_holder(const selkie_node *node, const struct selkie_member *member) {
     return member->state != SELKIE_DOWN && !signed_data_is_missing(node, member);
 }
@@ -166,6 +171,7 @@ static bool is_replaced_by_us(const selkie_node *node, const struct selkie_membe
            !have_overlapped(history, node->created_at) && !node_is_leaving(node) && strcmp(own_name(node), name) == 0;
 }
 
+/* This node is preferred. Among other members, the one that started last wins. */
 bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed,
                                struct selkie_member *live) {
     const struct member_history *history = history_find(node, failed->slot);
@@ -208,6 +214,7 @@ bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_me
         return false;
     }
     while ((*link = name_index_next(node, hash, *link)) != 0) {
+        /* Filter by the history first, which is cheaper than looking the member up in the engine. */
         const struct member_history *other = history_find(node, *link - 1);
         const bool is_alive = other->silent_since == 0;
         if (is_alive || duplicate_names_is_replaced(node, *link - 1) || have_overlapped(other, history->known_since)) {
@@ -231,6 +238,7 @@ bool duplicate_names_is_replaced(const selkie_node *node, uint32_t slot) {
     return state != NULL && state->is_replaced;
 }
 
+/* MEMBER_UP and RENAME (a new identity at the address) are the two ways in which a replaced member can come back. */
 void duplicate_names_notify(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
     bool may_be_back = notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME;
@@ -248,6 +256,7 @@ void duplicate_names_replace(selkie_node *node, const struct selkie_member *fail
     }
 }
 
+/* Removes the replaced members that have been down for FORGET_US, and sets the deadline again for the others. */
 void duplicate_names_forget(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;

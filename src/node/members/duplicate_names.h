@@ -2,14 +2,16 @@
  * engine, and its old entry stays as failed. The name shows that both are the same.
  *
  * A failed member is *replaced* by a live member that has its name and started later, unless both ran side by side for
- * over 30 s: then two machines share a name by mistake. A replaced member is no longer listed. */
+ * over 30 s: then two machines share a name by mistake. A replaced member is no longer listed.
+ *
+ * An index finds members by name. Its chains consist of *links*: a link is a member's slot plus 1, and 0 means none. */
 #ifndef SELKIE_NODE_MEMBERS_DUPLICATE_NAMES_H
 #define SELKIE_NODE_MEMBERS_DUPLICATE_NAMES_H
 
 #include "selkie/node.h"
 
 /* The index of names is a hash table with chaining. It lives in the array of slots, which moves when it grows, so it
- * cannot use the pointers of base/hash_table.h. A link is a slot plus 1, and 0 ends a chain. */
+ * cannot use the pointers of base/hash_table.h. */
 struct name_entry {
     uint32_t hash; /* of the member's name; 0: it has none */
     uint32_t next; /* in its chain */

@@ -47,7 +47,8 @@ bool service_is_name(const char *name) {
 
 /* ---- Reading ---- */
 
-/* Reads the service at *at, and advances *at. Returns false at the end. */
+/* Reads the entry at *at of a valid list in the plain form: a name, a zero, a byte of flags and a big-endian port.
+ * Advances *at to the next entry. Returns false at the end. */
 static bool service_list_next(const char **at, struct service *service) {
     if (**at == '\0') {
         return false;
@@ -56,10 +57,11 @@ static bool service_list_next(const char **at, struct service *service) {
     service->name = *at;
     service->flags = rest[0];
     service->port = (uint16_t)(rest[1] << 8 | rest[2]);
-    *at = (const char *)rest + SERVICE_REST - 1;
+    *at = (const char *)rest + SERVICE_SIZE_AFTER_NAME - 1; /* `rest` is already past the zero */
     return true;
 }
 
+/* Each entry of the plain form is a name, a zero, a byte of flags and a port. An empty name ends the list. */
 const char *service_list_check(const void *bytes, size_t size) {
     if (size == 0) { /* there may be no bytes at all */
         return "";
@@ -70,11 +72,12 @@ const char *service_list_check(const void *bytes, size_t size) {
     const char *before = ""; /* names must be in ascending order */
     while (at < end && *at != '\0') {
         const char *zero = (const char *)memchr(at, '\0', (size_t)(end - at));
-        if (zero == NULL || end - zero < SERVICE_REST || !service_is_name(at) || service_compare(before, at) >= 0) {
+        if (zero == NULL || end - zero < SERVICE_SIZE_AFTER_NAME || !service_is_name(at) ||
+            service_compare(before, at) >= 0) {
             return "";
         }
         before = at;
-        at = zero + SERVICE_REST;
+        at = zero + SERVICE_SIZE_AFTER_NAME;
     }
     return at < end ? list : "";
 }
@@ -104,8 +107,8 @@ enum { HAS_IPV4 = 16, HAS_IPV6 = 32, HAS_WEIGHT = 64, HAS_TAGS = 128 };
 /* Flags of the list. */
 enum { HAS_MAINTENANCE = 1, HAS_TRAILER = 2 };
 
-/* The trailer is a byte that cannot begin a name, a bitmap of marks, the size of the bitmap, and the digest. An entry
- * is *marked* if its instance also has a record in the store. */
+/* The trailer is a byte that cannot begin a name, a bitmap, the size of the bitmap, and the digest. The bit of an
+ * entry is set if its instance also has a record in the store. */
 enum { TRAILER_START = '!', TRAILER_END_SIZE = 1 + 4 };
 
 static const uint8_t ipv4_mapped[12] = {[10] = 0xff, [11] = 0xff};
@@ -156,6 +159,7 @@ static struct selkie_reader reader_at(const char *list, size_t offset) {
     return (struct selkie_reader){(const unsigned char *)list + offset, instance_list_size(list) - offset, false};
 }
 
+/* Reads a zero-terminated string, which stays in the list. Returns false if the zero is missing. */
 static bool get_list_string(struct selkie_reader *reader, const char **string) {
     const unsigned char *end = (const unsigned char *)memchr(reader->next, '\0', reader->left);
     if (end == NULL) {
@@ -174,6 +178,7 @@ static bool get_maintenance(struct selkie_reader *reader, const char **reason) {
     return selkie_get_u8(reader, &flags) && ((flags & HAS_MAINTENANCE) == 0 || get_list_string(reader, reason));
 }
 
+/* An invalid reason is returned as "": the member is in maintenance, but its untrusted text is not passed on. */
 const char *instance_list_maintenance(const char *list) {
     if (!is_full_form(list)) {
         return NULL;
@@ -202,13 +207,15 @@ uint32_t instance_list_digest(const char *list) {
 
 /* Returns the number of the bit for the entry that ends at `end`: the offset of that end among the entries, divided by
  * 4. Entries have at least 4 bytes, so each has its own bit. */
-static size_t mark_of_entry(const char *list, const unsigned char *end) {
+static size_t record_bit_of_entry(const char *list, const unsigned char *end) {
     const char *reason = list + SECTION_HEADER_SIZE + 1;
     const size_t reason_size = (list[SECTION_HEADER_SIZE] & HAS_MAINTENANCE) != 0 ? strlen(reason) + 1 : 0;
     return ((size_t)((const char *)end - reason) - reason_size) / 4;
 }
 
-static bool is_entry_marked(const char *list, const unsigned char *end) {
+/* Returns true if the trailer's bitmap has the bit of the entry that ends at `end`. The trailer is read from the end of
+ * the list: the bitmap is followed by a byte with its size, and the digest. */
+static bool entry_has_record(const char *list, const unsigned char *end) {
     if (!has_trailer(list)) {
         return false;
     }
@@ -218,10 +225,12 @@ static bool is_entry_marked(const char *list, const unsigned char *end) {
         return false; /* the size is untrusted: the bitmap would overlap this entry */
     }
     const unsigned char *bitmap = bitmap_end - bitmap_size;
-    const size_t bit = mark_of_entry(list, end);
+    const size_t bit = record_bit_of_entry(list, end);
     return bit / 8 < bitmap_size && (bitmap[bit / 8] >> bit % 8 & 1) != 0;
 }
 
+/* Reads the IP of an instance that has its own. An IPv4 address takes 4 bytes, and is expanded to the IPv4-mapped form.
+ * Returns false if it is truncated or unspecified, or if the instance has no port. */
 static bool get_instance_ip(struct selkie_reader *reader, unsigned flags, struct instance *instance) {
     struct selkie_inet address = {{0}, {0}, {0}};
     size_t prefix = (flags & HAS_IPV4) != 0 ? sizeof ipv4_mapped : 0;
@@ -234,6 +243,8 @@ static bool get_instance_ip(struct selkie_reader *reader, unsigned flags, struct
     return instance->port != 0 && !selkie_inet_is_unspecified(&address);
 }
 
+/* Reads an entry of the full form: the name, the flags, the port, and then the IP, the weight and the tags, if the
+ * flags announce them. Returns false if the entry is truncated or invalid. */
 static bool get_instance(struct selkie_reader *reader, const char *previous_name, struct instance *instance) {
     uint8_t flags;
     if (!get_list_string(reader, &instance->name) || !selkie_get_u8(reader, &flags) ||
@@ -260,6 +271,8 @@ static bool get_instance(struct selkie_reader *reader, const char *previous_name
     return true;
 }
 
+/* Reads the entry at the cursor, and advances the cursor. The cursor also keeps the offset of the entry's name, because
+ * the next entry may repeat that name by leaving its own empty. */
 static bool next_in_full_form(const char *list, struct instance_cursor *cursor, struct instance *instance) {
     bool is_first = cursor->next == 0;
     struct selkie_reader reader = reader_at(list, is_first ? SECTION_HEADER_SIZE : cursor->next);
@@ -271,7 +284,7 @@ static bool next_in_full_form(const char *list, struct instance_cursor *cursor, 
     if (!get_instance(&reader, previous_name, instance)) {
         return false;
     }
-    if (is_entry_marked(list, reader.next)) {
+    if (entry_has_record(list, reader.next)) {
         instance->flags |= SERVICE_HAS_RECORD;
     }
     cursor->name = (uint16_t)(instance->name - list);
@@ -296,7 +309,8 @@ bool instance_list_next(const char *list, struct instance_cursor *cursor, struct
     return true;
 }
 
-/* Lower is better: passing, failing, draining, and last the entry that is no instance. */
+/* Ranks the instances of a service, and lower is better: passing, failing, draining, and last an entry with port 0,
+ * which is not an instance. */
 static unsigned unusability(unsigned flags, uint16_t port) {
     return port == 0 ? SERVICE_FLAGS : flags & (SERVICE_FAILING | SERVICE_DRAINING);
 }
@@ -321,6 +335,7 @@ bool instance_list_next_service(const char *list, struct instance_cursor *cursor
     return is_found;
 }
 
+/* The plain form has one entry per service, and no place for an IP, a weight, tags, maintenance or a trailer. */
 bool instance_list_is_plain(const char *list) {
     struct instance_cursor cursor = {0, 0};
     struct instance instance;
@@ -342,14 +357,16 @@ void instance_builder_init(struct instance_builder *builder, const char *mainten
                                              sizeof builder->bytes - SECTION_HEADER_SIZE, false};
     builder->name = "";
     builder->digest = 0;
-    builder->marks_size = 0;
-    memset(builder->marks, 0, sizeof builder->marks);
-    selkie_put_u8(&builder->writer, maintenance != NULL);
+    builder->record_bits_size = 0;
+    memset(builder->record_bits, 0, sizeof builder->record_bits);
+    selkie_put_u8(&builder->writer, maintenance != NULL ? HAS_MAINTENANCE : 0);
     if (maintenance != NULL) {
         selkie_put(&builder->writer, maintenance, strlen(maintenance) + 1);
     }
 }
 
+/* Writes through a copy of the writer, so that an entry that does not fit changes nothing. The name is left empty if it
+ * repeats the previous one, and the IP, weight and tags are omitted if they have their defaults. */
 bool instance_builder_add(struct instance_builder *builder, const struct instance *instance) {
     struct selkie_writer writer = builder->writer;
     const char *name = strcmp(instance->name, builder->name) == 0 ? "" : instance->name;
@@ -375,10 +392,11 @@ bool instance_builder_add(struct instance_builder *builder, const struct instanc
     if (writer.failed) {
         return false;
     }
+    /* This flag does not fit into the entry's byte of flags, so it goes into the bitmap for the trailer. */
     if ((flags & SERVICE_HAS_RECORD) != 0) {
-        const size_t bit = mark_of_entry((const char *)builder->bytes, writer.next);
-        builder->marks[bit / 8] |= (uint8_t)(1u << bit % 8);
-        builder->marks_size = (uint8_t)(bit / 8 + 1);
+        const size_t bit = record_bit_of_entry((const char *)builder->bytes, writer.next);
+        builder->record_bits[bit / 8] |= (uint8_t)(1u << bit % 8);
+        builder->record_bits_size = (uint8_t)(bit / 8 + 1);
     }
     if (*name != '\0') {
         builder->name = (const char *)builder->writer.next; /* the copy that was just written */
@@ -389,11 +407,11 @@ bool instance_builder_add(struct instance_builder *builder, const struct instanc
 
 const char *instance_builder_finish(struct instance_builder *builder) {
     struct selkie_writer header = {builder->bytes, SECTION_HEADER_SIZE, false}, end = builder->writer;
-    if (builder->digest != 0 || builder->marks_size > 0) {
+    if (builder->digest != 0 || builder->record_bits_size > 0) {
         builder->bytes[SECTION_HEADER_SIZE] |= HAS_TRAILER;
         selkie_put_u8(&end, TRAILER_START);
-        selkie_put(&end, builder->marks, builder->marks_size);
-        selkie_put_u8(&end, builder->marks_size);
+        selkie_put(&end, builder->record_bits, builder->record_bits_size);
+        selkie_put_u8(&end, builder->record_bits_size);
         if (!selkie_put_u32(&end, builder->digest)) {
             return NULL;
         }

@@ -5,7 +5,11 @@
  * size, so one pointer is enough to read or copy a list.
  *
  * The full form is validated while it is read: an invalid entry ends it. Its trailer says what the member has in the
- * store (P31.52). */
+ * store (P31.52).
+ *
+ * An *entry* encodes one instance. In the full form, a byte of list flags and the reason for maintenance precede the
+ * entries. A *record* describes an instance in the key-value store. The optional *trailer* follows the entries: it has
+ * a bitmap of the instances that have a record, and a digest of the records. */
 #ifndef SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 #define SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 
@@ -39,9 +43,9 @@ enum {
     SERVICE_UNCHECKED = 4, /* with FAILING: it has not been checked yet */
     SERVICE_STRICT = 8,
     SERVICE_FLAGS = 15,
-    SERVICE_HAS_RECORD = 256, /* only in the full form, whose trailer holds it */
-    SERVICE_NAME_MAX = 63,    /* of a DNS label */
-    SERVICE_REST = 4          /* the zero, the flags and the port */
+    SERVICE_HAS_RECORD = 256,   /* only in the full form, whose trailer holds it */
+    SERVICE_NAME_MAX = 63,      /* of a DNS label */
+    SERVICE_SIZE_AFTER_NAME = 4 /* the zero, the flags and the port */
 };
 
 struct service {
@@ -50,8 +54,8 @@ struct service {
     uint16_t port;
 };
 
-/* Validates the list at the start of these bytes, which may go on after it. Returns it, or an empty list if it is
- * invalid. */
+/* Validates the list in the plain form at the start of these untrusted bytes, which may go on after it. Returns it, or
+ * an empty list if it is invalid. */
 const char *service_list_check(const void *bytes, size_t size);
 
 /* Returns the size of a list, including its terminator. */
@@ -122,7 +126,7 @@ struct instance_builder {
     struct selkie_writer writer;
     const char *name; /* of the previous entry */
     uint32_t digest;
-    uint8_t marks[INSTANCE_LIST_MAX / 32 + 1], marks_size;
+    uint8_t record_bits[INSTANCE_LIST_MAX / 32 + 1], record_bits_size;
 };
 
 /* `maintenance` is the reason, or NULL. */

@@ -25,6 +25,7 @@ static void set_labels(struct selkie_node_member *member, const void *data, size
     member->services = labels.services;
 }
 
+/* This node is failed if the engine is undead: the others have declared it down, and it could not rejoin. */
 static enum selkie_member_status own_status(const selkie_node *node) {
     if (node_is_leaving(node)) {
         return SELKIE_MEMBER_LEFT;
@@ -61,6 +62,7 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
         described.certified_name = signed_data_certified_name(node, member);
         described.reported_by = history != NULL ? history->reported_by : NULL;
     }
+    /* The name, tags and services usually come from a cached summary. Without one, parse the member's data. */
     if (!summary_get_labels(node, member, &described)) {
         size_t size;
         const void *data = history_data(node, member, &size);
@@ -71,13 +73,15 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
     return described;
 }
 
-/* A node that started without an address announces the leave of its placeholder address, where no member ever was. */
+/* Returns true for a member of the engine that the program does not see: one that was replaced under its name, one that
+ * lacks signed data, and a placeholder address. A node that started without an address announces the leave of that
+ * placeholder, where no member ever was. */
 static bool is_hidden(const selkie_node *node, const struct selkie_member *member) {
     return duplicate_names_is_replaced(node, member->slot) || selkie_inet_is_placeholder(member->identity) ||
            signed_data_is_missing(node, member); /* P41.5 */
 }
 
-/* Copies as many fields as the program's version of the struct has. */
+/* Copies as many fields as the program's version of the struct has. Always returns true, for the caller to pass on. */
 static bool copy_out(struct selkie_node_member *to, size_t struct_size, struct selkie_node_member member) {
     versioned_give(to, struct_size, &member, sizeof member);
     return true;
@@ -118,6 +122,7 @@ static bool is_better_match(const struct selkie_node_member *member, const struc
     return selkie_inet_generation(&member->address) > selkie_inet_generation(&best->address);
 }
 
+/* If several members have the name, prefers a live one, and then the one that started last. */
 bool selkie_node_find_name_(const selkie_node *node, const char *name, struct selkie_node_member *member,
                             size_t struct_size) {
     struct selkie_cursor cursor = {0};
@@ -156,6 +161,8 @@ static const char *append_bytes(char **buffer, const char *bytes, size_t size) {
     return copy;
 }
 
+/* Copies a member, and puts all its strings into the buffer. Returns the size that they need. If the buffer is smaller,
+ * nothing is copied. */
 size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct selkie_node_member *member, void *buffer,
                                size_t size) {
     size_t name = strlen(member->name) + 1, tags = string_list_size(member->tags);

@@ -69,8 +69,10 @@ static void pack_cursor(struct selkie_cursor *cursor, struct instance_cursor at)
     cursor->next_slot = 1 + ((uint32_t)at.name << 16 | at.next);
 }
 
-static bool starts_with_tags(const struct selkie_node_member *member, struct selkie_cursor *cursor,
-                             struct instance *instance) {
+/* If the cursor is at the start, advances it to the list, and reads the service in the tags. Returns false if the
+ * cursor was further on, or if there is no such service. */
+static bool read_tags_at_start(const struct selkie_node_member *member, struct selkie_cursor *cursor,
+                               struct instance *instance) {
     if (cursor->next_slot != 0) {
         return false;
     }
@@ -82,7 +84,7 @@ static bool starts_with_tags(const struct selkie_node_member *member, struct sel
 
 bool services_next(const struct selkie_node_member *member, struct selkie_cursor *cursor, struct service *service) {
     struct instance tagged;
-    if (starts_with_tags(member, cursor, &tagged)) {
+    if (read_tags_at_start(member, cursor, &tagged)) {
         *service = (struct service){tagged.name, tagged.flags, tagged.port};
         return true;
     }
@@ -102,9 +104,11 @@ size_t selkie_node_services_size(const struct selkie_node_member *member) {
 
 /* ---- Instances ---- */
 
+/* Reads the member's next instance: first the service in the tags, and then the entries of the list, except those with
+ * port 0. Returns false at the end. */
 static bool next_member_instance(const struct selkie_node_member *member, struct selkie_cursor *cursor,
                                  struct instance *instance) {
-    if (starts_with_tags(member, cursor, instance)) {
+    if (read_tags_at_start(member, cursor, instance)) {
         return true;
     }
     struct instance_cursor at = unpack_cursor(cursor);
@@ -148,6 +152,7 @@ bool selkie_node_next_instance_(const struct selkie_node_member *member, struct 
 
 bool selkie_node_instance_has_tag(const struct selkie_node_instance *instance, const char *tag) {
     const char *at = instance->tags != NULL ? instance->tags : "";
+    /* The tags are DNS labels, separated by commas. They are compared without regard to case. */
     for (size_t size; (size = service_label_size(at)) > 0; at += size + (at[size] == ',')) {
         char label[SERVICE_NAME_MAX + 1];
         memcpy(label, at, size);
@@ -167,7 +172,7 @@ uint32_t selkie_node_record_digest(const struct selkie_node_member *member) {
     return instance_list_digest(instance_list_of(member));
 }
 
-/* P31.57 */
+/* Returns the checksum of the state of a member's records, or 0 if its data has none (P31.57). */
 static uint32_t read_record_state(const void *data, size_t size) {
     struct selkie_reader section = tags_read_section(data, size, SECTION_RECORD_STATE);
     uint32_t state;
@@ -178,6 +183,8 @@ static uint32_t own_record_state(const selkie_node *node) {
     return read_record_state(node->tags.data, node->tags.size);
 }
 
+/* Returns the checksum that the member at this address publishes over the state of its records, even if the member is
+ * down. Returns 0 if the member is unknown, or publishes none. */
 uint32_t selkie_node_record_state(const selkie_node *node, const struct selkie_inet *address) {
     if (selkie_inet_same_address(address, node_self(node))) {
         return own_record_state(node);
@@ -212,13 +219,16 @@ struct list_edit {
     const struct instance *added;                          /* replaces the entry with its identity; may be NULL */
 };
 
-static struct selkie_node_member own_record(const selkie_node *node) {
+/* Returns this node as a member. It always comes first in the member list. */
+static struct selkie_node_member own_member(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member self;
     (void)selkie_node_next(node, &cursor, &self);
     return self;
 }
 
+/* Selects the instance of a service at this address, or all its instances if the address is NULL. An address with an
+ * unspecified IP means the member's own IP. The name "" selects nothing. */
 static struct selection select_instances(const char *name, const struct selkie_inet *address) {
     struct selection selection = {{.name = name, .weight = INSTANCE_WEIGHT_DEFAULT, .tags = ""}, address == NULL};
     if (address != NULL) {
@@ -267,7 +277,8 @@ static void set_draining(struct instance *entry, bool is_draining) {
     }
 }
 
-/* Returns the edited list, or NULL if it is too large. */
+/* Copies the list into the builder, and applies the edit on the way: removes, drains or undrains the selected entries,
+ * and inserts edit->added. Returns the new list, or NULL if it is too large. */
 static const char *edit_list(struct instance_builder *builder, const char *list, const struct list_edit *edit) {
     struct instance_cursor cursor = {0, 0};
     struct instance entry;
@@ -300,6 +311,8 @@ static const char *edit_list(struct instance_builder *builder, const char *list,
     return instance_builder_finish(builder);
 }
 
+/* Puts the list and the checksum of our records' state into our member data, and gossips it. A NULL list is one that
+ * did not fit into its builder. */
 static int publish_list_and_state(selkie_node *node, const char *list, uint32_t record_state) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
@@ -307,8 +320,9 @@ static int publish_list_and_state(selkie_node *node, const char *list, uint32_t 
     if (list == NULL) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    /* A plain list may fill all bytes, as the API promises. */
-    const bool grows = instance_list_size(list) > instance_list_size(own_record(node).services) ||
+    /* Growing data must leave room to begin maintenance later. A list in the plain form is exempt, because the API
+     * promises that it may fill all bytes. */
+    const bool grows = instance_list_size(list) > instance_list_size(own_member(node).services) ||
                        (record_state != 0 && own_record_state(node) == 0);
     const bool needs_reserve = grows && !instance_list_is_plain(list) && instance_list_maintenance(list) == NULL;
     int error = tags_set_services(node, list, record_state, needs_reserve ? MAINTENANCE_RESERVE : 0);
@@ -324,23 +338,28 @@ static int publish_list(selkie_node *node, const char *list) {
 
 /* ---- Draining across a restart ---- */
 
-static const char *drained_before(const selkie_node *node) {
+/* Returns the instances that were draining before the restart, and that the host has not set again yet. */
+static const char *drained_in_previous_run(const selkie_node *node) {
     return node->now - node->created_at < DRAINED_KEPT_US ? node->own_services.drained : "";
 }
 
+/* Forgets that the selected instances were draining in the previous run. */
 static void forget_drained(selkie_node *node, const struct selection *selection) {
-    if (count_selected(drained_before(node), selection, 0) == 0) {
+    if (count_selected(drained_in_previous_run(node), selection, 0) == 0) {
         return;
     }
     struct instance_builder builder;
     instance_builder_init(&builder, NULL);
-    const char *list = edit_list(&builder, drained_before(node), &(struct list_edit){*selection, EDIT_REMOVE, NULL});
+    const char *list =
+        edit_list(&builder, drained_in_previous_run(node), &(struct list_edit){*selection, EDIT_REMOVE, NULL});
     if (list == NULL) {
-        list = ""; /* a removal can only enlarge a list from a snapshot that no node wrote */
+        list = ""; /* too large after a removal: only a list from a forged snapshot can be */
     }
     memcpy(node->own_services.drained, list, instance_list_size(list));
 }
 
+/* The snapshot has two lists. Draining instances are only kept aside, until the host sets them again. Draining
+ * services, which are entries with port 0, and the maintenance are published at once, unless they no longer fit. */
 int own_services_init(selkie_node *node) {
     const struct snapshot *snapshot = &node->snapshot;
     const char *drained = instance_list_check(snapshot->instances, snapshot->instances_size);
@@ -351,14 +370,16 @@ int own_services_init(selkie_node *node) {
     }
     struct instance_builder builder;
     instance_builder_init(&builder, instance_list_maintenance(drained));
-    const char *list = edit_list(&builder, services, &(struct list_edit){.selection = select_instances("", NULL)});
+    const struct list_edit none = {.selection = select_instances("", NULL)};
+    const char *list = edit_list(&builder, services, &none);
     int error = list != NULL ? tags_set_services(node, list, 0, 0) : 0;
     return error == SELKIE_NODE_E_NO_MEMORY ? error : 0;
 }
 
-/* A service with a single instance is stored by name, so that it keeps draining if its port changes. */
+/* Writes the draining services that the snapshot stores by name alone, as a list in the plain form: the service in the
+ * tags, and services with a single instance at our own address. These keep draining even if their port changes. */
 void own_services_put_draining(const selkie_node *node, struct selkie_writer *writer) {
-    const char *list = own_record(node).services;
+    const char *list = own_member(node).services;
     const unsigned char *start = writer->next;
     struct instance_cursor cursor = {0, 0};
     struct instance entry;
@@ -372,10 +393,12 @@ void own_services_put_draining(const selkie_node *node, struct selkie_writer *wr
         }
     }
     if (writer->next != start) {
-        selkie_put_u8(writer, 0);
+        selkie_put_u8(writer, 0); /* ends the list */
     }
 }
 
+/* Adds the draining instances of the list to the builder, as far as they fit, and returns how many it added. Health,
+ * weight and tags are dropped, because the snapshot only needs to identify each instance. */
 static unsigned add_drained(struct instance_builder *builder, const char *list) {
     struct instance_cursor cursor = {0, 0};
     struct instance entry;
@@ -393,12 +416,14 @@ static unsigned add_drained(struct instance_builder *builder, const char *list) 
     return count;
 }
 
+/* Writes the maintenance and the draining instances for the snapshot. That includes the instances that were draining in
+ * the previous run and have not been set again, so that they survive another restart. */
 void own_services_put_drained_instances(const selkie_node *node, struct selkie_writer *writer) {
-    const char *list = own_record(node).services, *maintenance = instance_list_maintenance(list);
+    const char *list = own_member(node).services, *maintenance = instance_list_maintenance(list);
     struct instance_builder builder;
     instance_builder_init(&builder, maintenance);
     unsigned count = add_drained(&builder, list); /* first, because these always fit */
-    count += add_drained(&builder, drained_before(node));
+    count += add_drained(&builder, drained_in_previous_run(node));
     if (count > 0 || maintenance != NULL) {
         const char *stored = instance_builder_finish(&builder);
         selkie_put(writer, stored, instance_list_size(stored));
@@ -417,10 +442,10 @@ static uint64_t hash_stored_state(const selkie_node *node) {
 
 /* ---- The host's calls ---- */
 
-/* Publishes the edited list. For the instances in `superseded`, we forget that they were draining in the previous
- * run. */
+/* Publishes the edited list, and stores a snapshot if draining has changed. For the instances in `superseded`, we
+ * forget that they were draining in the previous run, because the edit now decides that. */
 static int apply_edit(selkie_node *node, const struct list_edit *edit, const struct selection *superseded) {
-    const char *list = own_record(node).services;
+    const char *list = own_member(node).services;
     uint64_t stored = hash_stored_state(node);
     struct instance_builder builder;
     instance_builder_init(&builder, instance_list_maintenance(list));
@@ -436,11 +461,12 @@ static int apply_edit(selkie_node *node, const struct list_edit *edit, const str
     return 0;
 }
 
+/* Replaces all instances of a service with one at our own address. It is draining if all that it replaces were. */
 int own_services_set(selkie_node *node, const char *name, uint16_t port, bool is_passing) {
     if (!service_is_name(name)) {
         return SELKIE_NODE_E_INVALID;
     }
-    const char *list = own_record(node).services;
+    const char *list = own_member(node).services;
     const struct selection service = select_instances(name, NULL);
     unsigned count = count_selected(list, &service, 0);
     bool is_draining = count > 0 && count_selected(list, &service, SERVICE_DRAINING) == count;
@@ -465,6 +491,8 @@ static bool is_valid_instance(const struct selkie_node_instance *given) {
     return selkie_inet_port(&given->address) != 0 || selkie_inet_is_unspecified(&given->address);
 }
 
+/* Adds an instance, or replaces the one with the same service and address. The instance keeps draining if it was
+ * draining, in this run or before the restart. */
 int own_services_set_instance(selkie_node *node, const struct selkie_node_instance *instance) {
     static const unsigned health_flags[] = {
         [SELKIE_HEALTH_FAILING] = SERVICE_FAILING, [SELKIE_HEALTH_UNCHECKED] = SERVICE_FAILING | SERVICE_UNCHECKED};
@@ -473,28 +501,28 @@ int own_services_set_instance(selkie_node *node, const struct selkie_node_instan
         !is_valid_instance(&given)) {
         return SELKIE_NODE_E_INVALID;
     }
-    const char *list = own_record(node).services;
-    const struct selection same = select_instances(given.service, &given.address);
+    const char *list = own_member(node).services;
+    const struct selection this_instance = select_instances(given.service, &given.address);
 
-    /* An instance at the member's address takes the place of the entry with port 0. */
-    struct selection replaced = same;
-    replaced.key.port = same.key.has_ip ? same.key.port : 0;
-    bool is_draining = count_selected(list, &same, SERVICE_DRAINING) > 0 ||
+    /* An instance at our own IP also replaces the service's entry with port 0, and inherits its draining. */
+    struct selection replaced = this_instance;
+    replaced.key.port = this_instance.key.has_ip ? this_instance.key.port : 0;
+    bool is_draining = count_selected(list, &this_instance, SERVICE_DRAINING) > 0 ||
                        count_selected(list, &replaced, SERVICE_DRAINING) > 0 ||
-                       count_selected(drained_before(node), &same, 0) > 0;
+                       count_selected(drained_in_previous_run(node), &this_instance, 0) > 0;
 
-    struct instance added = same.key;
+    struct instance added = this_instance.key;
     added.flags = health_flags[given.health] | (given.is_strict ? SERVICE_STRICT : 0);
     added.flags |= is_draining ? SERVICE_DRAINING : 0;
     added.flags |= given.has_record != 0 ? SERVICE_HAS_RECORD : 0;
     added.weight = given.weight != 0 ? given.weight : (uint16_t)INSTANCE_WEIGHT_DEFAULT;
     added.tags = given.tags != NULL ? given.tags : "";
-    return apply_edit(node, &(struct list_edit){replaced, EDIT_REMOVE, &added}, &same);
+    return apply_edit(node, &(struct list_edit){replaced, EDIT_REMOVE, &added}, &this_instance);
 }
 
 /* Returns true if the selection includes the service in the tags, and then reads its entry. */
-static bool selects_tags(const struct selkie_node_member *self, const struct selection *selection,
-                         struct instance *entry) {
+static bool selects_service_in_tags(const struct selkie_node_member *self, const struct selection *selection,
+                                    struct instance *entry) {
     if (!services_read_tags(self, entry)) {
         return false;
     }
@@ -504,25 +532,29 @@ static bool selects_tags(const struct selkie_node_member *self, const struct sel
     return is_by_port || is_selected(selection, entry);
 }
 
+/* Removes the selected instances, and forgets that they were draining in the previous run. For the service in the tags,
+ * this removes only its entry with port 0: the tags stay. */
 int own_services_remove(selkie_node *node, const char *name, const struct selkie_inet *address) {
-    const struct selkie_node_member self = own_record(node);
+    const struct selkie_node_member self = own_member(node);
     struct list_edit edit = {select_instances(name, address), EDIT_REMOVE, NULL};
     struct instance tagged;
-    if (address != NULL && selects_tags(&self, &edit.selection, &tagged)) {
+    if (address != NULL && selects_service_in_tags(&self, &edit.selection, &tagged)) {
         edit.selection.key.port = 0;
     }
     if (count_selected(self.services, &edit.selection, 0) == 0 &&
-        count_selected(drained_before(node), &edit.selection, 0) == 0) {
+        count_selected(drained_in_previous_run(node), &edit.selection, 0) == 0) {
         return SELKIE_NODE_E_UNKNOWN_SERVICE;
     }
     return apply_edit(node, &edit, &edit.selection);
 }
 
+/* Starts or stops draining the selected instances. The service in the tags may have no entry yet, so its entry is
+ * added. Stopping also forgets that the instances were draining in the previous run. */
 int own_services_drain(selkie_node *node, const char *name, const struct selkie_inet *address, bool is_draining) {
-    const struct selkie_node_member self = own_record(node);
+    const struct selkie_node_member self = own_member(node);
     struct list_edit edit = {select_instances(name, address), is_draining ? EDIT_DRAIN : EDIT_UNDRAIN, NULL};
     struct instance tagged;
-    if (selects_tags(&self, &edit.selection, &tagged)) {
+    if (selects_service_in_tags(&self, &edit.selection, &tagged)) {
         set_draining(&tagged, is_draining);
         edit.added = &tagged;
     } else if (count_selected(self.services, &edit.selection, 0) == 0) {
@@ -532,8 +564,10 @@ int own_services_drain(selkie_node *node, const char *name, const struct selkie_
     return apply_edit(node, &edit, is_draining ? &nothing : &edit.selection);
 }
 
+/* Publishes two checksums of our records: `digest` in the trailer of the list, and `state` in a section of its own. The
+ * instances stay as they are. */
 int own_services_announce_records(selkie_node *node, uint32_t digest, uint32_t state) {
-    const char *list = own_record(node).services;
+    const char *list = own_member(node).services;
     struct instance_builder builder;
     instance_builder_init(&builder, instance_list_maintenance(list));
     builder.digest = digest;
@@ -541,15 +575,16 @@ int own_services_announce_records(selkie_node *node, uint32_t digest, uint32_t s
     return publish_list_and_state(node, edit_list(&builder, list, &none), state);
 }
 
+/* Rebuilds the list with this reason for maintenance, and publishes and stores it. NULL ends the maintenance. */
 int own_services_set_maintenance(selkie_node *node, const char *reason) {
     if (reason != NULL && (strlen(reason) > SELKIE_NODE_REASON_MAX || !tags_is_text(reason))) {
         return SELKIE_NODE_E_INVALID;
     }
     struct instance_builder builder;
     instance_builder_init(&builder, reason);
-    builder.digest = instance_list_digest(own_record(node).services);
+    builder.digest = instance_list_digest(own_member(node).services);
     const struct list_edit none = {.selection = select_instances("", NULL)};
-    int error = publish_list(node, edit_list(&builder, own_record(node).services, &none));
+    int error = publish_list(node, edit_list(&builder, own_member(node).services, &none));
     if (error == 0) {
         snapshot_change(node, true);
     }

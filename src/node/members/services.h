@@ -1,4 +1,9 @@
-/* The services, instances and maintenance of any member: see selkie_node_next_instance. */
+/* The services, instances and maintenance of any member: see selkie_node_next_instance.
+ *
+ * An instance list (instance_list.h) has one *entry* for each instance. A member can also describe one service with its
+ * tags `service` and `port`: the *service in the tags*. If that service needs flags, such as draining, the list holds
+ * them in an entry with port 0, which is not an instance itself. A *record* describes an instance in the key-value
+ * store. */
 #ifndef SELKIE_NODE_MEMBERS_SERVICES_H
 #define SELKIE_NODE_MEMBERS_SERVICES_H
 

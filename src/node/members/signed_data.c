@@ -27,6 +27,8 @@ static size_t find_signature_section(const unsigned char *data, size_t size) {
     return is_last ? (size_t)(contents.next - data) : 0;
 }
 
+/* Parses the signature section whose contents begin at `offset`, without verifying it. Returns false if the section is
+ * malformed, or if the offset is 0, which means that there is none. */
 static bool read_signature_section(const unsigned char *data, size_t size, size_t offset,
                                    struct signature_section *section) {
     if (offset == 0 || offset >= size) {
@@ -44,6 +46,8 @@ static size_t write_signed_bytes(unsigned char bytes[SIGNED_MAX], const void *id
     return sizeof(struct selkie_inet) + size - SIGNATURE_SIZE;
 }
 
+/* The engine's hook for each new version of our data: fills in the version and the signature, for which tags.c has left
+ * room. Data without a signature section stays as it is. */
 static void sign_data(void *ctx, const void *identity, uint32_t version, void *bytes, size_t size) {
     selkie_node *node = ctx;
     unsigned char *data = bytes, covered[SIGNED_MAX];
@@ -58,6 +62,9 @@ static void sign_data(void *ctx, const void *identity, uint32_t version, void *b
 
 /* ---- Verifying (P41.2) ---- */
 
+/* Checks a member's data: its certificate, its signature, that the certificate covers its name, and that the
+ * certificate has the rights for its contents. Fills in *section. DATA_REVOKED means that the data passes all other
+ * checks. */
 static enum data_verdict verify_data(selkie_node *node, const void *identity, const unsigned char *data, size_t size,
                                      struct signature_section *section) {
     unsigned char covered[SIGNED_MAX];
@@ -85,6 +92,7 @@ static enum data_verdict verify_data(selkie_node *node, const void *identity, co
     return validity == CERTIFICATE_REVOKED ? DATA_REVOKED : DATA_VALID;
 }
 
+/* Logs why a member's data is refused. verify_data has already logged a missing right. */
 static void report_refusal(selkie_node *node, const struct selkie_inet *identity, enum data_verdict verdict) {
     static const char *const reasons[] = {[DATA_UNSIGNED] = "is not signed under a trusted authority",
                                           [DATA_REVOKED] = "is revoked",
@@ -97,8 +105,9 @@ static void report_refusal(selkie_node *node, const struct selkie_inet *identity
     }
 }
 
-/* P41.4: returns false if new data has another certified name than the data that we hold for its identity. If that is
- * our own identity, we schedule its renewal. Another member renews its identity once it learns of the dispute. */
+/* An identity must keep its certified name (P41.4). Returns false if we hold data for this identity under another name,
+ * except that another member may change its name while we accept unsigned data. If the identity is our own, marks it as
+ * disputed, so that DEADLINE_SIGNED_DATA renews it. */
 static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *identity, const char *name) {
     struct signed_data held;
     if (!signed_data_find(node, identity, &held) || strcmp(held.certificate.name, name) == 0) {
@@ -118,6 +127,8 @@ static bool is_our_former_data(const selkie_node *node, const void *identity, ui
     return node_same_identity(identity, node_self(node)) && version < node->signing.version;
 }
 
+/* The engine's hook for member data that arrives. Returns true if the engine may hold it: it is validly signed for this
+ * version, or it is unsigned and we accept that. Otherwise logs the reason. */
 static bool check_data(void *ctx, const void *identity, uint32_t version, const void *data, size_t size) {
     selkie_node *node = ctx;
     struct signature_section section;
@@ -176,6 +187,8 @@ bool signed_data_is_revoked(const selkie_node *node, uint32_t slot) {
     return signer_of(node, slot) != NULL && signer_of(node, slot)->is_revoked;
 }
 
+/* Without a credential, no member needs signed data. Otherwise unsigned data is only enough while we accept it. Revoked
+ * data still serves to list a member that is down, but does not count for an active one. */
 bool signed_data_is_missing(const selkie_node *node, const struct selkie_member *member) {
     if (node->trust == NULL) {
         return false;
@@ -190,7 +203,7 @@ bool signed_data_is_missing(const selkie_node *node, const struct selkie_member 
     if (signer->is_revoked) {
         return true;
     }
-    /* A member that returns has a signer but no data, if memory was short when it failed. */
+    /* If there was no memory to keep the data when the member failed, it returns with a signer but without data. */
     size_t size;
     return !trust_accepts_unsigned(node) && history_data(node, member, &size) == NULL;
 }
@@ -230,7 +243,9 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
         return false;
     }
     if (selkie_inet_same_address(address, node_self(node))) {
-        *found = (struct signed_data){node->trust->own, node->tags.data + 1, trust_accepts_unsigned(node), 0, false};
+        /* In member data, the name follows the version byte. */
+        *found = (struct signed_data){
+            .certificate = node->trust->own, .name = node->tags.data + 1, .trusts_key = trust_accepts_unsigned(node)};
         return trust_own(node) != NULL;
     }
     const unsigned char *data =
@@ -239,14 +254,18 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
         return false;
     }
     const struct data_signer *signer = signer_of(node, member.slot);
-    *found = (struct signed_data){section.certificate, (const char *)data + 1, (section.flags & DATA_TRUSTS_KEY) != 0,
-                                  section.version, signer->grace_ends_at != 0 && !signer->is_revoked};
+    *found = (struct signed_data){.certificate = section.certificate,
+                                  .name = (const char *)data + 1,
+                                  .trusts_key = (section.flags & DATA_TRUSTS_KEY) != 0,
+                                  .version = section.version,
+                                  .is_in_grace = signer->grace_ends_at != 0 && !signer->is_revoked};
     found->certificate.authority = signer->authority;
     return true;
 }
 
-/* P41.10: warns if a revoked name is back with a newer certificate. A certificate that the revocation has explicitly
- * kept has the serial `before`, and is no surprise. */
+/* Warns if a revoked name is back with a newer certificate (P41.10). A revocation covers the serials below `before`; a
+ * certificate with exactly that serial was kept on purpose, and is no surprise. `former_serial` is that of the previous
+ * certificate at this address, or 0. */
 static void report_return(selkie_node *node, const struct selkie_member *member, const struct certificate *certificate,
                           uint64_t former_serial) {
     const struct selkie_inet identity = node_identity_of(member);
@@ -260,7 +279,8 @@ static void report_return(selkie_node *node, const struct selkie_member *member,
     }
 }
 
-/* Records the signer of the member's data, which has passed verify_data. */
+/* Records the signer of the member's data, which has passed verify_data. Data without a certificate of a trusted
+ * authority is recorded as unsigned. */
 static void note_signer(selkie_node *node, const struct selkie_member *member) {
     struct data_signer *signer = &slots_find(node, member->slot)->signer;
     struct signature_section section;
@@ -300,6 +320,8 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
     name_index_remove(node, member->slot);
 }
 
+/* Records the signer of new data. When a new identity takes over an address (RENAME), forgets the signed data of the
+ * former identity, unless it is revoked: that data stays to list the member. */
 void signed_data_notify(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
     if (slots_find(node, member->slot) == NULL) {

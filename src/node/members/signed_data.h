@@ -2,7 +2,11 @@
  * signature 64. The signature covers the member's identity and all bytes before it. tags.c writes the section.
  *
  * The engine passes all data to this file before it holds any. So held data with a trusted certificate is verified.
- * While this node accepts unsigned data, data from an authority that it does not trust counts as unsigned. */
+ * While this node accepts unsigned data, data from an authority that it does not trust counts as unsigned.
+ *
+ * *Held* data is the member data that we keep of another member, and its *signer* is our note of who signed it, in
+ * which section_at is 0 for unsigned data. Our identity is *disputed* if data under another certified name exists for
+ * it. */
 #ifndef SELKIE_NODE_MEMBERS_SIGNED_DATA_H
 #define SELKIE_NODE_MEMBERS_SIGNED_DATA_H
 

@@ -32,7 +32,8 @@ void history_drop_data(selkie_node *node, uint32_t slot) {
     drop_data(node, &slots_find(node, slot)->history);
 }
 
-/* P41.11. If there is no memory, the status has no reporter. */
+/* Records the certified name of the peer whose packet brought the member's current status (P41.11), and frees the
+ * previous name. The status has no reporter if `peer` is NULL, or if there is no memory. */
 static void set_reporter(selkie_node *node, struct member_history *history, const struct certified_peer *peer) {
     if (history->reported_by != NULL) {
         node_release(node, history->reported_by, strlen(history->reported_by) + 1);
@@ -77,8 +78,10 @@ const char *history_name(const selkie_node *node, const struct selkie_member *me
 void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t age_us, const void *data,
                      size_t size) {
     struct member_history *history = &slots_find(node, member->slot)->history;
+    /* known_since == created_at marks a member that is only known from the snapshot. */
     history->known_since = history->silent_since = node->created_at;
-    /* The host's clock may have started after the failure, as it does at a reboot. */
+    /* The host's clock may have started after the failure, as it does at a reboot. since_us then gets the earliest
+     * valid time, because 0 means unknown, and earlier_us holds the rest of the age. */
     history->since_us = age_us < node->now ? node->now - age_us : 1;
     history->earlier_us = age_us - (node->now - history->since_us);
     history->failed = (member->flags & SELKIE_LEFT) == 0;
@@ -100,6 +103,9 @@ static bool changes_status(const struct selkie_notification *notification) {
            notification->kind == SELKIE_NOTIFY_MEMBER_DOWN;
 }
 
+/* If the notification changes a member's status, records when that happened and who reported it. Also records since
+ * when we know this identity, and since when it has not been alive. RENAME means that a new identity has taken over the
+ * address. */
 void history_update_status(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
     struct member_slot *state = changes_status(notification) ? slots_reserve(node, member->slot) : NULL;
@@ -109,7 +115,7 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     struct member_history *history = &state->history;
     history->since_us = node->now;
     history->earlier_us = 0;
-    history->trust = MEMORY_TRUSTED;
+    history->trust = MEMORY_TRUSTED; /* the status no longer comes from a snapshot that may be outdated */
     set_reporter(node, history, node->peer);
     /* known_since == created_at marks a member that is only known from the snapshot. That ends when the member
      * returns. */
@@ -125,6 +131,8 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     history->failed = member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) == 0;
 }
 
+/* Keeps a copy of the data of a member that goes down, so that it can still be listed with its name and tags. Drops the
+ * copy when new data arrives, or when the member is removed. */
 void history_update_data(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN) {
@@ -147,7 +155,8 @@ void history_update_data(selkie_node *node, const struct selkie_notification *no
 
 /* ---- Summaries of member data ---- */
 
-/* Labels that are missing or invalid do not point into the data. */
+/* Parses member data into a summary, which locates the labels by their offsets. Data without a name gets no summary,
+ * because missing or invalid labels do not point into the data. */
 static struct data_summary summarize_data(const char *data, size_t size) {
     const struct labels labels = tags_read(data, size);
     if (labels.name[0] == '\0') {
@@ -190,7 +199,8 @@ const struct data_summary *summary_of(const selkie_node *node, uint32_t slot) {
     return state != NULL && state->summary.data_size != 0 ? &state->summary : NULL;
 }
 
-/* For a member at the address to which this node has just moved, the engine returns our own data. */
+/* The offsets of the summary only apply to the data from which they were computed. So this refuses data of another
+ * size, and a member at the address to which this node has just moved, for which the engine returns our own data. */
 bool summary_get_labels(const selkie_node *node, const struct selkie_member *member, struct selkie_node_member *to) {
     const struct data_summary *summary = summary_of(node, member->slot);
     if (summary == NULL || selkie_inet_same_address(member->identity, node_self(node))) {
@@ -217,6 +227,8 @@ uint32_t rtt_of(const selkie_node *node, uint32_t slot) {
     return state != NULL ? state->rtt.smoothed_us : 0;
 }
 
+enum { IDENTITY_SOURCE, IDENTITY_DESTINATION, IDENTITY_PEER };
+
 /* Decodes the header if the payload is this message. `identities` gets the source, the destination and the peer. */
 static bool read_header(const void *payload, size_t size, enum selkie_message message, struct selkie_header *header,
                         struct selkie_inet identities[3]) {
@@ -227,28 +239,32 @@ static bool read_header(const void *payload, size_t size, enum selkie_message me
     }
     codec_fill(&codec);
     *header = (struct selkie_header){.struct_size = sizeof *header};
-    return codec.decode_header(&codec, &reader, header, &identities[0], &identities[1], &identities[2]) == 0;
+    return codec.decode_header(&codec, &reader, header, &identities[IDENTITY_SOURCE], &identities[IDENTITY_DESTINATION],
+                               &identities[IDENTITY_PEER]) == 0;
 }
 
+/* If the packet is a Ping, remembers it, so that its Ack can be timed. Only the latest Ping is timed. */
 void rtt_note_sent(selkie_node *node, const void *payload, size_t size) {
     struct rtt_probe *probe = &node->rtt_probe;
     struct selkie_header header;
     struct selkie_inet identities[3];
     if (read_header(payload, size, SELKIE_PING, &header, identities)) {
         probe->is_pending = true;
-        probe->target = identities[1];
+        probe->target = identities[IDENTITY_DESTINATION];
         probe->sent_at = node->now;
         probe->number = header.probe_number;
     }
 }
 
+/* If the packet is the Ack to our latest Ping, adds the time since that Ping to the member's smoothed RTT. */
 void rtt_note_received(selkie_node *node, const void *payload, size_t size) {
     struct rtt_probe *probe = &node->rtt_probe;
     struct selkie_header header;
     struct selkie_inet identities[3];
     struct selkie_member member;
     if (!probe->is_pending || !read_header(payload, size, SELKIE_ACK, &header, identities) ||
-        header.probe_number != probe->number || memcmp(&identities[0], &probe->target, sizeof probe->target) != 0) {
+        header.probe_number != probe->number ||
+        memcmp(&identities[IDENTITY_SOURCE], &probe->target, sizeof probe->target) != 0) {
         return;
     }
     probe->is_pending = false;
@@ -257,6 +273,7 @@ void rtt_note_received(selkie_node *node, const void *payload, size_t size) {
     node->stats.probes_time_us += took_us;
     struct member_slot *state =
         selkie_find(node->engine, &probe->target, &member) ? slots_reserve(node, member.slot) : NULL;
+    /* A larger sample would overflow the average. A sample is at least 1, because 0 means not measured. */
     if (state != NULL && took_us < UINT32_MAX / SMOOTHING) {
         const uint32_t sample = took_us > 0 ? (uint32_t)took_us : 1;
         const uint32_t before = state->rtt.smoothed_us;

@@ -1,5 +1,9 @@
 /* Per-member state, indexed by the member's slot in the engine. The parts share one array, so that a member has all of
- * them or none. */
+ * them or none.
+ *
+ * The engine drops the data of a member that goes down, so the member's *history* keeps a copy, with the times of its
+ * status. A *summary* caches what is often needed from the data. The *labels* of a member are its name, tags and
+ * services. */
 #ifndef SELKIE_NODE_MEMBERS_SLOTS_H
 #define SELKIE_NODE_MEMBERS_SLOTS_H
 

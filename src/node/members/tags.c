@@ -12,6 +12,7 @@ enum { NAME_SIZE = 256 };
 
 enum {
     VERSION = 1,
+    DATA_SIZE_MIN = 3,   /* the version, an empty name, and the end of the tags */
     KNOWS_EVENTS = 1,    /* always set, and never read */
     KNOWS_RECEIVERS = 2, /* always set */
     KNOWS_MESSAGES = 4,  /* its program accepts messages */
@@ -39,10 +40,11 @@ struct data_layout {
     struct selkie_reader sections;
 };
 
-/* Reads what follows the flags. Without a valid list of services, the offsets of the other parts are unknown. */
+/* Reads what follows the flags: the plain list of services, the term if the member can lead, and the sections. If a
+ * part is invalid, the offsets of the later parts are unknown, so those stay empty. */
 static void read_after_flags(struct data_layout *layout, const char *list, const char *end) {
     layout->labels.services = service_list_check(list, (size_t)(end - list));
-    if (layout->labels.services != list) {
+    if (layout->labels.services != list) { /* it is invalid */
         return;
     }
     const char *rest = list + service_list_size(list);
@@ -52,9 +54,11 @@ static void read_after_flags(struct data_layout *layout, const char *list, const
     }
 }
 
+/* Validates untrusted member data, and finds its parts. If the version, the name or a tag is invalid, all parts are
+ * empty. The data may end after the tags. */
 static struct data_layout read_layout(const void *data, size_t size) {
     struct data_layout layout = {.labels = {"", "", 0, ""}};
-    if (size < 3) { /* there may be no data at all */
+    if (size < DATA_SIZE_MIN) { /* there may be no data at all */
         return layout;
     }
     const char *name = (const char *)data + 1, *end = (const char *)data + size;
@@ -65,6 +69,7 @@ static struct data_layout read_layout(const void *data, size_t size) {
     while (tag < end && *tag != '\0' && memchr(tag, '\0', (size_t)(end - tag)) != NULL && is_tag(tag)) {
         tag = next_string(tag);
     }
+    /* The loop must have stopped at the empty string that ends the tags. */
     if (tag == end || *tag != '\0') {
         return layout;
     }
@@ -78,6 +83,7 @@ static struct data_layout read_layout(const void *data, size_t size) {
     return layout;
 }
 
+/* Returns the contents of the first section of this kind. They are empty if there is none, or if it is truncated. */
 static struct selkie_reader find_section(struct selkie_reader sections, enum data_section wanted) {
     uint8_t kind;
     uint16_t size;
@@ -97,6 +103,7 @@ struct labels tags_read(const void *data, size_t size) {
     struct selkie_reader instances = find_section(layout.sections, SECTION_INSTANCES);
     if (instances.left > 0) {
         layout.labels.services =
+            /* A list in the full form includes the header of its section. */
             instance_list_check(instances.next - SECTION_HEADER_SIZE, SECTION_HEADER_SIZE + instances.left);
     }
     return layout.labels;
@@ -154,7 +161,9 @@ struct data_tail {
     bool trusts_key;
 };
 
-static struct data_tail tail_of(const selkie_node *node) {
+/* Returns the tail of our current data, as the starting point for a new version. The certificate comes from the current
+ * credential. The signature and the impairment are left out, because each version gets them anew. */
+static struct data_tail current_tail(const selkie_node *node) {
     const struct tags *tags = &node->tags;
     struct data_tail tail = {.services = tags_read(tags->data, tags->size).services,
                              .certificate = trust_own(node),
@@ -169,7 +178,8 @@ static struct data_tail tail_of(const selkie_node *node) {
     return tail;
 }
 
-/* P31.44: the plain list is empty if SECTION_INSTANCES replaces it. */
+/* Writes the plain list of services. If the instances need the full form, the plain list is empty, and
+ * SECTION_INSTANCES has them (P31.44). */
 static void put_plain_services(struct selkie_writer *writer, const char *list) {
     if (instance_list_is_plain(list)) {
         struct instance_cursor cursor = {0, 0};
@@ -181,7 +191,8 @@ static void put_plain_services(struct selkie_writer *writer, const char *list) {
     selkie_put_u8(writer, 0);
 }
 
-/* P41.1: the engine's hook fills in the version and the signature. */
+/* Writes the signature section: the version of the data, a byte of flags, the certificate and the signature (P41.1).
+ * The version and the signature are zeros here: sign_data fills them in when the engine publishes the data. */
 static void put_signature_section(struct selkie_writer *writer, const struct certificate *certificate,
                                   bool trusts_key) {
     static const unsigned char no_signature[SIGNATURE_SIZE];
@@ -193,11 +204,14 @@ static void put_signature_section(struct selkie_writer *writer, const struct cer
     selkie_put(writer, no_signature, sizeof no_signature);
 }
 
-/* P41.3: a store cannot be turned off while the node runs, so it must not block a credential without this right. */
+/* Data that announces a store needs the right store-read (P41.3). A store cannot be turned off while the node runs, so
+ * without that right we leave the section out, instead of refusing the credential. */
 static bool may_announce_store(const struct data_tail *tail) {
     return tail->certificate == NULL || rights_allow(tail->certificate->rights, RIGHT_STORE_READ, NULL);
 }
 
+/* Writes the sections that are not empty, in the order of their kinds, and the signature last. A list of instances in
+ * the full form already has its section header. */
 static void put_data_sections(struct selkie_writer *writer, const struct data_tail *tail) {
     if (!instance_list_is_plain(tail->services)) {
         selkie_put(writer, tail->services, instance_list_size(tail->services));
@@ -215,6 +229,7 @@ static void put_data_sections(struct selkie_writer *writer, const struct data_ta
     }
 }
 
+/* Returns true if the tail has no certificate, no services and no sections to write. */
 static bool is_tail_empty(const struct data_tail *tail) {
     struct instance first;
     if (tail->certificate != NULL || !instance_list_is_plain(tail->services)) {
@@ -232,11 +247,14 @@ static bool is_tail_empty(const struct data_tail *tail) {
 }
 
 /* Appends the flags, the services, the term and the sections. Unneeded parts are omitted, so that the name and tags
- * alone can fill all bytes, as the API promises. */
+ * alone can fill all bytes, as the API promises. Returns false if the tail does not fit, or leaves less than its
+ * reserve free. */
 static bool append_tail(struct tags *tags, const struct data_tail *tail) {
     const bool can_lead = tags->candidacy.can_lead;
+    /* The term and the sections follow the list of services, so they need a list, even an empty one. */
     const bool has_list = can_lead || !is_tail_empty(tail);
     struct selkie_writer writer = {(unsigned char *)tags->data + tags->size, sizeof tags->data - tags->size, false};
+    /* Full data may omit even the flags, unless other members must learn that we accept messages. */
     if (writer.left == 0 && !has_list && (tags->flags & KNOWS_MESSAGES) == 0) {
         return true;
     }
@@ -252,7 +270,8 @@ static bool append_tail(struct tags *tags, const struct data_tail *tail) {
     return !writer.failed && writer.left >= tail->reserve;
 }
 
-/* Completes the data. Returns 0, TOO_LARGE or NOT_ALLOWED. */
+/* Appends the tail to the name and tags, and checks that the result fits, and that our certificate allows it. Returns
+ * 0, TOO_LARGE or NOT_ALLOWED. */
 static int complete_data(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
     struct needed_right needed;
     if (!append_tail(tags, tail) || tags->size > selkie_data_limit(node->engine)) {
@@ -282,13 +301,15 @@ static int complete_with_impairment(selkie_node *node, struct tags *tags, const 
     return error;
 }
 
-/* Completes the data, and passes it to the engine. */
+/* Appends the tail to the new name and tags in `tags`, passes the result to the engine, and makes it our current data.
+ * On an error, our data stays as it was. */
 static int publish(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
     int error = complete_with_impairment(node, tags, tail);
     if (error != 0) {
         return error;
     }
-    /* The engine's copy includes the signature, so only we can detect that nothing has changed. */
+    /* Unchanged data needs no new version. The engine cannot detect that, because its copy has the signature filled
+     * in. */
     const bool is_same = tags->size == node->tags.size && memcmp(tags->data, node->tags.data, tags->size) == 0;
     if (!is_same) {
         error = selkie_set_data(node->engine, tags->data, tags->size);
@@ -298,7 +319,8 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
     }
     const char *former = node->tags.certified_name;
     const char *name = tail->certificate != NULL ? tail->certificate->name : "";
-    /* P41.4: an identity keeps its certified name, so a new name needs a new identity. */
+    /* P41.4: an identity keeps its certified name, so a new name needs a new identity. Marking our identity
+     * as disputed makes data_review_all renew it. */
     if (former[0] != '\0' && name[0] != '\0' && strcmp(former, name) != 0) {
         node->signing.disputed = *node_self(node);
     }
@@ -310,6 +332,7 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
 }
 
 int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
+    /* The version, the name with its zero, and the empty string that ends the tags. */
     struct tags tags = {.data = {VERSION}, .size = 1 + strlen(name) + 1 + 1};
     tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS | KNOWS_REQUESTS;
     if (node_accepts_messages(node)) {
@@ -319,13 +342,15 @@ int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
         tags.flags |= RUNS_NO_JOBS;
     }
     memcpy(tags.data + 1, name, strlen(name));
-    const struct data_tail tail = tail_of(node);
+    const struct data_tail tail = current_tail(node);
     return publish(node, &tags, &tail);
 }
 
-/* Returns the name of a member with this certificate, which may be NULL: its own if that is covered, and otherwise the
- * certified name. In a group, the first label of its own name takes the place of the `*`. */
-static const char *name_under(const struct certificate *certificate, const char *own, char name[NAME_SIZE]) {
+/* Returns the name that this node has under a certificate, which may be NULL. It keeps its own name if the certificate
+ * covers that, and otherwise takes the certified name. Under `*.GROUP`, the first label of its own name replaces the
+ * `*`, in lower case, and the result is written to `name`. */
+static const char *name_under_certificate(const struct certificate *certificate, const char *own,
+                                          char name[NAME_SIZE]) {
     if (certificate == NULL || certified_name_covers(certificate->name, own)) {
         return own;
     }
@@ -339,13 +364,13 @@ static const char *name_under(const struct certificate *certificate, const char 
     return name;
 }
 
-/* Copies the name and tags, and sets one tag. A NULL value removes it, so the key "" with NULL changes no tag. Returns
- * false if they do not fit. */
+/* Starts a new version of our data in `tags`: copies the name and tags of `before`, and sets one tag. The name is
+ * adapted to the tail's certificate. A NULL value removes the tag. Returns false if the result does not fit. */
 static bool copy_with_tag(const struct tags *before, const struct data_tail *tail, struct tags *tags, const char *key,
                           const char *value) {
     const struct labels labels = tags_read(before->data, before->size);
     char buffer[NAME_SIZE];
-    const char *name = name_under(tail->certificate, labels.name, buffer);
+    const char *name = name_under_certificate(tail->certificate, labels.name, buffer);
     size_t size = strlen(key);
     tags->size = 0;
     tags->flags = before->flags;
@@ -378,7 +403,7 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
-    const struct data_tail tail = tail_of(node);
+    const struct data_tail tail = current_tail(node);
     if (!copy_with_tag(&node->tags, &tail, &tags, key, value)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
@@ -389,19 +414,26 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
     return error;
 }
 
+/* Starts a new version of our data with the same tags. No tag has the key "", so none is removed. */
+static bool copy_name_and_tags(const selkie_node *node, const struct data_tail *tail, struct tags *tags) {
+    return copy_with_tag(&node->tags, tail, tags, "", NULL);
+}
+
+/* Publishes our current name and tags with this tail. */
 static int publish_tail(selkie_node *node, const struct data_tail *tail) {
     struct tags tags;
-    if (!copy_with_tag(&node->tags, tail, &tags, "", NULL)) {
+    if (!copy_name_and_tags(node, tail, &tags)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     return publish(node, &tags, tail);
 }
 
+/* Builds the data that we would have under this certificate, without publishing it. */
 int tags_validate_certificate(selkie_node *node, const struct certificate *certificate) {
     struct tags tags;
-    struct data_tail tail = tail_of(node);
+    struct data_tail tail = current_tail(node);
     tail.certificate = certificate;
-    if (!copy_with_tag(&node->tags, &tail, &tags, "", NULL)) {
+    if (!copy_name_and_tags(node, &tail, &tags)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     const int error = complete_data(node, &tags, &tail);
@@ -412,14 +444,14 @@ int tags_validate_certificate(selkie_node *node, const struct certificate *certi
 }
 
 int tags_sign_again(selkie_node *node) {
-    const struct data_tail tail = tail_of(node);
+    const struct data_tail tail = current_tail(node);
     return publish_tail(node, &tail) == SELKIE_NODE_E_NO_MEMORY ? SELKIE_NODE_E_NO_MEMORY : 0;
 }
 
 int tags_set_services(selkie_node *node, const char *list, uint32_t record_state, size_t reserve) {
     unsigned char state[sizeof record_state];
     selkie_put_u32(&(struct selkie_writer){state, sizeof state, false}, record_state);
-    struct data_tail tail = tail_of(node);
+    struct data_tail tail = current_tail(node);
     tail.services = list;
     tail.sections[SECTION_RECORD_STATE] = (struct selkie_reader){state, record_state != 0 ? sizeof state : 0, false};
     tail.reserve = reserve;
@@ -428,15 +460,15 @@ int tags_set_services(selkie_node *node, const char *list, uint32_t record_state
 
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size) {
     SELKIE_ASSERT(kind != SECTION_INSTANCES && kind != SECTION_SIGNATURE && kind < SECTION_KIND_COUNT);
-    struct data_tail tail = tail_of(node);
+    struct data_tail tail = current_tail(node);
     tail.sections[kind] = (struct selkie_reader){(const unsigned char *)bytes, size, false};
     return publish_tail(node, &tail);
 }
 
 int tags_set_impaired(selkie_node *node, bool is_impaired) {
     struct tags tags;
-    const struct data_tail tail = tail_of(node);
-    if (!copy_with_tag(&node->tags, &tail, &tags, "", NULL)) {
+    const struct data_tail tail = current_tail(node);
+    if (!copy_name_and_tags(node, &tail, &tags)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     tags.is_impaired = is_impaired;
@@ -445,8 +477,8 @@ int tags_set_impaired(selkie_node *node, bool is_impaired) {
 
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {
     struct tags tags;
-    const struct data_tail tail = tail_of(node);
-    if (!copy_with_tag(&node->tags, &tail, &tags, "", NULL)) {
+    const struct data_tail tail = current_tail(node);
+    if (!copy_name_and_tags(node, &tail, &tags)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     tags.candidacy = (struct candidacy){.can_lead = can_lead, .term = term};

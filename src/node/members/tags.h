@@ -2,7 +2,10 @@
  * Then come a byte of capability flags, the services (instance_list.h), the term of a member that can lead, and
  * sections: each has a kind, a size of 2 bytes, and its contents. Unknown sections are ignored.
  *
- * Only this file writes the data of this node, so that other members never see a part of it missing. */
+ * Only this file writes the data of this node, so that other members never see a part of it missing.
+ *
+ * The *labels* are the name, tags, flags and services. The *tail* is everything after the tags. Our data is changed by
+ * building a new version: copy the name and tags, append the tail, and publish the result to the engine. */
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
 #define SELKIE_NODE_MEMBERS_TAGS_H
 

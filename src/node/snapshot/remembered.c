@@ -21,6 +21,8 @@ static void put_entry(struct selkie_writer *writer, const struct remembered *mem
     selkie_put(writer, member->data, member->data_size);
 }
 
+/* Reads an entry: the identity, the status, its time, and the member data, which stays in the section. Returns false if
+ * the entry is truncated or invalid. A suspect member is stored as alive, so that status is invalid. */
 static bool get_entry(struct selkie_reader *reader, struct remembered *member) {
     uint8_t status;
     uint16_t size;
@@ -41,7 +43,7 @@ uint64_t remembered_age_ms(const selkie_node *node, const struct remembered *mem
     return now_ms > member->since_ms ? now_ms - member->since_ms : 0;
 }
 
-/* P33.8 */
+/* Members that failed or left are remembered for only 24 hours (P33.8). */
 static bool is_forgotten(const selkie_node *node, const struct remembered *member) {
     return member->status != SELKIE_MEMBER_ALIVE && remembered_age_ms(node, member) >= REMEMBERED_FOR_MS;
 }
@@ -88,6 +90,7 @@ static void fill_index(struct former_members *former) {
     qsort(former->index, count, sizeof *former->index, compare_addresses);
 }
 
+/* Keeps a copy of the section, and indexes its entries by address. An empty or a second section is ignored. */
 bool remembered_read(selkie_node *node, struct selkie_reader section) {
     struct former_members *former = &node->snapshot.former;
     const size_t count = count_entries(section);
@@ -140,9 +143,12 @@ bool remembered_is_only_gossiped(const selkie_node *node, const struct remembere
     if (former->status == SELKIE_MEMBER_LEFT) {
         return false;
     }
+    /* We have never seen its status change, so if it is down, gossip has introduced it as down. */
     if (history == NULL || history->known_since == 0) {
         return present->state == SELKIE_DOWN;
     }
+    /* The engine has more than gossip if we listed the member from the snapshot, if it has left, or if it has
+     * restarted. */
     const bool is_listed_from_snapshot = history->known_since == node->created_at;
     if (is_listed_from_snapshot || member_has_left(node, present) ||
         selkie_inet_generation(present->identity) != selkie_inet_generation(&former->identity)) {
@@ -154,8 +160,8 @@ bool remembered_is_only_gossiped(const selkie_node *node, const struct remembere
 
 /* ---- The next run ---- */
 
-/* Describes a member of the engine. Returns false if it is not worth storing: it was replaced, was forced to leave
- * after it had failed, or left long ago. */
+/* Describes a present member. Returns false if it is not worth storing: a member with the same name has replaced it, it
+ * was forced to leave after it had failed, or it left over 24 hours ago. */
 static bool describe_member(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
     const struct member_history *history = history_find(node, member->slot);
     const bool is_down = member->state == SELKIE_DOWN;
@@ -197,7 +203,8 @@ static bool is_self(const selkie_node *node, const struct remembered *member) {
     return selkie_inet_same_address(&member->identity, node_self(node));
 }
 
-/* Returns true if a member from the former snapshot belongs in the next one. */
+/* Returns true if a former member belongs in the next snapshot, because the engine has nothing better. A member that
+ * had not left is dropped once its name is in use at another address, or we have run for 24 hours. */
 static bool should_keep_former(const selkie_node *node, const struct remembered *member) {
     if (is_self(node, member) || is_known(node, member)) {
         return false;
@@ -235,7 +242,7 @@ size_t remembered_section_size(const selkie_node *node) {
     return min_size(size, SECTION_MAX);
 }
 
-/* Writes either the members that have left or all others, as far as they fit. */
+/* Writes the members that have left if `left` is true, and otherwise all others, as far as they fit into *space. */
 static void put_remembered(const selkie_node *node, struct selkie_writer *writer, bool left, size_t *space) {
     struct remembered_cursor cursor = {.former = 0};
     struct remembered member;
