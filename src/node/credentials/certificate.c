@@ -67,33 +67,33 @@ static const char *take_name(struct selkie_reader *reader) {
 }
 
 bool certificate_read(struct selkie_reader *reader, struct certificate *certificate) {
-    struct certificate read = {.bytes = reader->next};
+    struct certificate parsed = {.bytes = reader->next};
     uint8_t version;
-    if (!selkie_get_u8(reader, &version) || version != CERTIFICATE_VERSION || !selkie_get_u64(reader, &read.serial)) {
+    if (!selkie_get_u8(reader, &version) || version != CERTIFICATE_VERSION || !selkie_get_u64(reader, &parsed.serial)) {
         return false;
     }
-    read.signing_key = reader_take(reader, PUBLIC_KEY_SIZE);
-    read.exchange_key = reader_take(reader, PUBLIC_KEY_SIZE);
-    read.name = take_name(reader);
-    read.rights = take_string(reader, RIGHTS_MAX);
-    if (read.name == NULL || read.rights == NULL || !rights_is_text(read.rights) ||
+    parsed.signing_key = reader_take(reader, PUBLIC_KEY_SIZE);
+    parsed.exchange_key = reader_take(reader, PUBLIC_KEY_SIZE);
+    parsed.name = take_name(reader);
+    parsed.rights = take_string(reader, RIGHTS_MAX);
+    if (parsed.name == NULL || parsed.rights == NULL || !rights_is_text(parsed.rights) ||
         !reader_pass(reader, SIGNATURE_SIZE)) {
         return false;
     }
-    read.size = (size_t)(reader->next - read.bytes);
-    *certificate = read;
+    parsed.size = (size_t)(reader->next - parsed.bytes);
+    *certificate = parsed;
     return true;
 }
 
 bool revocation_read(struct selkie_reader *reader, struct revocation *revocation) {
-    struct revocation read = {.bytes = reader->next};
-    selkie_get_u64(reader, &read.before);
-    read.name = take_name(reader);
-    if (read.name == NULL || !reader_pass(reader, SIGNATURE_SIZE)) {
+    struct revocation parsed = {.bytes = reader->next};
+    selkie_get_u64(reader, &parsed.before);
+    parsed.name = take_name(reader);
+    if (parsed.name == NULL || !reader_pass(reader, SIGNATURE_SIZE)) {
         return false;
     }
-    read.size = (size_t)(reader->next - read.bytes);
-    *revocation = read;
+    parsed.size = (size_t)(reader->next - parsed.bytes);
+    *revocation = parsed;
     return true;
 }
 

@@ -1,7 +1,9 @@
 /* The two objects that an authority signs: certificates and revocations. trust.h decides whether they count.
  *
  *     certificate: version 1, serial 8, signing key 32, X25519 key 32, name, 0, rights, 0, signature 64
- *     revocation:  before 8, name, 0, signature 64 */
+ *     revocation:  before 8, name, 0, signature 64
+ *
+ * The numbers are sizes in bytes. A revocation revokes the certificates of its name whose serial is below `before`. */
 #ifndef SELKIE_NODE_CREDENTIALS_CERTIFICATE_H
 #define SELKIE_NODE_CREDENTIALS_CERTIFICATE_H
 

@@ -24,7 +24,9 @@ struct line {
     size_t count; /* of all words, also beyond WORDS_MAX. 0: the line is empty, or a comment */
 };
 
-/* Returns false at the end of the text. Any line may have a byte-order mark, because people concatenate files. */
+/* Splits the next line into words, and advances *text. A line whose first word begins with `#` is a comment, and has no
+ * words. Returns false at the end of the text. Any line may have a byte-order mark, because people concatenate
+ * files. */
 static bool next_line(const char **text, struct line *line) {
     const char *at = *text, *end = at + strcspn(at, "\n");
     if (*at == '\0') {
@@ -56,6 +58,7 @@ static bool read_hex(struct word word, unsigned char *bytes, size_t size) {
            decoded == size;
 }
 
+/* Parses a decimal number. Returns false if the word has another character than a digit, or the number overflows. */
 static bool read_number(struct word word, uint64_t *number) {
     *number = 0;
     for (size_t i = 0; i < word.size; i++) {
@@ -91,22 +94,23 @@ void authority_fingerprint(uint64_t id, char text[SELKIE_FINGERPRINT_SIZE]) {
     snprintf(text, SELKIE_FINGERPRINT_SIZE, "%016" PRIx64, id);
 }
 
+/* Adds the authority of a line `authority KEY GATE_KEY` to the credential. An exact repetition is ignored. */
 static const char *read_authority(struct credential *credential, const struct line *line) {
-    struct authority_keys read;
-    if (line->count != 3 || !read_hex(line->words[1], read.key, sizeof read.key) ||
-        !read_hex(line->words[2], read.gate_key, sizeof read.gate_key)) {
+    struct authority_keys parsed;
+    if (line->count != 3 || !read_hex(line->words[1], parsed.key, sizeof parsed.key) ||
+        !read_hex(line->words[2], parsed.gate_key, sizeof parsed.gate_key)) {
         return "authority: expected two keys of 64 hexadecimal digits, as `selkie authority public` prints them";
     }
     for (uint32_t i = 0; i < credential->authority_count; i++) {
-        if (authority_id(credential->authorities[i].key) == authority_id(read.key)) {
-            const bool is_repeat = memcmp(&credential->authorities[i], &read, sizeof read) == 0;
+        if (authority_id(credential->authorities[i].key) == authority_id(parsed.key)) {
+            const bool is_repeat = memcmp(&credential->authorities[i], &parsed, sizeof parsed) == 0;
             return is_repeat ? NULL : "authority: an earlier line has the same authority with another gate key";
         }
     }
     if (credential->authority_count == SELKIE_AUTHORITIES_MAX) {
         return "authority: expected up to 4 authorities";
     }
-    credential->authorities[credential->authority_count++] = read;
+    credential->authorities[credential->authority_count++] = parsed;
     return NULL;
 }
 
@@ -123,23 +127,29 @@ static const char *read_secret(struct credential *credential, const struct line 
     return is_valid ? NULL : "secret: expected 128 hexadecimal digits";
 }
 
+/* Converts a line `certificate NAME SERIAL RIGHTS HEX` into the binary certificate of the credential. HEX is the
+ * signing key, the exchange key and the signature, which is not verified here. */
 static const char *read_certificate(struct credential *credential, const struct line *line) {
     char name[CERTIFIED_NAME_MAX + 1], rights[RIGHTS_MAX + 1];
-    unsigned char tail[2 * PUBLIC_KEY_SIZE + SIGNATURE_SIZE];
-    struct certificate fields = {
-        .name = name, .rights = rights, .signing_key = tail, .exchange_key = tail + PUBLIC_KEY_SIZE};
+    unsigned char keys_and_signature[2 * PUBLIC_KEY_SIZE + SIGNATURE_SIZE];
+    struct certificate fields = {.name = name,
+                                 .rights = rights,
+                                 .signing_key = keys_and_signature,
+                                 .exchange_key = keys_and_signature + PUBLIC_KEY_SIZE};
     if (line->count != 5 || !read_string(line->words[1], name, sizeof name) || !certified_name_is_valid(name) ||
         !read_number(line->words[2], &fields.serial) || !read_string(line->words[3], rights, sizeof rights) ||
-        !rights_is_text(rights) || !read_hex(line->words[4], tail, sizeof tail)) {
+        !rights_is_text(rights) || !read_hex(line->words[4], keys_and_signature, sizeof keys_and_signature)) {
         return "certificate: expected a name, a serial, rights and 256 hexadecimal digits on one line";
     }
     struct selkie_writer writer = {credential->certificate, sizeof credential->certificate, false};
     certificate_put_fields(&writer, &fields);
-    selkie_put(&writer, tail + sizeof tail - SIGNATURE_SIZE, SIGNATURE_SIZE);
+    selkie_put(&writer, keys_and_signature + sizeof keys_and_signature - SIGNATURE_SIZE, SIGNATURE_SIZE);
     credential->certificate_size = sizeof credential->certificate - writer.left;
     return NULL;
 }
 
+/* Adds one line that is not empty to the credential, by its first word. There may be several authorities, but only one
+ * secret and one certificate. */
 static const char *read_line(struct credential *credential, const struct line *line, bool *has_secret) {
     if (begins_with(line, "authority")) {
         return read_authority(credential, line);
@@ -214,6 +224,8 @@ const char *credential_parse(struct credential *credential, const char *text, ui
 
 /* ---- Revocations ---- */
 
+/* Converts a line `revocation NAME BEFORE AUTHORITY_KEY SIGNATURE` into the binary form, and parses that form, so that
+ * read->revocation points into read->bytes. Returns false if the line is malformed. */
 static bool read_revocation(struct revocation_line *read, const struct line *line) {
     char name[CERTIFIED_NAME_MAX + 1];
     unsigned char signature[SIGNATURE_SIZE];
@@ -257,6 +269,8 @@ void certificate_describe(const struct certificate *certificate, struct selkie_c
     authority_fingerprint(certificate->authority, info->authority);
 }
 
+/* Returns true if this text has a revocation of the certificate: for its name, with a `before` above its serial, and
+ * signed by its authority. Invalid lines are skipped. */
 static bool is_revoked(const struct certificate *certificate, const char *revocations) {
     struct revocation_line line;
     for (enum parse_result result; (result = revocation_parse_next(&revocations, &line)) != PARSE_END;) {
@@ -269,6 +283,8 @@ static bool is_revoked(const struct certificate *certificate, const char *revoca
     return false;
 }
 
+/* Describes the certificate, if there is one, and the trusted authorities. `revocations` is the text in which to look
+ * for a revocation of the certificate, or NULL. */
 static void describe_credential(const struct credential *credential, const char *revocations,
                                 struct selkie_credential_info *info) {
     const struct certificate certificate = credential_certificate(credential);
@@ -282,6 +298,8 @@ static void describe_credential(const struct credential *credential, const char 
     }
 }
 
+/* Parses a credential and describes it, without its secrets. After an error, info->line says where it is. `struct_size`
+ * is the size of *info in the caller's version of the header. */
 const char *selkie_credential_read_(struct selkie_credential_info *info, const char *text, const char *revocations,
                                     size_t struct_size) {
     struct selkie_credential_info described = {0};

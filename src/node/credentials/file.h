@@ -1,4 +1,8 @@
-/* The text of credentials and revocations: selkie/credential.h has the lines. */
+/* The text of credentials and revocations: selkie/credential.h has the lines.
+ *
+ * A credential has a `secret` line, a `certificate` line and `authority` lines. An authority line has the authority's
+ * public key and its *gate key*, which hides handshakes from outsiders. A function that returns a text returns an error
+ * message, or NULL for success. */
 #ifndef SELKIE_NODE_CREDENTIALS_FILE_H
 #define SELKIE_NODE_CREDENTIALS_FILE_H
 

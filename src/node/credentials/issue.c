@@ -48,6 +48,8 @@ static void append_authority(char text[SELKIE_CREDENTIAL_SIZE], const unsigned c
     append_text(text, "\n");
 }
 
+/* Signs the binary form of a certificate, and appends the line `certificate NAME SERIAL RIGHTS HEX`. HEX is the two
+ * public keys and the signature. */
 static void append_certificate(char text[SELKIE_CREDENTIAL_SIZE], const unsigned char *authority,
                                const struct certificate *fields) {
     unsigned char bytes[CERTIFICATE_MAX];
@@ -72,6 +74,8 @@ const char *selkie_authority_public(char text[SELKIE_CREDENTIAL_SIZE], const uns
     return NULL;
 }
 
+/* Writes a credential: its secret, its certificate, and the line of the authority that signs it. `secret` is the seed
+ * of the member's signing key, followed by its X25519 secret. Returns NULL, or an error message. */
 const char *selkie_credential_issue(char text[SELKIE_CREDENTIAL_SIZE], const unsigned char *authority, const char *name,
                                     const char *rights, uint64_t serial, const unsigned char *secret) {
     unsigned char signing_key[PUBLIC_KEY_SIZE], exchange_key[PUBLIC_KEY_SIZE];
@@ -98,6 +102,8 @@ const char *selkie_credential_issue(char text[SELKIE_CREDENTIAL_SIZE], const uns
     return NULL;
 }
 
+/* Writes a signed `revocation` line, which revokes the certificates of this name whose serial is below `before`.
+ * Returns NULL, or an error message. */
 const char *selkie_revocation_issue(char text[SELKIE_CREDENTIAL_SIZE], const unsigned char *authority, const char *name,
                                     uint64_t before) {
     unsigned char bytes[REVOCATION_MAX], key[PUBLIC_KEY_SIZE];

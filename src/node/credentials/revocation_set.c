@@ -30,10 +30,12 @@ bool revocation_set_lacks(const struct revocation_set *set, const struct revocat
     return held == NULL || held->revocation.before < revocation->before;
 }
 
+/* Grows the array of items so that it can hold `count` of them. Returns 0, TOO_MANY or NO_MEMORY. */
 static int reserve_items(selkie_node *node, struct revocation_set *set, uint32_t count) {
     if (count > REVOCATIONS_MAX) {
         return SELKIE_NODE_E_TOO_MANY;
     }
+    /* node_grow_array takes the highest index that must fit. */
     struct held_revocation **items = node_grow_array(node, set->items, &set->capacity, sizeof(struct held_revocation *),
                                                      count - 1, INITIAL_CAPACITY);
     if (items == NULL) {
@@ -51,8 +53,10 @@ static void add_item(selkie_node *node, struct revocation_set *set, struct held_
     set->items[set->count++] = held;
 }
 
-static void fill_item(selkie_node *node, struct revocation_set *set, struct held_revocation *held,
-                      const struct revocation *revocation) {
+/* Stores a revocation in an item, in place of its former one, and corrects the bucket's sum and the digest. The item
+ * gets the next number in the order of arrival, so that it will be reported to the host and gossiped. */
+static void set_item_revocation(selkie_node *node, struct revocation_set *set, struct held_revocation *held,
+                                const struct revocation *revocation) {
     const uint32_t hash = (uint32_t)codec_hash(0, revocation->bytes, revocation->size - SIGNATURE_SIZE);
     set->sums[held->bucket] += hash - held->hash;
     set->digest += hash - held->hash;
@@ -63,6 +67,7 @@ static void fill_item(selkie_node *node, struct revocation_set *set, struct held
     (void)revocation_read(&(struct selkie_reader){held->bytes, revocation->size, false}, &held->revocation);
 }
 
+/* A revocation with a higher `before` replaces the one for the same name in its item. A new name gets a new item. */
 int revocation_set_add(selkie_node *node, struct revocation_set *set, const struct revocation *revocation) {
     SELKIE_ASSERT(revocation_set_lacks(set, revocation));
     struct held_revocation *held = find_by_name(set, revocation->name);
@@ -77,7 +82,7 @@ int revocation_set_add(selkie_node *node, struct revocation_set *set, const stru
         }
         add_item(node, set, held, revocation->name);
     }
-    fill_item(node, set, held, revocation);
+    set_item_revocation(node, set, held, revocation);
     return 0;
 }
 
@@ -91,6 +96,7 @@ int revocation_set_reserve(selkie_node *node, struct revocation_set *set, const 
     return count > set->count ? reserve_items(node, set, count) : 0;
 }
 
+/* Takes over the item of `other` for a name that is new to the set, and so allocates no item. */
 void revocation_set_merge(selkie_node *node, struct revocation_set *set, struct revocation_set *other) {
     for (uint32_t i = 0; i < other->count; i++) {
         const struct revocation revocation = other->items[i]->revocation;
@@ -100,7 +106,7 @@ void revocation_set_merge(selkie_node *node, struct revocation_set *set, struct 
             other->items[i] = NULL;
             add_item(node, set, held, revocation.name);
         }
-        fill_item(node, set, held, &revocation);
+        set_item_revocation(node, set, held, &revocation);
     }
 }
 

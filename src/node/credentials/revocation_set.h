@@ -1,4 +1,8 @@
-/* The revocations of one authority: for each name, the one with the highest `before`. The set only grows. */
+/* The revocations of one authority: for each name, the one with the highest `before`. The set only grows.
+ *
+ * A revocation revokes the certificates of its name whose serial is below `before`. The names are hashed into
+ * *buckets*. Members compare the sum of the hashes in each bucket, and the sum of all, the *digest*, to find what
+ * differs. */
 #ifndef SELKIE_NODE_CREDENTIALS_REVOCATION_SET_H
 #define SELKIE_NODE_CREDENTIALS_REVOCATION_SET_H
 

@@ -71,6 +71,7 @@ static bool is_prefix_pattern(struct pattern pattern) {
     return pattern.size > 0 && pattern.text[pattern.size - 1] == '*';
 }
 
+/* Returns true if the subject equals the pattern, or begins with what precedes the pattern's final `*`. */
 static bool matches(struct pattern pattern, enum pattern_kind kind, const char *subject) {
     const bool is_prefix = is_prefix_pattern(pattern);
     const size_t size = is_prefix ? pattern.size - 1 : pattern.size;
@@ -95,6 +96,8 @@ static bool is_too_wide(struct pattern pattern, enum right right, const char *su
     return right == RIGHT_TAG && strncmp(subject, OWNER_ID, strlen(OWNER_ID)) == 0 && pattern.size <= strlen(OWNER_ID);
 }
 
+/* Returns true if the list itself has this right with a pattern for the subject; with the subject NULL, any pattern
+ * will do. Unlike rights_allow, it ignores rights that imply others. */
 static bool lists_right(const char *rights, enum right right, const char *subject) {
     struct pattern pattern;
     while (rights_next_pattern(&rights, right, &pattern)) {
@@ -147,6 +150,7 @@ static const char *validate_pattern(enum right right, struct pattern pattern) {
     return NULL;
 }
 
+/* Checks one right of a list, which has `size` bytes. Returns NULL, or `errmsg` with what was expected. */
 static const char *validate_item(const char *item, size_t size, char errmsg[SELKIE_ERRMSG_SIZE]) {
     struct pattern pattern;
     const enum right right = read_right(item, size, &pattern);

@@ -1,4 +1,8 @@
-/* Rights, and the table of all places that check them. A list of rights is text: `service:web-*,store-read`. */
+/* Rights, and the table of all places that check them. A list of rights is text: `service:web-*,store-read`.
+ *
+ * The *pattern* of a right is what follows its name, as `web-*` does here. The *subject* is the name that the pattern
+ * must match, such as that of a service. The table `kinds` in rights.c has the name and the kind of pattern of each
+ * right. */
 #ifndef SELKIE_NODE_CREDENTIALS_RIGHTS_H
 #define SELKIE_NODE_CREDENTIALS_RIGHTS_H
 

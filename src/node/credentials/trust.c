@@ -27,6 +27,8 @@ struct selkie_revocation authority_describe_revocation(const struct authority *a
     return described;
 }
 
+/* Only a revocation that we lack is verified, because that is slow. `needs_review` makes the modules drop what the
+ * revocation covers. */
 int trust_add_revocation(selkie_node *node, struct authority *authority, const struct revocation *revocation) {
     if (!revocation_set_lacks(&authority->revocations, revocation)) {
         return 0;
@@ -49,7 +51,8 @@ static void free_revocations(selkie_node *node) {
     }
 }
 
-/* Makes the list of authorities follow the credential. */
+/* Rebuilds the list of authorities from the credential. An authority that stays keeps its revocations, and those of the
+ * other authorities are freed. */
 static void update_authorities(selkie_node *node) {
     struct trust *trust = node->trust;
     struct authority updated[SELKIE_AUTHORITIES_MAX] = {0};
@@ -69,6 +72,8 @@ static void update_authorities(selkie_node *node) {
 
 /* ---- Our own credential ---- */
 
+/* Allocates an empty trust. The credential has secrets, so its memory is locked against swapping if possible. Returns
+ * NULL if there is no memory. */
 static struct trust *create_trust(selkie_node *node) {
     struct trust *trust = node_allocate(node, sizeof *trust);
     struct credential *credential = trust != NULL ? sodium_malloc(sizeof *credential) : NULL;
@@ -82,6 +87,7 @@ static struct trust *create_trust(selkie_node *node) {
     return trust;
 }
 
+/* `needs_review` makes the modules drop what no longer counts under the new credential. */
 int trust_set_credential(selkie_node *node, const struct credential *credential) {
     if (node->trust == NULL) {
         node->trust = create_trust(node);
@@ -156,6 +162,7 @@ const char *selkie_node_missing_right(const selkie_node *node) {
     return node->missing_right;
 }
 
+/* The subject comes from the other member, so it is logged only if it is clean text. */
 bool trust_check_right(selkie_node *node, const struct certificate *certificate, enum right right,
                        const char *subject) {
     char missing[MISSING_RIGHT_SIZE], details[CERTIFIED_NAME_MAX + 32 + MISSING_RIGHT_SIZE];
@@ -179,6 +186,8 @@ enum validity trust_recheck(const selkie_node *node, const struct certificate *c
     return held != NULL && certificate->serial < held->revocation.before ? CERTIFICATE_REVOKED : CERTIFICATE_VALID;
 }
 
+/* Verifying a signature is slow, so a cache remembers the authority of a good certificate by the certificate's hash.
+ * Revocations and the set of authorities can change, so trust_recheck runs in either case. */
 enum validity trust_verify(selkie_node *node, struct certificate *certificate) {
     unsigned char hash[VERIFIED_HASH_SIZE];
     if (node->trust == NULL) {

@@ -79,7 +79,8 @@ bool event_queue_spend_budget(selkie_node *node, size_t size) {
         queue->spent = 0;
         queue->interval_start = node->now;
     }
-    size_t share = CLUSTER_BUDGET / (selkie_active_count(node->engine) + 1); /* P32.10 */
+    /* P32.10: all members, including us, get equal shares. */
+    size_t share = CLUSTER_BUDGET / (selkie_active_count(node->engine) + 1);
     size_t cost = max_size(event_log_footprint(size), COST_MIN);
     if (queue->spent >= share + queue->spent_before) {
         return false;
@@ -106,7 +107,8 @@ enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spre
 
 /* ---- Validation ---- */
 
-/* Returns false for a malformed event or query. Other kinds are not checked. */
+/* Returns false for a malformed event or query. Other kinds are not checked. Sets *lifetime_us to the lifetime of a
+ * query, and to NEVER for all other kinds. */
 static bool is_valid(const struct event_header *head, uint64_t *lifetime_us) {
     const char *name = (const char *)head->text;
     *lifetime_us = NEVER;
@@ -197,7 +199,7 @@ bool events_advance_clock(selkie_node *node, uint64_t clock) {
         return true;
     }
     if (ahead > CLOCK_STEP_MAX && events->knows_clock) {
-        if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) { /* P32.16 */
+        if (events->leapt_at != 0 && node->now - events->leapt_at < CLOCK_LEAP_INTERVAL) { /* P32.16: too soon */
             return false;
         }
         events->leapt_at = node->now;
@@ -210,11 +212,13 @@ bool events_advance_clock(selkie_node *node, uint64_t clock) {
     return true;
 }
 
-/* P42.8: most copies are duplicates, and need no verification. */
+/* Decides whether a received event is new and allowed, and then advances our clock to it. Sets event->is_confirmed.
+ * Returns SELKIE_NEW to accept the event, SELKIE_KNOWN to drop it, or SELKIE_REFUSED to drop the rest of its packet
+ * too. P42.8: most copies are duplicates, so we look for those before we verify the signature. */
 static enum selkie_verdict admit_event(selkie_node *node, struct event_header *head, struct event *event,
                                        const void *bytes, size_t size) {
     const struct events *events = &node->events;
-    if (event_log_contains(&events->log, event)) { /* P32.13 */
+    if (event_log_contains(&events->log, event)) { /* P32.13: only the first copy counts */
         return SELKIE_KNOWN;
     }
     const bool may_be_evicted = event_log_is_below_watermark(&events->log, event);
@@ -242,24 +246,27 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
     return SELKIE_NEW;
 }
 
+/* Adds a new event to the log, from which it is delivered later. Returns SELKIE_NEW if it should be forwarded. An event
+ * that may predate our join is held back: it is logged as already delivered, with the arrival time 0. */
 enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
     uint64_t lifetime_us;
-    if (!is_valid(head, &lifetime_us)) { /* P32.4 */
+    if (!is_valid(head, &lifetime_us)) { /* P32.4: a malformed event is ignored */
         return SELKIE_REFUSED;
     }
     if (!trust_accepts_unsigned(node) && !events->knows_clock && events->joined_at == 0 && is_alone(node)) {
-        return SELKIE_KNOWN; /* P32.23: it may be for our predecessor */
+        /* P32.23: a strict node has seen no member yet, so the event may be for a former process at our address. */
+        return SELKIE_KNOWN;
     }
     struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .signer = signer_bucket(head)};
     const enum selkie_verdict verdict = admit_event(node, head, &event, bytes, size);
     if (verdict != SELKIE_NEW) {
         return verdict;
     }
-    bool is_old = may_predate_join(node, head->time) && !event.is_confirmed;
-    event.delivered = is_old;
+    bool is_held_back = may_predate_join(node, head->time) && !event.is_confirmed;
+    event.delivered = is_held_back;
     event.authority = head->certificate.authority;
-    event.received_at = is_old ? 0 : node->now;
+    event.received_at = is_held_back ? 0 : node->now;
     event.ends_at = expiry_of(node, lifetime_us);
     enum event_added added = event_log_add(node, &event, bytes);
     if (added == EVENT_NO_MEMORY) {
@@ -270,10 +277,11 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
         return SELKIE_KNOWN;
     }
     snapshot_change(node, false);
-    if (is_old) {
+    if (is_held_back) {
         note_held_event(node);
     }
-    if (!is_old || !trust_accepts_unsigned(node)) { /* P42.15: if our base is too high, Known spreads our clock */
+    /* P42.15: a strict node starts repair for an old event too, so that a sender that is behind learns our clock. */
+    if (!is_held_back || !trust_accepts_unsigned(node)) {
         events->received_at = node->now;
         schedule_repair(node);
     }
@@ -313,13 +321,15 @@ static bool waits_for_clock(const selkie_node *node, const struct event_draft *d
            !(draft->kind == EVENT_KIND_QUERY && events_is_clock_check_overdue(node));
 }
 
-/* Returns true if an event may be published now. Otherwise starts what it has to wait for. */
+/* Returns true if an event may be published now, and then charges it to the pacing budget if there is one to keep.
+ * Otherwise starts what the event has to wait for. Once our leave is announced there is no later chance, so the event
+ * then needs only space in the log. */
 static bool prepare_to_publish(selkie_node *node, const struct event_draft *draft) {
-    bool is_last_chance = node_is_leaving(node) && !node->leave.delays_announcement; /* the leave is announced */
+    bool is_last_chance = node_is_leaving(node) && !node->leave.delays_announcement;
     if (events_await_clock(&node->events) && !is_last_chance) {
         return false;
     }
-    if (!make_log_space(node, 1, event_log_footprint(draft->size))) { /* P32.8 */
+    if (!make_log_space(node, 1, event_log_footprint(draft->size))) { /* P32.8: repair needs it in the log */
         return false;
     }
     if (is_alone(node) && node_is_joining(node) && draft->kind == EVENT_KIND_PLAIN && !is_last_chance) {
@@ -328,11 +338,11 @@ static bool prepare_to_publish(selkie_node *node, const struct event_draft *draf
     if (is_alone(node) || is_last_chance) {
         return true;
     }
-    if (waits_for_clock(node, draft)) { /* P32.9 */
+    if (waits_for_clock(node, draft)) { /* P32.9: members would ignore an event whose time is too low */
         schedule_ask(node);
         return false;
     }
-    if (is_gossip_congested(node)) { /* P32.10 */
+    if (is_gossip_congested(node)) { /* P32.10: let the backlog of gossip drain first */
         node_lower_deadline(node, DEADLINE_EVENT_GOSSIP, node->now + EVENT_PACING_INTERVAL);
         return false;
     }
@@ -361,7 +371,7 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
     if (event_log_add(node, &event, bytes) != EVENT_ADDED) {
         return false;
     }
-    events->clock++; /* P32.7 */
+    events->clock++; /* P32.7: our clock is now the event's time */
     events->received_at = node->now;
     events->published_at = node->now;
     node->stats.events_sent++;
@@ -380,7 +390,8 @@ static int validate_draft(selkie_node *node, const struct event_draft *draft) {
     if (error != 0) {
         return error;
     }
-    return event_size_for(node, draft->text_size) > limit ? SELKIE_NODE_E_EVENT_TOO_LARGE : 0; /* P32.5 */
+    /* P32.5: an event must fit into one datagram, with its header and any signature. */
+    return event_size_for(node, draft->text_size) > limit ? SELKIE_NODE_E_EVENT_TOO_LARGE : 0;
 }
 
 /* Returns false if the event has to stay in the queue. */
@@ -388,13 +399,15 @@ static bool try_to_publish(selkie_node *node, const struct event_draft *draft) {
     return prepare_to_publish(node, draft) && publish(node, draft);
 }
 
-/* A query that has timed out in the queue is dropped: nobody is waiting for its answers. */
+/* Publishes the queued events in order, until one has to wait; then tries again at the next pacing interval. Drops an
+ * event that our credential no longer allows, and a query that has timed out in the queue, because nobody is waiting
+ * for its answers. */
 static void publish_queued(selkie_node *node) {
     const struct event_draft *draft;
     while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
         if (validate_draft(node, draft) != 0) { /* the credential has changed */
             node->stats.events_dropped++;
-        } else if (draft->ends_at > node->now && !try_to_publish(node, draft)) { /* P32.8 */
+        } else if (draft->ends_at > node->now && !try_to_publish(node, draft)) {
             uint64_t interval_ends = node->events.queue.interval_start + EVENT_PACING_INTERVAL;
             node_lower_deadline(node, DEADLINE_ORDER,
                                 interval_ends > node->now ? interval_ends : node->now + EVENT_PACING_INTERVAL);
@@ -413,6 +426,8 @@ bool events_are_in_flight(const selkie_node *node) {
     return !is_alone(node) && (events->queue.count > 0 || is_gossiping);
 }
 
+/* Publishes the event at once if possible, and queues it otherwise. `text` is its name, a zero and its payload. Returns
+ * BUSY if the log is full, or if we have no `event` right and have used up the quota for such members. */
 int events_send(selkie_node *node, enum event_kind kind, const void *text, size_t size, uint64_t lifetime_us) {
     const struct event_queue *queue = &node->events.queue;
     const struct event_draft draft = {.kind = (uint8_t)kind,
@@ -427,15 +442,17 @@ int events_send(selkie_node *node, enum event_kind kind, const void *text, size_
     if (error != 0) {
         return error;
     }
-    if (!make_log_space(node, queue->count + 1, queue->bytes + event_log_footprint(draft.size))) { /* P32.6 */
+    /* P32.6: we accept an event only if the log could hold it together with all queued events. */
+    if (!make_log_space(node, queue->count + 1, queue->bytes + event_log_footprint(draft.size))) {
         return SELKIE_NODE_E_BUSY;
     }
     if (!event_quota_spend(node, trust_own(node), draft.size)) {
         return SELKIE_NODE_E_BUSY;
     }
     notice_own_pause(node);
-    bool is_next = queue->count == 0 && prepare_to_publish(node, &draft);
-    bool is_accepted = is_next ? publish(node, &draft) : event_queue_push(node, &draft);
+    /* The event is published at once only if it overtakes no queued event. */
+    bool may_publish_now = queue->count == 0 && prepare_to_publish(node, &draft);
+    bool is_accepted = may_publish_now ? publish(node, &draft) : event_queue_push(node, &draft);
     return is_accepted ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
@@ -482,11 +499,13 @@ bool events_await_clock(const struct events *events) {
     return events->joined_at != 0 && !events->knows_clock;
 }
 
+/* Sets our base, and holds back the undelivered events in the log that are at or below it. `base` is what the other
+ * members have told us. Ours stays higher if our snapshot had a higher clock. */
 void events_learn_clock(selkie_node *node, uint64_t base) {
     struct events *events = &node->events;
     events->knows_clock = true;
     events->joined_time = max_u64(events->joined_time, base);
-    if (!events->replays && base > events->base) { /* P32.23 */
+    if (!events->replays && base > events->base) { /* P32.23: old events are delivered only with replay_events */
         events->base = base;
     }
     events->is_base_ahead = events->base > base;
@@ -499,12 +518,14 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
             event_log_mark_delivered(&events->log, events->log.events[i]);
         }
     }
-    /* With a higher base we have to ask about the others' next events. An event of ours advances their clocks. */
+    /* P32.25: our base is above the others' clocks, so their next events would look old. Ours advances their clocks. */
     if (events->is_base_ahead) {
-        (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER); /* P32.25 */
+        (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER);
     }
 }
 
+/* Follows the membership: a returning member needs repair of older events, a new or returning one may have a later
+ * clock, and the first one that we see starts our join. A member's `history` says since when it had been silent. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification) {
     struct events *events = &node->events;
     const struct member_history *history = history_find(node, notification->member.slot);
@@ -517,11 +538,13 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
         events->absence_until = node->now + EVENT_RETENTION;
         schedule_repair(node);
     }
+    /* A member that has come up, restarted or refuted a suspicion may have a clock that is ahead of ours. */
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME ||
         notification->kind == SELKIE_NOTIFY_MEMBER_REFUTED) {
         events->clock_check.is_needed = true;
         events->clock_check.member = node_identity_of(&notification->member);
     }
+    /* We have seen our first member, so we now ask for the cluster's clock. */
     if (notification->kind == SELKIE_NOTIFY_ACTIVE && !events->knows_clock && events->joined_at == 0) {
         events->joined_at = node->now;
     }
@@ -549,6 +572,9 @@ void events_deliver(selkie_node *node, const struct event_header *head) {
     }
 }
 
+/* Takes the first undelivered event of the log. If its time leaves a gap after the last delivered time, it waits up to
+ * ORDER_WAIT for the missing events. After that it is delivered anyway, and we ask other members for what we have
+ * missed. */
 bool events_next(selkie_node *node, struct event_copy *next) {
     struct events *events = &node->events;
     node->deadlines[DEADLINE_ORDER] = NEVER;
@@ -561,9 +587,11 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     if (event == NULL) {
         return false;
     }
-    const bool is_ordered = event->time <= events->clock; /* P42.14 */
+    /* P42.14: an event whose time our clock has refused to follow takes no part in the order. */
+    const bool is_ordered = event->time <= events->clock;
     bool follows_gap = is_ordered && event->time > events->delivered_time + 1;
-    if (follows_gap && node->now - event_log_waiting_since(event) < ORDER_WAIT) { /* P32.17 */
+    /* P32.17: events before this one may be missing, so it waits a while for them. */
+    if (follows_gap && node->now - event_log_waiting_since(event) < ORDER_WAIT) {
         node_lower_deadline(node, DEADLINE_ORDER, event_log_waiting_since(event) + ORDER_WAIT);
         return false;
     }

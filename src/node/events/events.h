@@ -7,7 +7,13 @@
  *
  * Receivers ignore an event whose time is below their watermark or older than their membership, and repair works only
  * while the event is in the logs. So a sender publishes only when its clock is current and the logs have space. Until
- * then its events wait in the send queue, and when that is full it refuses more. */
+ * then its events wait in the send queue, and when that is full it refuses more.
+ *
+ * The *watermark* is the latest event that the log has evicted. To *publish* an event is to give it its time and start
+ * gossiping it; before that it is a *draft*. An Ask requests a member's clock and recent events, and Known is the
+ * answer. The *clock check* is such an Ask before we publish, when our clock may be behind. We *hold back* an event
+ * that may predate our join: it is in the log, but is delivered only if its sender *confirms* that it is new
+ * (senders.h). trust_accepts_unsigned is false only for a strict node. */
 #ifndef SELKIE_NODE_EVENTS_EVENTS_H
 #define SELKIE_NODE_EVENTS_EVENTS_H
 

@@ -36,7 +36,9 @@ static enum selkie_verdict receive_broadcast(selkie_node *node, struct event_hea
     return events_receive(node, head, bytes, size);
 }
 
-/* `sender` is NULL for our own broadcasts. */
+/* The engine calls this for each broadcast that it receives, and for our own, whose `sender` is NULL. Writes the
+ * broadcast's key, and returns SELKIE_NEW if the engine should spread it; we then schedule rounds for it. All markers
+ * have the same key, so each replaces its predecessor. */
 static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
     selkie_node *node = ctx;
     struct event_header head;
@@ -47,7 +49,8 @@ static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t siz
     enum selkie_verdict verdict = sender != NULL ? receive_broadcast(node, &head, bytes, size) : SELKIE_NEW;
     const struct key event_key = {.id = head.id, .size = size};
     memcpy(key, is_marker ? &marker_key : &event_key, sizeof event_key);
-    if (selkie_broadcasts_backlog(node->engine) == 0) { /* events that the engine could not queue were counted, too */
+    /* Our byte count includes events that the engine failed to queue, so correct it when the backlog is empty. */
+    if (selkie_broadcasts_backlog(node->engine) == 0) {
         node->events.backlog_bytes = 0;
     }
     if (verdict != SELKIE_NEW) {
@@ -101,7 +104,9 @@ static bool send_round(selkie_node *node) {
     return node->stats.datagrams_sent > sent_before;
 }
 
-/* Piggybacking is enough only for a backlog that fits into one packet. */
+/* Sends a round, and withdraws the latest marker after its last round. P32.12: after the scheduled rounds, the engine
+ * piggybacks the events on its other packets. That is enough only for a backlog that fits into one packet, so a larger
+ * backlog gets further rounds. */
 void event_gossip_run(selkie_node *node) {
     struct events *events = &node->events;
     bool has_sent = send_round(node);
@@ -111,7 +116,7 @@ void event_gossip_run(selkie_node *node) {
     events->gossiped_at = node->now;
     if (events->gossip_rounds > 1) {
         schedule_rounds(node, events->gossip_rounds - 1);
-    } else if (has_sent && events->backlog_bytes > node->max_payload_size) { /* P32.12 */
+    } else if (has_sent && events->backlog_bytes > node->max_payload_size) {
         schedule_rounds(node, 1);
     }
 }

@@ -1,4 +1,8 @@
-/* Gossip of events: they travel as broadcasts of the engine, and each node forwards new events immediately. */
+/* Gossip of events: they travel as broadcasts of the engine, and each node forwards new events immediately.
+ *
+ * The engine keeps the broadcasts that it still has to send in its *backlog*, each under a key that we supply. A
+ * *round* sends the backlog in packets of its own. A *marker* is a special event that measures how fast gossip spreads
+ * (propagation.h). */
 #ifndef SELKIE_NODE_EVENTS_GOSSIP_H
 #define SELKIE_NODE_EVENTS_GOSSIP_H
 

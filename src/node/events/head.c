@@ -19,7 +19,8 @@ uint64_t event_head_put(struct selkie_writer *writer, unsigned kind, uint64_t ti
     return codec_hash(0, before.next, before.left - writer->left);
 }
 
-/* P42.7: the body of a signed event has a size, and ends before the certificate and the signature. */
+/* Reads what follows the header of a signed event (P42.7): the size of the body, the body, the certificate and the
+ * signature, which is not verified here. Removes the mark of a signed event from head->kind. */
 static bool read_signed_body(struct selkie_reader *reader, struct event_header *head) {
     uint16_t text_size;
     if (!selkie_get_u16(reader, &text_size) || text_size > reader->left) {
@@ -33,6 +34,8 @@ static bool read_signed_body(struct selkie_reader *reader, struct event_header *
     return certificate_read(reader, &head->certificate) && reader->left == SIGNATURE_SIZE;
 }
 
+/* The first byte has the kind, and in its lowest bit whether the sender's address is IPv6. The Lamport time, which is
+ * never 0, and the sender follow. The rest is the body. */
 bool event_head_read_fields(const void *bytes, size_t size, struct event_header *head) {
     struct selkie_reader reader = {bytes, size, false};
     uint8_t flags = 0;
@@ -44,20 +47,23 @@ bool event_head_read_fields(const void *bytes, size_t size, struct event_header 
     head->text = reader.next;
     head->text_size = reader.left;
     head->certificate = (struct certificate){0};
+    /* The signed kinds are those from EVENT_KIND_SIGNED to just below twice that. */
     const bool is_signed = head->kind / EVENT_KIND_SIGNED == 1; /* higher kinds belong to later versions */
     return !is_signed || read_signed_body(&reader, head);
 }
 
+/* The ID lets us recognise copies of an event. For an unsigned event it is a hash of the header (P32.13). For a signed
+ * event it is a cryptographic hash of all but the signature (P42.8), so that no other event can have it. */
 bool event_head_read(const void *bytes, size_t size, struct event_header *head) {
     unsigned char hash[crypto_generichash_BYTES_MIN];
     if (!event_head_read_fields(bytes, size, head)) {
         return false;
     }
     if (head->certificate.bytes == NULL) {
-        head->id = codec_hash(0, bytes, size - head->text_size); /* P32.13 */
+        head->id = codec_hash(0, bytes, size - head->text_size);
         return true;
     }
-    crypto_generichash(hash, sizeof hash, bytes, size - SIGNATURE_SIZE, NULL, 0); /* P42.8 */
+    crypto_generichash(hash, sizeof hash, bytes, size - SIGNATURE_SIZE, NULL, 0);
     return selkie_get_u64(&(struct selkie_reader){hash, sizeof hash, false}, &head->id);
 }
 
@@ -66,6 +72,8 @@ bool query_is_reserved(const char *name) {
     return strncmp(name, prefix, sizeof prefix - 1) == 0;
 }
 
+/* Points *texts at a list of zero-terminated strings, which ends with an empty string, and advances the reader past the
+ * list. Returns false if the list does not end within the input. */
 static bool get_list(struct selkie_reader *reader, const char **texts) {
     *texts = (const char *)reader->next;
     for (const char *text = *texts; !reader->failed;) {

@@ -7,7 +7,7 @@
 
 enum { SLOTS_FIRST = 16, LIMIT_COUNT = 2 * EVENTS_MAX, LIMIT_BYTES = 2 * EVENTS_BYTES }; /* with the reserve */
 
-enum { EVENT_OVERHEAD = 41 }; /* P32.6 */
+enum { EVENT_OVERHEAD = 41 }; /* P32.6: what an event counts against the capacity beyond its size */
 
 static bool is_before(uint64_t time, uint64_t id, uint64_t other_time, uint64_t other_id) {
     return time != other_time ? time < other_time : id < other_id;
@@ -36,8 +36,9 @@ bool event_log_contains(const struct event_log *log, const struct event *event) 
     return index < log->count && log->events[index]->id == event->id && log->events[index]->time == event->time;
 }
 
+/* Checks the common watermark (P32.14), and that of the event's signer, which a strict node raises instead (P42.13). */
 bool event_log_is_below_watermark(const struct event_log *log, const struct event *event) {
-    return !is_above_watermark(log, event) || event->time <= log->signer_times[event->signer]; /* P32.14, P42.13 */
+    return !is_above_watermark(log, event) || event->time <= log->signer_times[event->signer];
 }
 
 uint64_t event_log_waiting_since(const struct event *event) {
@@ -58,10 +59,11 @@ static void free_event(selkie_node *node, struct event *event) {
 
 /* ---- Eviction ---- */
 
-/* Records that an event is gone from the log. Later copies at or below the watermark count as duplicates. */
+/* Records that an event is gone from the log. Later copies at or below the watermark count as duplicates. Also records
+ * the event's arrival, and its time if it is our own, because senders.h needs both to tell old events from new ones. */
 static void raise_watermark(selkie_node *node, const struct event *event) {
     struct event_log *log = &node->events.log;
-    if (!trust_accepts_unsigned(node)) { /* P42.13 */
+    if (!trust_accepts_unsigned(node)) { /* P42.13: one signer's times must not make another's events look old */
         log->signer_times[event->signer] = max_u64(log->signer_times[event->signer], event->time);
         if (event->time <= node->events.clock) {
             log->evicted_time = max_u64(log->evicted_time, event->time);
@@ -86,6 +88,8 @@ static struct event *first_to_evict(const selkie_node *node) {
     return is_by_time ? log->events[0] : LIST_FRONT(&log->by_arrival, struct event, by_arrival);
 }
 
+/* Removes the event that is next to be evicted: the one with the lowest time, or for a strict node the first to arrive.
+ * Raises the watermark and the floor of the event's sender, so that a later copy is not delivered again. */
 static void evict_first(selkie_node *node) {
     struct event_log *log = &node->events.log;
     struct event *first = first_to_evict(node);
@@ -93,7 +97,7 @@ static void evict_first(selkie_node *node) {
     SELKIE_ASSERT(log->bytes >= event_log_footprint(first->size));
     raise_watermark(node, first);
     event_sender_note_eviction(node, first);
-    event_log_mark_delivered(log, first);
+    event_log_mark_delivered(log, first); /* keeps the count of undelivered events right */
     log->bytes -= event_log_footprint(first->size);
     memmove(log->events + index, log->events + index + 1, (--log->count - index) * sizeof *log->events);
     list_remove(&log->by_arrival, &first->by_arrival);
@@ -143,7 +147,8 @@ static uint32_t evict_for(selkie_node *node, const struct event *event) {
     size_t bytes = event_log_footprint(event->size);
     uint32_t evictable = trust_accepts_unsigned(node) ? index_of(log, event) : log->count;
     for (; evictable > 0 && !fits_capacity(log, 1, bytes); evictable--) {
-        if (fits_reserve(log, bytes) && !may_evict_first(node, EVENT_RETENTION)) { /* P32.15 */
+        /* P32.15: use the reserve rather than evict a young or undelivered event. */
+        if (fits_reserve(log, bytes) && !may_evict_first(node, EVENT_RETENTION)) {
             break;
         }
         evict_first(node);
@@ -151,6 +156,8 @@ static uint32_t evict_for(selkie_node *node, const struct event *event) {
     return index_of(log, event);
 }
 
+/* Evicts events if necessary, and inserts a copy in the order of time and in the order of arrival. An event at or below
+ * a watermark counts as a duplicate, unless its sender has confirmed that it is new. */
 enum event_added event_log_add(selkie_node *node, const struct event *event, const void *bytes) {
     struct event_log *log = &node->events.log;
     if (event_log_contains(log, event) || (!event->is_confirmed && event_log_is_below_watermark(log, event))) {
@@ -158,7 +165,8 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
     }
     size_t footprint = event_log_footprint(event->size);
     uint32_t index = evict_for(node, event);
-    if (!fits_reserve(log, footprint)) { /* it would be the next one to evict */
+    /* The log is full of later events, so this one counts as evicted at once. */
+    if (!fits_reserve(log, footprint)) {
         raise_watermark(node, event);
         return EVENT_DUPLICATE;
     }
@@ -167,8 +175,9 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
         return EVENT_NO_MEMORY;
     }
     *copy = *event;
-    if (index < log->count && !log->events[index]->delivered && !trust_accepts_unsigned(node)) { /* P42.13 */
-        /* It sorts before an event that is already waiting, and must not restart that wait. */
+    if (index < log->count && !log->events[index]->delivered && !trust_accepts_unsigned(node)) {
+        /* P42.13: the event sorts before one that already waits for missing predecessors. It counts as waiting since
+         * the same time, or a trickle of events with low times could stop all delivery. */
         const uint64_t late_us = node->now - event_log_waiting_since(log->events[index]);
         copy->late_ms = (uint16_t)min_u64((late_us + 999) / 1000, UINT16_MAX);
     }
@@ -176,6 +185,7 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
     copy->bytes[event->size] = '\0';
     memmove(log->events + index + 1, log->events + index, (log->count - index) * sizeof *log->events);
     log->events[index] = copy;
+    /* An event that predates our membership goes to the front, so that it is evicted first. */
     list_insert_after(&log->by_arrival, event->received_at != 0 ? log->by_arrival.last : NULL, &copy->by_arrival);
     log->count++;
     log->bytes += footprint;
@@ -190,11 +200,11 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
 /* Searches from the end, because undelivered events are usually the latest. */
 struct event *event_log_next_undelivered(const struct event_log *log) {
     struct event *first = NULL;
-    for (uint32_t i = log->count, left = log->undelivered; left > 0; i--) {
-        SELKIE_ASSERT(i >= left);
+    for (uint32_t i = log->count, undelivered_left = log->undelivered; undelivered_left > 0; i--) {
+        SELKIE_ASSERT(i >= undelivered_left);
         if (!log->events[i - 1]->delivered) {
             first = log->events[i - 1];
-            left--;
+            undelivered_left--;
         }
     }
     return first;

@@ -5,8 +5,12 @@
  * event for EVENT_RETENTION, and senders stop when that fills the log's capacity. Since they notice this with a delay,
  * the log has a reserve of the same size again. Only when that is full too does it evict young events.
  *
- * With credentials, times cannot be trusted: the log evicts in the order of arrival, and has a watermark for each signer.
- * senders.h has the exception for a new event below a watermark. */
+ * With credentials, times cannot be trusted: the log evicts in the order of arrival, and has a watermark for each
+ * signer. senders.h has the exception for a new event below a watermark.
+ *
+ * The watermark for a signer is shared by all certified names with the same hash: `signer` is that hash.
+ * trust_accepts_unsigned is false only for a strict node, one with credentials alone. An event with received_at 0
+ * predates our membership. */
 #ifndef SELKIE_NODE_EVENTS_LOG_H
 #define SELKIE_NODE_EVENTS_LOG_H
 

@@ -27,6 +27,7 @@ static void put_delays(struct selkie_writer *writer, const struct delays *delays
     }
 }
 
+/* Reads the body of a marker: a count, and that many delays in milliseconds. Ignores those beyond DELAYS_MAX. */
 static struct delays read_delays(const struct event_header *head) {
     struct selkie_reader reader = {head->text, head->text_size, false};
     struct delays delays = {0};
@@ -41,6 +42,7 @@ static struct delays read_delays(const struct event_header *head) {
 
 /* ---- The histogram ---- */
 
+/* Adds the delays of one marker to the histogram, and remembers the slowest. The last bucket has no upper limit. */
 static void count_delays(selkie_node *node, const struct delays *delays) {
     struct selkie_node_propagation *histogram = &node->propagation.histogram;
     uint64_t slowest_us = 0;
@@ -98,7 +100,9 @@ void propagation_init(selkie_node *node, uint64_t every_us) {
 
 /* ---- Sending markers ---- */
 
-/* The wall-clock time replaces the generation. It makes the marker's ID unique, and orders concurrent markers. */
+/* Gossips a new marker with the delays of our previous one, and adds those to our own histogram. The sender's
+ * generation in a marker is replaced by the wall-clock time, which makes the marker's ID unique, and orders concurrent
+ * markers. */
 static void send_marker(selkie_node *node) {
     struct propagation *propagation = &node->propagation;
     unsigned char text[MARKER_TEXT_MAX], bytes[EVENT_MAX];
@@ -148,13 +152,14 @@ static bool is_new(const struct marker *marker, const struct marker *latest) {
     return marker->wall_ms != latest->wall_ms ? marker->wall_ms > latest->wall_ms : marker->id > latest->id;
 }
 
-/* Confirmations go only to members, so that a forged marker cannot direct packets elsewhere. */
+/* Confirms a marker to its sender, with a probability that makes about CONFIRMERS members do so (P32.35). Confirmations
+ * go only to active members, so that a forged marker cannot direct packets elsewhere. */
 static void maybe_confirm(selkie_node *node, const struct event_header *head) {
     unsigned char payload[1 + 8];
     struct selkie_writer writer = {payload, sizeof payload, false};
     struct selkie_member sender = {.struct_size = sizeof sender};
     if (node_find_active(node, &head->sender, &sender) &&
-        random_below(node, selkie_active_count(node->engine)) < CONFIRMERS) { /* P32.35 */
+        random_below(node, selkie_active_count(node->engine)) < CONFIRMERS) {
         struct selkie_inet to = node_identity_of(&sender);
         selkie_put_u8(&writer, PAYLOAD_CONFIRMATION);
         selkie_put_u64(&writer, head->id);
@@ -162,6 +167,8 @@ static void maybe_confirm(selkie_node *node, const struct event_header *head) {
     }
 }
 
+/* Counts the delays in a new and authentic marker, and postpones our own next marker, because another member is sending
+ * them. The generation field of a marker holds its sender's wall-clock time. */
 enum selkie_verdict propagation_receive_marker(selkie_node *node, struct event_header *head, const void *bytes,
                                                size_t size) {
     const struct marker marker = {
@@ -176,7 +183,7 @@ enum selkie_verdict propagation_receive_marker(selkie_node *node, struct event_h
     const struct delays delays = read_delays(head);
     count_delays(node, &delays);
     node->propagation.latest = marker;
-    wait_for_marker(node, 2); /* gossip may miss this member once */
+    wait_for_marker(node, 2); /* two periods, because gossip may miss us once */
     maybe_confirm(node, head);
     return SELKIE_NEW;
 }

@@ -1,7 +1,11 @@
 /* Measures propagation latency: selkie/propagation.h. Section 32 of docs/protocol/node.md has the rules.
  *
  * A marker is gossiped like an event, but stays out of the log, the Lamport clock and the snapshot. Otherwise an idle
- * cluster would run repair half of the time, write to its disks every minute, and evict real events for markers. */
+ * cluster would run repair half of the time, write to its disks every minute, and evict real events for markers.
+ *
+ * One member sends a *marker* in each period. A few random receivers *confirm* it, and the sender notes the time until
+ * each confirmation as a *delay*. Its next marker carries those delays, so that all members can add them to their
+ * histograms. */
 #ifndef SELKIE_NODE_EVENTS_PROPAGATION_H
 #define SELKIE_NODE_EVENTS_PROPAGATION_H
 

@@ -22,7 +22,8 @@ enum {
 
 /* ---- Which members a joining node trusts for its base (P42.15) ---- */
 
-/* Chooses a random active member with an `event` right. Returns false if there is none, or if a shared key counts. */
+/* Chooses a random active member with an `event` right. A joining node prefers such a member as the source of its base
+ * (P42.15). Returns false if there is none, or if we are not strict, so that rights do not matter. */
 static bool pick_event_sender(const selkie_node *node, struct selkie_inet *chosen) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -74,11 +75,13 @@ static uint64_t recent_since(const selkie_node *node) {
     return node->now > recent_us ? node->now - recent_us : 1;
 }
 
-/* Lists the events that arrived at or after `since`, newest first. `echo` is for KNOWN_FLOOR. */
+/* Sends Known with the hashes of the unexpired events that arrived at or after `since`, newest first, in as many
+ * payloads as they need (P32.19), and at least one. With KNOWN_FLOOR, the salt is `echo`, the token of the Ask that we
+ * answer. */
 static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t flags, uint64_t base, uint64_t since,
                        uint64_t echo) {
     const struct event_log *log = &node->events.log;
-    uint32_t left = log->count;
+    uint32_t unvisited = log->count;
     do {
         unsigned char payload[PAYLOAD_MAX];
         struct selkie_writer writer = {payload, node->max_payload_size, false};
@@ -91,17 +94,19 @@ static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t 
         selkie_put_u64(&writer, node->events.clock);
         selkie_put_u64(&writer, base);
         selkie_put_u64(&writer, salt);
-        for (; left > 0 && writer.left >= 2; left--) {
-            const struct event *event = log->events[left - 1];
+        for (; unvisited > 0 && writer.left >= 2; unvisited--) {
+            const struct event *event = log->events[unvisited - 1];
             if (event->received_at >= since && event->ends_at > node->now) {
                 selkie_put_u16(&writer, short_hash(event->id, salt));
             }
         }
         envelope_send(node, to, payload, (size_t)(writer.next - payload));
-    } while (left > 0); /* P32.19 */
+    } while (unvisited > 0);
 }
 
-/* When all members start at once, nobody knows the clock, and all answers are guesses. */
+/* Handles the base in an answer to our Ask while we join. A certain base completes the join. Of guesses we keep the
+ * highest, to use if nothing better arrives soon: when all members start at once, nobody knows the clock, and all
+ * answers are guesses. */
 static void receive_base(selkie_node *node, uint64_t base, bool is_guess) {
     struct events *events = &node->events;
     if (!is_guess) {
@@ -124,6 +129,8 @@ static void finish_clock_check(selkie_node *node, const struct selkie_inet *from
     }
 }
 
+/* Follows the sender's clock. If this Known answers our Ask, takes the base or floor from it, and may end the check of
+ * our clock that precedes publishing. Then replies with a Want for the listed events that we lack. */
 void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                                 size_t size) {
     struct selkie_reader reader = {bytes + 1, size - 1, false};
@@ -143,11 +150,13 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     if (!selkie_get_u64(&reader, &ours.salt)) {
         return;
     }
-    const bool has_clock = events_advance_clock(node, clock);
-    if (!has_clock && trust_accepts_unsigned(node)) { /* signed events count whatever their times are (P42.14) */
+    const bool is_clock_followed = events_advance_clock(node, clock);
+    /* A strict node goes on, because signed events count whatever their times are (P42.14). */
+    if (!is_clock_followed && trust_accepts_unsigned(node)) {
         return;
     }
-    if (has_clock && (flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
+    if (is_clock_followed && (flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
+        /* P42.15: a peer with credentials may be hostile, so its base counts only up to its own clock. */
         receive_base(node, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
     }
     if ((flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
@@ -161,13 +170,13 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     }
     selkie_put_u8(&writer, PAYLOAD_WANT);
     selkie_put_u64(&writer, ours.salt);
-    size_t head = writer.left;
+    size_t space_without_hashes = writer.left;
     while (writer.left >= sizeof hash && selkie_get_u16(&reader, &hash)) { /* the rest waits for the next round */
         if (!hashes_contain(&ours, hash)) {
             selkie_put_u16(&writer, hash);
         }
     }
-    if (writer.left < head) {
+    if (writer.left < space_without_hashes) {
         events_note_missing(node);
         envelope_send(node, from, payload, (size_t)(writer.next - payload));
     }
@@ -195,6 +204,8 @@ static void batch_flush(selkie_node *node, const struct selkie_inet *to, struct 
     batch_init(node, batch);
 }
 
+/* P32.20: replies with the unexpired events that have the wanted hashes, the oldest first, up to about REPLY_BYTES_MAX.
+ * Each event is preceded by its size in two bytes. One that does not fit into an empty payload is skipped. */
 void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                                size_t size) {
     struct selkie_reader reader = {bytes + 1, size - 1, false};
@@ -207,7 +218,7 @@ void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from
         hashes_add(&wanted, hash);
     }
     batch_init(node, &batch);
-    for (uint32_t i = 0; i < log->count && batch.sent < REPLY_BYTES_MAX; i++) { /* P32.20 */
+    for (uint32_t i = 0; i < log->count && batch.sent < REPLY_BYTES_MAX; i++) {
         const struct event *event = log->events[i];
         if (!hashes_contain(&wanted, short_hash(event->id, wanted.salt)) || event->ends_at <= node->now) {
             continue;
@@ -223,7 +234,8 @@ void event_repair_receive_want(selkie_node *node, const struct selkie_inet *from
     batch_flush(node, from, &batch);
 }
 
-/* A marker is valid only in gossip: by the time of repair it is too old to measure anything. */
+/* Receives the events that our Want has asked for, each preceded by its size. Skips markers, the special events that
+ * measure how fast gossip spreads: one that came by repair would distort that measurement. */
 void event_repair_receive_events(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                                  size_t size) {
     (void)from;
@@ -265,34 +277,39 @@ static uint64_t clock_at(const selkie_node *node, uint64_t then) {
     return max_u64(max_u64(events->log.last_time, events->log.evicted_time), events->joined_time);
 }
 
+/* Answers an Ask with Known. The Ask says how long ago its sender joined, and the base in our answer is the time of the
+ * last event from before then. An Ask for our floor names a generation, and has a token that we echo. */
 void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                               size_t size) {
     struct selkie_reader reader = {bytes + 1, size - 1, false};
     uint8_t flags = 0;
-    uint64_t joined_us = 0;
+    uint64_t since_join_us = 0;
     selkie_get_u8(&reader, &flags);
-    if (!selkie_get_u64(&reader, &joined_us)) {
+    if (!selkie_get_u64(&reader, &since_join_us)) {
         return;
     }
-    uint64_t joined_at = node->now > joined_us ? node->now - joined_us : 0;
+    uint64_t asker_joined_at = node->now > since_join_us ? node->now - since_join_us : 0;
     if ((flags & ASK_FLOOR) != 0) { /* P42.22: we cannot speak for a former process at our address */
         uint64_t generation = 0, echo;
         selkie_get_u64(&reader, &generation);
         if (selkie_get_u64(&reader, &echo) && generation == selkie_inet_generation(node_self(node))) {
-            send_known(node, from, KNOWN_FLOOR, event_sender_own_floor(node, joined_at), recent_since(node), echo);
+            send_known(node, from, KNOWN_FLOOR, event_sender_own_floor(node, asker_joined_at), recent_since(node),
+                       echo);
         }
         return;
     }
     /* If we joined after the asker, our base may be too high for it. */
-    const bool is_authoritative = node->events.knows_clock && node->events.joined_at <= joined_at;
+    const bool is_authoritative = node->events.knows_clock && node->events.joined_at <= asker_joined_at;
     const uint8_t answer_flags = is_authoritative ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS;
     const uint64_t since = (flags & ASK_ALL) != 0 ? 0 : recent_since(node);
-    send_known(node, from, answer_flags, clock_at(node, joined_at), since, 0);
+    send_known(node, from, answer_flags, clock_at(node, asker_joined_at), since, 0);
 }
 
 /* ---- Timers ---- */
 
-/* Asks for the clock, or completes the join without an answer. */
+/* Asks a few members for the clock and our base, among them one with an `event` right if we are strict, and repeats
+ * that from the timer. If only guesses arrive, or nothing, it completes the join after a while with the highest guess,
+ * or with 0. */
 static void sync_clock_on_join(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other = {0};
@@ -301,17 +318,19 @@ static void sync_clock_on_join(selkie_node *node) {
         events_learn_clock(node, events->answered_base);
         return;
     }
-    const bool knows_sender = pick_event_sender(node, &other);
-    if (knows_sender) {
+    const bool has_event_sender = pick_event_sender(node, &other);
+    if (has_event_sender) {
         send_ask(node, &other);
     }
-    for (unsigned i = knows_sender; i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
+    for (unsigned i = has_event_sender; i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
         send_ask(node, &other);
     }
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_ASK_INTERVAL);
 }
 
-/* Only a member with events to publish needs a current clock, so the check costs nothing at rest. */
+/* Sends the Asks that check our clock before we publish: first to the member that came up last, whose clock may be
+ * ahead, and from the second attempt on also to random members. Only a member with queued events needs a current clock,
+ * so the check costs nothing at rest. */
 static void check_clock(selkie_node *node) {
     struct clock_check *check = &node->events.clock_check;
     struct selkie_inet other;
@@ -335,7 +354,7 @@ static void check_clock(selkie_node *node) {
 static void pull_missing(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other;
-    if (node->now >= events->pulls_until) { /* P32.21 */
+    if (node->now >= events->pulls_until) { /* P32.21: there was no such sign recently */
         return;
     }
     if (node->now - events->asked_at >= EVENTS_PULL_INTERVAL && node_pick_active(node, &other)) {
@@ -344,6 +363,8 @@ static void pull_missing(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
 }
 
+/* Sends Known to a random member once per EVENTS_REPAIR_INTERVAL, while we have recent events. With the option
+ * replay_events, a node that has just joined also sends Ask, to get the events from before its join. */
 static void repair_periodically(selkie_node *node) {
     struct events *events = &node->events;
     struct selkie_inet other;

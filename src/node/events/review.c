@@ -12,7 +12,9 @@ static bool is_still_trusted(const selkie_node *node, const struct event *event)
     return validity == CERTIFICATE_VALID || (validity == CERTIFICATE_UNTRUSTED && trust_accepts_unsigned(node));
 }
 
-/* P42.11: an expired event stays in the log, but repair neither lists nor sends it. */
+/* Marks each event that we no longer trust as expired (ends_at 0) and as delivered, and stops gossiping it. P42.11: the
+ * event stays in the log, but repair neither lists nor sends it. We also forget the floors, the times up to which each
+ * sender's events count as old, because a stolen certificate may have raised them. */
 void events_review(selkie_node *node) {
     struct event_log *log = &node->events.log;
     event_senders_forget_floors(node);

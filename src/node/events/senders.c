@@ -20,7 +20,8 @@ bool event_senders_are_asked(const selkie_node *node) {
     return !trust_accepts_unsigned(node) || node->events.is_base_ahead;
 }
 
-/* Returns NULL unless this identity is an active member. For a strict node it must also have this certified name. */
+/* Returns the floor and the state of our Asks for this identity, which live in its member's slot. Returns NULL unless
+ * the identity is another active member. For a strict node that member must also have this certified name. */
 static struct event_sender *find_sender(const selkie_node *node, const struct selkie_inet *identity,
                                         const char *certified_name) {
     struct selkie_member member;
@@ -55,7 +56,9 @@ static uint64_t look_back_us(const selkie_node *node) {
     return min_u64(min_u64(member_us, kept_us), LOOK_BACK_MAX);
 }
 
-/* Returns true if it has sent an Ask. */
+/* Asks a sender for its floor, unless it has answered or was asked just now. Returns true if an Ask was sent. The Ask
+ * says how far back events count as new for us, and which generation of the member we mean. It ends with our current
+ * time, which the answer echoes. */
 static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const struct selkie_inet *identity) {
     if (sender->asked_at == NEVER) {
         return false; /* it has answered */
@@ -97,6 +100,8 @@ static struct event_sender *sender_of_held(const selkie_node *node, const struct
     return find_sender(node, &head->sender, head->certificate.name);
 }
 
+/* Repeats the Asks in each EVENTS_PULL_INTERVAL, for the newest events first, and up to ASKS_AT_ONCE. Stops at
+ * `holds_until`, some time after the last event was held back. */
 void event_senders_ask_again(selkie_node *node) {
     struct events *events = &node->events;
     struct event_header head;
@@ -122,6 +127,8 @@ static bool is_awaited(const selkie_node *node, const struct event_sender *sende
            asked_at <= sender->asked_at && node->now - asked_at < ANSWER_WITHIN;
 }
 
+/* In a session (node->peer), the sender is the session's peer, whatever the source address is. `asked_at` is the time
+ * of our Ask, as the answer echoes it. */
 void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from, uint64_t floor, uint64_t asked_at) {
     struct event_log *log = &node->events.log;
     struct selkie_member member;
@@ -151,6 +158,7 @@ void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from,
 void event_sender_note_eviction(selkie_node *node, const struct event *event) {
     struct event_header head;
     struct selkie_member member;
+    /* Skip an event that was held back, one that is unsigned, and one that is revoked, in that order. */
     if (event->received_at == 0 || event->authority == 0 || event->ends_at == 0 ||
         !event_head_read_fields(event->bytes, event->size, &head) ||
         !selkie_find(node->engine, &head.sender, &member)) {

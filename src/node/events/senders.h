@@ -2,7 +2,11 @@
  *
  * A hostile member can drive clocks apart: whatever limit keeps it from exhausting them, it can move one member to where
  * another may not follow. So with credentials, our base and watermarks only say that an event may be old. Its sender
- * decides. It tells us its *floor*, the time above which its events are new to us, and our evictions raise that. */
+ * decides. It tells us its *floor*, the time above which its events are new to us, and our evictions raise that.
+ *
+ * We request a floor with an Ask. Until the answer arrives, an event that may predate our join is *held back*: it is in
+ * the log with received_at 0, and is not delivered. A sender's `asked_at` is 0 before our first Ask, and NEVER once it
+ * has answered. */
 #ifndef SELKIE_NODE_EVENTS_SENDERS_H
 #define SELKIE_NODE_EVENTS_SENDERS_H
 

@@ -25,6 +25,7 @@ static bool is_key_query_without_key(const selkie_node *node, uint8_t kind, cons
     return kind == EVENT_KIND_QUERY && strcmp(name, KEY_QUERY) == 0 && !trust_accepts_unsigned(node);
 }
 
+/* A revoked member may not even send the events that need no right. */
 int event_require_right(selkie_node *node, uint8_t kind, const char *name) {
     const enum right right = right_for(kind, name);
     if (right == RIGHT_NONE) {
@@ -41,7 +42,9 @@ bool may_send_events(const struct certificate *certificate) {
     return certificate == NULL || rights_allow(certificate->rights, RIGHT_EVENT, NULL);
 }
 
-/* P42.12 */
+/* P42.12: a signer without an `event` right can still send markers and built-in queries. The quota keeps it from
+ * filling the event log with those. It applies per period of EVENT_RETENTION, and names with the same hash share
+ * one. */
 bool event_quota_spend(selkie_node *node, const struct certificate *signer, size_t size) {
     struct event_quota *quota = &node->events.quota;
     if (may_send_events(signer)) {
@@ -65,6 +68,7 @@ size_t event_size_for(const selkie_node *node, size_t text_size) {
     return trust_own(node) != NULL ? size + sizeof(uint16_t) + trust_own(node)->size + SIGNATURE_SIZE : size;
 }
 
+/* With a certificate, the body is preceded by its size, and followed by the certificate and the signature (P42.7). */
 size_t event_encode(const selkie_node *node, unsigned char bytes[EVENT_MAX], struct event_header *head) {
     const struct certificate *own = trust_own(node);
     struct selkie_writer writer = {bytes, EVENT_MAX, false};
@@ -91,15 +95,16 @@ const struct certificate *event_signer(const struct event_header *head) {
     return head->certificate.authority != 0 ? &head->certificate : NULL;
 }
 
-/* SELKIE_REFUSED also drops the rest of the packet. An honest member may relay what we refuse, if it lacks a revocation
- * or still has the key, so only a forgery gets that verdict. */
+/* Returns SELKIE_KNOWN to drop only this event, and SELKIE_REFUSED to drop the rest of its packet too. An honest member
+ * may relay an event that we do not accept, if it lacks a revocation or still has the shared key, so only a forged
+ * signature gets SELKIE_REFUSED. */
 enum selkie_verdict event_verify(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
     struct certificate *certificate = &head->certificate;
     const char *name = (const char *)head->text;
     if (node->trust == NULL || (certificate->bytes == NULL && trust_accepts_unsigned(node))) {
         return SELKIE_NEW;
     }
-    if (certificate->bytes == NULL || trust_verify(node, certificate) != CERTIFICATE_VALID) { /* P42.9 */
+    if (certificate->bytes == NULL || trust_verify(node, certificate) != CERTIFICATE_VALID) {
         problem_report(node, PROBLEM_UNAUTHENTIC, NULL, "an event has no valid certificate");
         return SELKIE_KNOWN;
     }

@@ -1,4 +1,7 @@
-/* Parses and rewrites the text of key files. */
+/* Parses and rewrites the text of key files.
+ *
+ * A key file has one key per line, in hexadecimal, and comments that begin with `#`. The first key is the primary key,
+ * which encrypts. A *block* is a key with the comments directly above it. */
 #include "selkie/key_file.h"
 
 #include <sodium.h>
@@ -28,7 +31,8 @@ static enum line_kind read_key(struct line *line, const char *from, const char *
     return size == SELKIE_KEY_SIZE ? LINE_KEY : LINE_INVALID;
 }
 
-/* Returns false at the end. */
+/* Finds and classifies the line that begins at `at`, ignoring blanks at both ends. Returns false at the end of the
+ * text. */
 static bool next_line(struct line *line, const char *at, const char *end) {
     if (at == end) {
         return false;
@@ -69,6 +73,7 @@ static bool has_key(const struct selkie_keys *keys, const unsigned char *key) {
     return false;
 }
 
+/* Adds the key of this line to `keys`, unless the line has none or the key is a repetition. Returns 0 or an error. */
 static int read_line(struct selkie_keys *keys, const struct line *line) {
     if (line->kind == LINE_INVALID) {
         return SELKIE_NODE_E_INVALID;
@@ -83,6 +88,8 @@ static int read_line(struct selkie_keys *keys, const struct line *line) {
     return 0;
 }
 
+/* Parses a key file, which must have at least one key. After an error only keys->line is set: to the number of the bad
+ * line, or to 0 if there is no key. */
 int selkie_keys_read(struct selkie_keys *keys, const char *text, size_t size) {
     struct selkie_keys found = {.count = 0};
     struct line line;
@@ -134,7 +141,8 @@ struct block {
     const char *begin, *end;
 };
 
-/* Finds the first block with this key, or with any if it is NULL. */
+/* Finds the first block with this key, or with any key if `key` is NULL. If there is none, returns an empty block at
+ * `end`. */
 static struct block find_block(const char *text, const char *end, const unsigned char *key) {
     const char *comments = NULL;
     struct line line;
@@ -165,7 +173,8 @@ static void copy_lines(struct out *out, const char *at, const char *end, const u
     }
 }
 
-/* Copies the text, and moves the primary key before all other keys. */
+/* Copies the text without the key `removed`, and puts the block of the primary key before all other blocks. If the text
+ * lacks the primary key, that key gets a new line there. */
 static void copy_primary_first(struct out *out, const char *text, const char *end, const unsigned char *primary,
                                const unsigned char *removed) {
     struct block first = find_block(text, end, NULL), moved = find_block(text, end, primary);
@@ -180,6 +189,8 @@ static void copy_primary_first(struct out *out, const char *text, const char *en
     copy_lines(out, moved.end, end, removed);
 }
 
+/* Rewrites a key file for a change, and keeps its comments: the primary key moves to the front, the removed key is left
+ * out, and keys that the file lacks are appended. Like snprintf, it truncates the output, and returns the full size. */
 size_t selkie_keys_write(char *out_text, size_t out_size, const char *text, size_t size,
                          const struct selkie_node_key_change *change) {
     struct out out = {out_text, out_size > 0 ? out_size - 1 : 0, 0};

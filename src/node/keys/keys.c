@@ -22,6 +22,7 @@ static void key_dates_stop_use(selkie_node *node, struct key_dates *dates) {
     dates->used_until_ms = node_wall_clock_ms(node);
 }
 
+/* keys->former has the dates that the previous run stored, by the hash of each key. */
 void key_dates_init(selkie_node *node) {
     struct keys *keys = &node->keys;
     for (uint32_t i = 0; i < keys->count; i++) {
@@ -34,6 +35,8 @@ void key_dates_init(selkie_node *node) {
     }
 }
 
+/* Loads the dates that the previous run stored in the snapshot into keys->former, from which key_dates_init takes them.
+ * Stops at an incomplete entry. */
 void key_dates_read(selkie_node *node, struct selkie_reader reader) {
     struct keys *keys = &node->keys;
     keys->former_count = 0;
@@ -76,7 +79,8 @@ static bool is_hexadecimal(unsigned char c) {
     return is_digit || is_lower_case || is_upper_case;
 }
 
-/* The chance that 32 random bytes look like that is 1 in 10^13. */
+/* A key file has white space and hexadecimal digits, or begins with a comment, which may have any printable character.
+ * The chance that 32 random bytes look like that is 1 in 10^13. */
 bool keys_is_file_text(const unsigned char *key) {
     const bool is_comment = key[0] == '#';
     bool is_text = true;
@@ -137,6 +141,8 @@ static bool allocate_secrets(struct keys *keys) {
     return keys->secret != NULL;
 }
 
+/* Appends the key, with its hint and its hash, unless we have it. Refuses bytes that look like the text of a key file,
+ * which a program may pass by mistake. */
 int keys_add(struct keys *keys, const void *key) {
     unsigned char hash[crypto_generichash_BYTES_MIN];
     if (keys_is_file_text((const unsigned char *)key)) {
@@ -159,6 +165,7 @@ int keys_add(struct keys *keys, const void *key) {
     return 0;
 }
 
+/* Swaps two entries of the keyring, with their hints and dates. */
 static void swap_keys(struct keys *keys, uint32_t a, uint32_t b) {
     SELKIE_ASSERT(a < keys->count && b < keys->count);
     unsigned char secret[SELKIE_KEY_SIZE], hint = keys->hints[a];
@@ -173,6 +180,8 @@ static void swap_keys(struct keys *keys, uint32_t a, uint32_t b) {
     keys->dates[b] = dates;
 }
 
+/* Adds a key to a running node. A new key gets its dates, and is noted in the snapshot at once. It may also change
+ * which members we accept, so the modules review their state. */
 int keys_install(selkie_node *node, const void *key) {
     struct keys *keys = &node->keys;
     uint32_t before = keys->count;
@@ -185,6 +194,8 @@ int keys_install(selkie_node *node, const void *key) {
     return error;
 }
 
+/* Makes an installed key the primary key. The other keys keep their order, and the snapshot is stored at once, because
+ * it has the time at which the former primary key went out of use. */
 int keys_use(selkie_node *node, const void *key) {
     struct keys *keys = &node->keys;
     uint32_t found = find_key(keys, key);
@@ -201,20 +212,21 @@ int keys_use(selkie_node *node, const void *key) {
     return 0;
 }
 
+/* Erases a key, so that it decrypts nothing from now on (P31.12). The other keys keep their order. */
 int keys_remove(selkie_node *node, const void *key) {
     struct keys *keys = &node->keys;
     uint32_t found = find_key(keys, key);
     if (found == keys->count) {
         return SELKIE_NODE_E_UNKNOWN_KEY;
     }
-    /* The primary key can only be removed if it is the last key, and a certificate replaces it. */
-    if (found == 0 && (keys->count > 1 || trust_own(node) == NULL)) { /* P31.11 */
+    /* P31.11: the primary key can only be removed if it is the last key, and a certificate replaces it. */
+    if (found == 0 && (keys->count > 1 || trust_own(node) == NULL)) {
         return SELKIE_NODE_E_KEY_IN_USE;
     }
     for (; found + 1 < keys->count; found++) {
         swap_keys(keys, found, found + 1);
     }
-    sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE); /* P31.12 */
+    sodium_memzero(keys->secret[--keys->count], SELKIE_KEY_SIZE);
     if (keys->count == 0) {
         node->plaintext = SELKIE_PLAINTEXT_REFUSE; /* or adding a key would allow plaintext again */
     }
@@ -249,7 +261,7 @@ static size_t write_associated_data(struct keys *keys, const unsigned char *data
                                     const struct selkie_inet *receiver) {
     size_t size = keys->associated_size - SELKIE_INET_ADDR_SIZE;
     memcpy(keys->associated, datagram, NONCE_AT);
-    if (datagram[0] != SEALED_FOR_ONE || receiver == NULL) { /* P31.3 */
+    if (datagram[0] != SEALED_FOR_ONE || receiver == NULL) { /* P31.3: only this form is bound to its receiver */
         return size;
     }
     memcpy(keys->associated + size, receiver, SELKIE_INET_ADDR_SIZE);
@@ -275,6 +287,8 @@ bool keys_decrypt(struct keys *keys, const unsigned char *key, const unsigned ch
                                                       keys->associated, associated_size, datagram + NONCE_AT, key) == 0;
 }
 
+/* Writes the datagram's head, and encrypts the payload behind it with the primary key. `form` is the first byte, and
+ * `receiver` is NULL unless the datagram is bound to one. */
 static void seal(struct keys *keys, uint8_t form, unsigned char *datagram, const struct nonce *nonce,
                  const struct selkie_inet *receiver, const void *payload, size_t size) {
     struct selkie_writer writer = {datagram, SEALED_HEAD, false};
@@ -316,6 +330,8 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
 
 /* ---- Public calls ---- */
 
+/* Sets whether we accept or send plaintext, which a cluster needs while it turns encryption on. Allowing it is refused
+ * unless we are on loopback or a trusted network, and also if we accept only credentials. */
 int selkie_node_set_plaintext(selkie_node *node, enum selkie_plaintext plaintext) {
     if (plaintext != SELKIE_PLAINTEXT_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {
         return SELKIE_NODE_E_INSECURE;

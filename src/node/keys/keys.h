@@ -1,5 +1,8 @@
 /* The keyring, and encryption of payloads: XChaCha20-Poly1305 with up to eight keys that all members share. The first
- * key is the primary key, which encrypts; all keys decrypt. */
+ * key is the primary key, which encrypts; all keys decrypt.
+ *
+ * A key's *hint* is one byte of its hash. Each datagram has the hint of its key, which saves trying most of the wrong
+ * keys. A key's *dates* say when it was added, and until when it was the primary key. */
 #ifndef SELKIE_NODE_KEYS_KEYS_H
 #define SELKIE_NODE_KEYS_KEYS_H
 

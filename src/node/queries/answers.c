@@ -40,7 +40,8 @@ void answers_remove_query(selkie_node *node, struct incoming_query *query) {
     node_release(node, query, sizeof *query);
 }
 
-/* When the table is full, queries whose answers were acknowledged are removed first. */
+/* When the table is full, answers_retransmit first removes the queries that have ended, or whose answers were
+ * acknowledged. */
 struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
                                          uint64_t ends_at) {
     if (node->queries.incoming_count == INCOMING_QUERIES_MAX) {
@@ -48,7 +49,7 @@ struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const s
     }
     struct incoming_query *query =
         node->queries.incoming_count < INCOMING_QUERIES_MAX ? node_allocate(node, sizeof *query) : NULL;
-    if (query == NULL) { /* P32.29 */
+    if (query == NULL) { /* P32.29: queries beyond the limit are ignored */
         node->stats.queries_ignored++;
         return NULL;
     }
@@ -59,7 +60,8 @@ struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const s
     return query;
 }
 
-/* P42.12. Acknowledged answers stay in the table until their timer runs. */
+/* P42.12: signers without an `event` right, whose queries are `is_restricted`, must not crowd out the others. Finished
+ * queries stay in the table until answers_retransmit removes them, so that runs first. */
 bool answers_is_within_share(selkie_node *node) {
     unsigned count = 0;
     answers_retransmit(node);
@@ -108,6 +110,9 @@ static bool may_send_datagram(const selkie_node *node, const struct incoming_que
            (selkie_find(node->engine, &query->asker, &asker) && asker.state != SELKIE_DOWN);
 }
 
+/* Sends the answer in one datagram, with the query's ID and our identity. An answer that does not fit is truncated, and
+ * flagged ANSWER_CUT. The asker takes an answer of exactly ANSWER_DATAGRAM_MAX bytes for truncated, unless it is
+ * flagged ANSWER_WHOLE. */
 static void send_datagram(selkie_node *node, const struct incoming_query *query) {
     unsigned char payload[ANSWER_HEAD_MAX + ANSWER_DATAGRAM_MAX];
     const struct message *answer = query->answer;
@@ -137,7 +142,9 @@ void answers_receive_receipt(selkie_node *node, uint64_t id) {
 
 /* ---- Answers in channels ---- */
 
-static struct message *new_answer_message(const selkie_node *node, uint64_t query, const void *bytes, size_t size,
+/* Allocates an answer as a frame. Its body is a zero byte, the query's ID and the answer. A terminating zero follows,
+ * which is not part of the frame. Returns NULL if there is no memory. */
+static struct message *new_answer_message(const selkie_node *node, uint64_t query_id, const void *bytes, size_t size,
                                           unsigned flags) {
     const struct frame_header head = {.size = (uint32_t)(1 + FRAME_QUERY + size), .number = flags};
     size_t frame_size = FRAME_HEAD + head.size;
@@ -147,7 +154,7 @@ static struct message *new_answer_message(const selkie_node *node, uint64_t quer
         *message = (struct message){.references = 1, .kind = FRAME_ANSWER, .frame_size = (uint32_t)frame_size};
         wire_put_frame(message->frame, &head);
         selkie_put_u8(&writer, 0);
-        selkie_put_u64(&writer, query);
+        selkie_put_u64(&writer, query_id);
         selkie_put(&writer, bytes, size);
         selkie_put_u8(&writer, 0);
     }
@@ -198,14 +205,15 @@ static void send_answer(selkie_node *node, struct incoming_query *query) {
     node_lower_deadline(node, DEADLINE_QUERY, query->transmit_at);
 }
 
-/* P32.41: returns a random delay, which spreads the answers of many members so that they do not flood the asker. Half
- * of the query's remaining time is left for retransmissions. */
+/* P32.41: returns a random delay, which spreads the answers of many members so that they do not flood the asker. With
+ * credentials each answer may need a handshake, so the spread is wider (P42.10). Half of the query's remaining time is
+ * left for retransmissions. */
 static uint64_t draw_delay(const selkie_node *node, const struct incoming_query *query) {
     if (query->target_count <= ANSWERS_AT_ONCE || query->ends_at <= node->now) {
         return 0;
     }
     const bool has_sessions = trust_own(node) != NULL && certified_sender_name(&query->signer) != NULL;
-    uint64_t spread_us = has_sessions ? query->target_count * HANDSHAKE_INTERVAL_US /* P42.10 */
+    uint64_t spread_us = has_sessions ? query->target_count * HANDSHAKE_INTERVAL_US
                                       : (query->target_count - ANSWERS_AT_ONCE) * ANSWER_INTERVAL_US;
     const uint64_t limit_us = (query->ends_at - node->now) / 2;
     uint64_t random;
@@ -236,6 +244,8 @@ void answers_flush(selkie_node *node) {
     }
 }
 
+/* Also removes the queries whose answer the asker has acknowledged in the channel (`is_handled`), and sets the deadline
+ * for the others. */
 void answers_retransmit(selkie_node *node) {
     LIST_EACH_SAFE (query, &node->queries.incoming, struct incoming_query, link) {
         const struct message *answer = query->answer;

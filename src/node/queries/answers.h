@@ -6,7 +6,11 @@
  *
  * A query reaches all members within milliseconds. In a large cluster their answers would overflow the asker's socket
  * buffer, and so would their retransmissions, whose timers all started together. So each answer waits for a random
- * time, as in IGMP and mDNS. */
+ * time, as in IGMP and mDNS.
+ *
+ * A *channel* is a reliable stream to one member (messages/outbox.h), and a *frame* is a message with its header in
+ * such a stream. We keep each answer as a frame, even if it is sent as a datagram. The frame's `number` field holds the
+ * answer's flags. */
 #ifndef SELKIE_NODE_QUERIES_ANSWERS_H
 #define SELKIE_NODE_QUERIES_ANSWERS_H
 

@@ -107,27 +107,31 @@ static bool is_target(const struct query_text *text, const struct selkie_node_me
     return member_is_live(member) && query_text_selects(text, member);
 }
 
-/* This node comes last, because it has no slot. */
+/* Fills query->targets with the live members that the query selects, in the order of their slots, for a binary search.
+ * The iteration returns this node first, but we list it last, because it has no slot, and SELKIE_NO_SLOT sorts last. */
 static void list_targets(const selkie_node *node, const struct query_text *text, struct query *query,
                          uint32_t capacity) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member, self;
     struct selkie_member found;
     (void)selkie_node_next(node, &cursor, &self);
-    for (bool more = true; more;) {
-        more = selkie_node_next(node, &cursor, &member);
-        const struct selkie_node_member *next = more ? &member : &self;
-        if (is_target(text, next)) {
-            bool is_known = more && selkie_find(node->engine, &next->address, &found);
+    for (bool is_other_member = true; is_other_member;) {
+        is_other_member = selkie_node_next(node, &cursor, &member);
+        const struct selkie_node_member *candidate = is_other_member ? &member : &self;
+        if (is_target(text, candidate)) {
+            bool has_slot = is_other_member && selkie_find(node->engine, &candidate->address, &found);
             SELKIE_ASSERT(query->count < capacity);
-            query->targets[query->count++] = (struct query_target){.address = next->address,
-                                                                   .slot = is_known ? found.slot : SELKIE_NO_SLOT,
-                                                                   .name = certified_name_hash(next->certified_name)};
+            query->targets[query->count++] =
+                (struct query_target){.address = candidate->address,
+                                      .slot = has_slot ? found.slot : SELKIE_NO_SLOT,
+                                      .name = certified_name_hash(candidate->certified_name)};
         }
     }
 }
 
-/* Reads the member list only once, which takes milliseconds in a large cluster. Returns NULL if out of memory. */
+/* Allocates a query with its list of targets. Reading the member list takes milliseconds in a large cluster, so we do
+ * not count the targets first: we allocate for all members, and then shrink the query. Returns NULL if out of
+ * memory. */
 static struct query *new_query(const selkie_node *node, const struct query_text *text) {
     uint32_t capacity = selkie_active_count(node->engine) + 1;
     struct query *query = node_allocate(node, allocation_size(capacity));
@@ -148,7 +152,8 @@ static struct query *new_query(const selkie_node *node, const struct query_text 
     return smaller;
 }
 
-/* P42.10: the ID of a signed query depends on its signer, so that nobody else can send a query with that ID. */
+/* Returns the ID of a query whose body has this ID field. For an unsigned query that is the field itself. P42.10: for a
+ * signed query it is a hash of the field and the certified name, so that nobody else can send a query with that ID. */
 static uint64_t id_of_query(uint64_t field, const struct certificate *certificate) {
     unsigned char input[8 + CERTIFIED_NAME_MAX], hash[crypto_generichash_BYTES_MIN];
     struct selkie_writer writer = {input, sizeof input, false};
@@ -172,11 +177,13 @@ static int send_query(selkie_node *node, const struct query_text *query, uint64_
     return events_send(node, EVENT_KIND_QUERY, text, sizeof text - writer.left, lifetime_us);
 }
 
+/* Records an outgoing query with its targets, sends it as an event, and sets *id. Returns 0 or an error. A query
+ * without targets is not sent, but is recorded, so that the host is told of its end. */
 static int start_query(selkie_node *node, struct query_text *text, uint64_t lifetime_us, uint64_t *id) {
     if (lifetime_us > QUERY_LIFETIME_MAX || lifetime_us < SELKIE_MS(1)) {
         return SELKIE_NODE_E_INVALID;
     }
-    if (node->queries.outgoing_count == QUERIES_MAX) { /* P32.29 */
+    if (node->queries.outgoing_count == QUERIES_MAX) { /* P32.29: open queries are limited */
         return SELKIE_NODE_E_BUSY;
     }
     struct query *query = new_query(node, text);
@@ -213,7 +220,9 @@ static bool is_valid_name(const char *name) {
     return !query_is_reserved(name) || is_builtin(name);
 }
 
-int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number) {
+/* Validates the host's query, fills in the defaults, and starts it. Sets *query_id. versioned_take copies the struct,
+ * which may be shorter in a program that was built for an older version. */
+int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *query_id) {
     struct selkie_node_query given;
     if (!versioned_take(&given, sizeof given, query, VERSIONED_ANY) || !is_valid_name(given.name)) {
         return SELKIE_NODE_E_INVALID;
@@ -227,10 +236,11 @@ int queries_send(selkie_node *node, const struct selkie_node_query *query, uint6
     const uint64_t lifetime_us = given.timeout_us != 0 ? given.timeout_us : LIFETIME_DEFAULT;
     struct query_text text = {
         .name = given.name, .names = names, .tags = tags, .payload = given.payload, .payload_size = given.payload_size};
-    return start_query(node, &text, lifetime_us, number);
+    return start_query(node, &text, lifetime_us, query_id);
 }
 
-/* Searches the targets by slot. The address is compared too, because another member may have taken over the slot. */
+/* Returns the target with this slot, or NULL. The targets are sorted by slot. The address is compared too, because
+ * another member may have taken over the slot. */
 static struct query_target *find_target(struct query *query, uint32_t slot, const struct selkie_inet *address) {
     uint32_t begin = 0, end = query->count;
     while (begin < end) {
@@ -268,7 +278,9 @@ static struct query *find_outgoing_query(const selkie_node *node, uint64_t id) {
     return NULL;
 }
 
-/* P32.28: only the first answer of each target counts. */
+/* Passes the answer of `member` to the host, if our query is still open and that member is one of its targets. P32.28:
+ * only the first answer of each target counts. With credentials, `sender` must have the certified name that the target
+ * had when we asked. This node is the target without a slot. */
 static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_inet *member,
                            const struct certified_sender *sender, const void *answer, size_t size, unsigned flags) {
     struct query *query = find_outgoing_query(node, id);
@@ -320,18 +332,23 @@ static void postpone_ended_queries(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_QUERY, next_batch_at);
 }
 
-/* An answer that arrives between two batches counts, unless its sender has been reported. */
+/* Counts the next unanswered target as silent, and returns its address. P32.42: after each SILENT_PER_MS of them we
+ * pause for a millisecond, so that the host's loop can do other work. An answer that arrives in a pause still counts,
+ * unless its sender has been reported. */
 static struct selkie_inet take_silent_target(selkie_node *node, struct query *query) {
     struct query_target *target = &query->targets[query->reported++];
     target->answered = true;
     query->pending--;
     node->queries.silent_count++;
-    if (node->queries.silent_count % SILENT_PER_MS == 0) { /* P32.42 */
+    if (node->queries.silent_count % SILENT_PER_MS == 0) {
         postpone_ended_queries(node);
     }
     return target->address;
 }
 
+/* Answers that have arrived in a channel come first. Otherwise we take a query that is fully answered or has timed out,
+ * and report its next silent target or, after the last one, its end. A leaving node also sends its own delayed answers
+ * now. */
 bool queries_deliver(selkie_node *node) {
     if (node_is_leaving(node)) { /* the program may exit soon */
         answers_flush(node);
@@ -365,24 +382,27 @@ bool queries_deliver(selkie_node *node) {
 
 /* ---- Incoming queries ---- */
 
+/* Sends our answer to an incoming query. With `bytes` NULL, the asker is told that we have no answer. An answer that is
+ * too long for the asker is truncated if `may_truncate`, and is an error otherwise. The answer to our own query is
+ * delivered directly. */
 static int answer_query(selkie_node *node, struct incoming_query *incoming, const void *bytes, size_t size,
                         bool may_truncate) {
-    size_t capacity = answers_capacity(node, &incoming->asker, false), given = bytes != NULL ? size : 0;
+    size_t capacity = answers_capacity(node, &incoming->asker, false), answer_length = bytes != NULL ? size : 0;
     unsigned flags = bytes != NULL ? ANSWER_WHOLE : ANSWER_NONE;
-    if (given > capacity) {
+    if (answer_length > capacity) {
         if (!may_truncate) {
             return SELKIE_NODE_E_EVENT_TOO_LARGE;
         }
         flags = ANSWER_CUT;
-        given = capacity;
+        answer_length = capacity;
     }
     if (!selkie_inet_same_address(&incoming->asker, node_self(node))) {
-        return answers_send(node, incoming, bytes, given, flags);
+        return answers_send(node, incoming, bytes, answer_length, flags);
     }
     struct selkie_inet self = *node_self(node);
     uint64_t id = incoming->id;
     answers_remove_query(node, incoming);
-    receive_answer(node, id, &self, &(struct certified_sender){0}, bytes != NULL ? bytes : "", given, flags);
+    receive_answer(node, id, &self, &(struct certified_sender){0}, bytes != NULL ? bytes : "", answer_length, flags);
     return 0;
 }
 
@@ -391,6 +411,9 @@ int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t 
     return incoming != NULL ? answer_query(node, incoming, bytes, size, may_truncate) : SELKIE_NODE_E_UNKNOWN_QUERY;
 }
 
+/* Applies a key query, and answers it. While the host is still storing the keys, or if there is no memory, there is no
+ * answer yet (size 0), and we try again after KEYS_RETRY. An asker whose member data we lack gets an answer that fits
+ * into a datagram. */
 static void answer_key_query(selkie_node *node, struct incoming_query *incoming) {
     const size_t limit = answers_capacity(node, &incoming->asker, true);
     char *bytes = node_allocate(node, limit);
@@ -412,7 +435,8 @@ static void receive_key_query(selkie_node *node, struct incoming_query *incoming
     answer_key_query(node, incoming);
 }
 
-/* Retries only the oldest query, so that the changes keep their order. */
+/* Tries again to answer a key query that waits for the host to store the keys. Retries only the oldest one, so that the
+ * changes keep their order. */
 static void retry_key_query(selkie_node *node) {
     struct incoming_query *oldest = NULL;
     LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
@@ -471,6 +495,9 @@ static uint32_t count_targets(const selkie_node *node, const struct query_text *
     return count;
 }
 
+/* Ignores a query that has expired or does not select us. Otherwise records it, so that it can be answered later, and
+ * dispatches it by its name. Signers without an `event` right may fill only a share of the table. The number of targets
+ * decides how long our answer is delayed, which our own query does not need. */
 void queries_receive(selkie_node *node, const struct event_header *head, uint64_t ends_at) {
     struct query_text text;
     struct selkie_cursor cursor = {0};
@@ -526,6 +553,8 @@ static struct incoming_query *find_waiting(const selkie_node *node) {
     return NULL;
 }
 
+/* An asker whose member data we lack gets an answer that fits into a datagram. If the result does not fit, or there is
+ * no memory, the asker is told that we have no answer. */
 void queries_reach(selkie_node *node) {
     struct incoming_query *incoming;
     if (!reach_run(node)) {
@@ -554,6 +583,8 @@ void queries_retransmit(selkie_node *node) {
 
 /* ---- Payloads ---- */
 
+/* Handles an answer that came as a datagram. In a session, it must name the session's peer as its sender. We send a
+ * receipt even for a duplicate or a query that has ended, so that the retransmissions stop. */
 void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                             size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};
@@ -587,7 +618,7 @@ void queries_receive_receipt(selkie_node *node, const struct selkie_inet *from, 
 
 void queries_review(selkie_node *node) {
     LIST_EACH_SAFE (query, &node->queries.incoming, struct incoming_query, link) {
-        if (certified_sender_is_revoked(node, &query->signer)) { /* P42.11 */
+        if (certified_sender_is_revoked(node, &query->signer)) { /* P42.11: a revoked member gets no answer */
             answers_remove_query(node, query);
         }
     }

@@ -1,7 +1,12 @@
 /* Queries: events with answers.
  *
  * A query is gossiped like an event, and selects its targets by name or tag. Each target sends its answer directly to
- * the asker (answers.h). Section 32 of docs/protocol/node.md has the format. */
+ * the asker (answers.h). Section 32 of docs/protocol/node.md has the format.
+ *
+ * The *targets* of a query are the members that it selects. A target is *silent* if it has not answered when the query
+ * times out. A member's *slot* is its index in the engine's member table. Names that begin with `selkie:` are
+ * *reserved* for the built-in queries, which the node answers itself: the *key query* changes the shared keys, and the
+ * *reach* query tests which members can be pinged. */
 #ifndef SELKIE_NODE_QUERIES_QUERIES_H
 #define SELKIE_NODE_QUERIES_QUERIES_H
 
@@ -41,7 +46,7 @@ struct queries {
 };
 
 /* See selkie_node_send_query. */
-int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *number);
+int queries_send(selkie_node *node, const struct selkie_node_query *query, uint64_t *query_id);
 
 /* See selkie_node_answer, and selkie_node_answer_truncated for `may_truncate`. */
 int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t size, bool may_truncate);

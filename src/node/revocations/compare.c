@@ -1,4 +1,8 @@
-/* Repair of revocations: two members whose digests differ exchange the buckets that differ. */
+/* Repair of revocations: two members whose digests differ exchange the buckets that differ.
+ *
+ * The revocations of each authority are hashed by name into *buckets*. Each bucket has the *sum* of its hashes, and the
+ * *digest* is the sum of all. A *summary* is a payload with the digest, or with all sums; the latter is a request or a
+ * reply. node->peer is the session's peer whose payload is being handled, or NULL under a shared key. */
 #include "node/core/state.h"
 #include "node/revocations/revocations.h"
 
@@ -14,6 +18,7 @@ enum {
     BULK_DATAGRAMS_MAX = 64  /* they fit into a socket's receive buffer, and hold a bucket of a full set */
 };
 
+/* Sends our digest of this authority's revocations or, in the other two forms, the sums of all buckets. */
 static void send_summary(selkie_node *node, const struct selkie_inet *to, const struct authority *authority,
                          enum summary_form form) {
     unsigned char payload[1 + 1 + 8 + 4 * REVOCATION_BUCKETS];
@@ -41,7 +46,8 @@ static bool pass_rate_limit(const selkie_node *node, uint64_t *after, uint64_t i
 
 /* ---- Digests ---- */
 
-/* P42.3. Two full sets may differ for ever, so all peers then share one limit. */
+/* P42.3: answers a digest that differs from ours with our sums, at a limited rate for each peer and authority. Two sets
+ * that have reached REVOCATIONS_MAX may differ for ever, so all peers then share one limit. */
 static void compare_digest(selkie_node *node, const struct selkie_inet *from, const struct authority *authority,
                            uint32_t digest) {
     const bool has_own_limit = node->peer != NULL && authority->revocations.count < REVOCATIONS_MAX;
@@ -52,7 +58,8 @@ static void compare_digest(selkie_node *node, const struct selkie_inet *from, co
     }
 }
 
-/* P42.4: the datagrams of a session carry the digests of its two certificates' authorities only. */
+/* Sends the peer our digests of the authorities that issued neither its certificate nor ours, at a limited rate. P42.4:
+ * the datagrams of a session carry only the digests of those two authorities. */
 static void send_other_digests(selkie_node *node, const struct selkie_inet *to) {
     struct selkie_member member;
     if (node->trust->authority_count == 1 || !node_find_active(node, to, &member) ||
@@ -78,7 +85,8 @@ void revocations_note_digest(selkie_node *node, uint32_t digest, uint8_t payload
     }
 }
 
-/* P42.4: datagrams under a shared key carry no digest. */
+/* Sends the digest of each authority to a random member, once per DIGEST_INTERVAL, and sets the deadline for the next
+ * time. P42.4: this is needed only while we accept a shared key, because datagrams under that key carry no digest. */
 void revocations_send_digests(selkie_node *node) {
     const bool is_due = pass_rate_limit(node, &node->revocations.digests_after, DIGEST_INTERVAL);
     struct selkie_inet to;
@@ -107,6 +115,8 @@ static void flush_reply(selkie_node *node, struct reply *reply) {
     reply->batch.size = 0;
 }
 
+/* Adds the revocations of one bucket to the reply, and sends each datagram that is full, up to the reply's limit. The
+ * search begins at the index `start`, and wraps around. */
 static void add_bucket(selkie_node *node, struct reply *reply, const struct authority *authority, uint32_t bucket,
                        uint32_t start) {
     const struct revocation_set *set = &authority->revocations;
@@ -119,8 +129,10 @@ static void add_bucket(selkie_node *node, struct reply *reply, const struct auth
     }
 }
 
-/* P42.3: a reply is limited, so it starts at a random index. Hostile peers can use up the large replies, but every peer
- * still gets one datagram. */
+/* Sends our revocations of the buckets whose sums differ from the peer's. P42.3: a reply is limited, so it starts at a
+ * random bucket and a random revocation, and repeated replies cover all. A *bulk* reply, one of several datagrams, is
+ * allowed once per BULK_INTERVAL for all peers together. Hostile peers can use those up, but every peer still gets one
+ * datagram. */
 static void send_differing_buckets(selkie_node *node, const struct selkie_inet *to, const struct authority *authority,
                                    const uint32_t sums[REVOCATION_BUCKETS]) {
     const uint32_t *own_sums = authority->revocations.sums;
@@ -140,6 +152,8 @@ static void send_differing_buckets(selkie_node *node, const struct selkie_inet *
     }
 }
 
+/* Reads the peer's sums, and sends it the buckets that differ, at a limited rate for each peer and authority. A request
+ * also gets our sums, so that the peer can send what we lack. */
 static void compare_sums(selkie_node *node, const struct selkie_inet *from, const struct authority *authority,
                          enum summary_form form, struct selkie_reader *reader) {
     uint64_t *after = node->peer != NULL ? node->peer->answer_after : node->revocations.answer_after;

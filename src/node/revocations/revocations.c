@@ -13,21 +13,23 @@ static struct authority *issuer_of(const selkie_node *node, const struct revocat
 
 /* ---- Lines from the host ---- */
 
-/* `end` is where the damaged line ends, after its newline if it has one. */
+/* Counts a damaged line of the stored revocations, and logs the first such line with its number. `text` is the start of
+ * all lines, and `end` is where the damaged line ends, after its newline if it has one. */
 static void report_damage(selkie_node *node, const char *text, const char *end) {
     char details[64];
-    size_t number = 1;
+    size_t line_number = 1;
     const bool is_logged = node->stats.revocations_ignored == 0; /* only the first one is, so only it needs a number */
     for (; is_logged && text + 1 < end; text++) {
         if (*text == '\n') {
-            number++;
+            line_number++;
         }
     }
-    snprintf(details, sizeof details, "line %zu of the stored revocations is damaged", number);
+    snprintf(details, sizeof details, "line %zu of the stored revocations is damaged", line_number);
     problem_report(node, PROBLEM_REVOCATION, NULL, details);
 }
 
-/* A damaged line must not keep the node from starting, or from applying the other lines. */
+/* A damaged line is reported and skipped: it must not keep the node from starting, or from applying the other lines.
+ * Lines of authorities that we do not trust are ignored. */
 int revocations_from_options(selkie_node *node, const char *text) {
     const char *const start = text;
     struct revocation_line line;
@@ -48,8 +50,10 @@ int revocations_from_options(selkie_node *node, const char *text) {
     return 0;
 }
 
-/* Verifies the new lines, and collects them by the index of their authority. A ledger may also have lines of former
- * authorities. A text that has only such lines was meant for another cluster. */
+/* Verifies the revocations in `text` that we lack, and collects them in `staged`, by the index of their authority,
+ * without applying them. Returns 0 or an error. Lines of untrusted authorities are skipped, because a file may still
+ * have those of a former authority. But a text that has only such lines was meant for another cluster, and is an
+ * error. */
 static int stage_lines(selkie_node *node, const char *text, struct revocation_set staged[SELKIE_AUTHORITIES_MAX]) {
     struct revocation_line line;
     bool has_trusted = false, has_untrusted = false;
@@ -107,6 +111,8 @@ static void announce_lines(selkie_node *node, const char *text) {
     }
 }
 
+/* Applies all lines of the text, or none: they are first verified and collected in `staged`. Staging numbers the
+ * revocations, so a failure restores the counter. Then they are announced to every member. */
 int revocations_import(selkie_node *node, const char *text) {
     struct revocation_set staged[SELKIE_AUTHORITIES_MAX] = {0};
     const uint64_t added = node->revocations.added;
@@ -137,6 +143,8 @@ struct report {
     uint32_t authority_index, index; /* where to continue */
 };
 
+/* Describes the next revocation that the host has not stored, and marks it as reported. One that was reported before is
+ * included only with report->has_repeats. Returns false if none is left. */
 static bool next_to_report(selkie_node *node, struct report *report, struct selkie_revocation *described) {
     for (; node->trust != NULL && report->authority_index < node->trust->authority_count; report->authority_index++) {
         const struct authority *authority = &node->trust->authorities[report->authority_index];
@@ -154,7 +162,9 @@ static bool next_to_report(selkie_node *node, struct report *report, struct selk
     return false;
 }
 
-/* Returns true if the host has stored all that it was given. */
+/* Passes the revocations that are not stored to the host; without `has_repeats`, only those that it has not seen. Reads
+ * one ahead, to tell the host whether more follow. Returns true if the host has stored all, and has not changed our
+ * trust in the callback, which could have made us skip some. */
 static bool report_lines(selkie_node *node, bool has_repeats) {
     struct report report = {.has_repeats = has_repeats};
     struct selkie_revocation next;
@@ -168,27 +178,28 @@ static bool report_lines(selkie_node *node, bool has_repeats) {
             are_stored = false;
         }
     }
-    return are_stored && !node->needs_review; /* otherwise the callback may have reordered the authorities */
+    return are_stored && !node->needs_review;
 }
 
-/* P42.5: the host may sync only after the last line, so a failure makes us report all of them again. New lines do not
- * wait for that. */
+/* P42.5: the host may write its file only after the last line, so after a failure we report all unstored revocations
+ * again, with a growing delay. During that delay we still report new revocations at once, but they count as stored only
+ * after the next full attempt. */
 bool revocations_deliver(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
-    const bool is_due = node->now >= revocations->store_after;
+    const bool is_full_attempt = node->now >= revocations->store_after;
     if (node->host.revoked == NULL || revocations->stored == revocations->added) {
         return false;
     }
-    if (!is_due && revocations->reported == revocations->added) {
+    if (!is_full_attempt && revocations->reported == revocations->added) {
         node_lower_deadline(node, DEADLINE_REVOCATIONS, revocations->store_after);
         return false;
     }
     revocations->reported = revocations->added;
-    const bool are_stored = report_lines(node, is_due);
-    if (is_due && are_stored) {
+    const bool are_stored = report_lines(node, is_full_attempt);
+    if (is_full_attempt && are_stored) {
         revocations->stored = revocations->reported;
         revocations->store_backoff_us = 0;
-    } else if (is_due) {
+    } else if (is_full_attempt) {
         revocations->store_backoff_us =
             clamp_u64(2 * revocations->store_backoff_us, STORE_BACKOFF_MIN, STORE_BACKOFF_MAX);
         revocations->store_after = node->now + revocations->store_backoff_us;

@@ -8,7 +8,10 @@
  *                            |-- revocations, 64 sums ->|   those of the buckets that differ
  *                            |<------ revocations ------|
  *
- * Revocations are numbered in the order of their arrival, so one counter says how far storing or gossip has got. */
+ * Revocations are numbered in the order of their arrival, so one counter says how far storing or gossip has got.
+ *
+ * The counters are `added` (the latest number), `reported` (given to the host), `stored` (by the host) and `passed` (on
+ * by gossip). A *line* is the text form of a revocation. */
 #ifndef SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
 #define SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
 

@@ -1,4 +1,8 @@
-/* Gossip of new revocations. It is fast but incomplete: compare.c repairs what it misses. */
+/* Gossip of new revocations. It is fast but incomplete: compare.c repairs what it misses.
+ *
+ * In each round, the revocations that are new to us go to a few random members in one *batch*, which is one payload.
+ * The *announcement* is the batch from selkie_node_revoke, which goes to every member, a few in each round. Revocations
+ * are numbered on arrival: `added` is the latest number, and `passed` the latest that we have gossiped. */
 #include "node/core/state.h"
 #include "node/revocations/revocations.h"
 
@@ -9,6 +13,7 @@ enum {
     ANNOUNCED_PER_ROUND = 10 /* each may need a handshake, and probes need handshakes too */
 };
 
+/* Appends the authority's ID and the revocation. Returns false, and leaves the batch as it was, if they do not fit. */
 bool revocation_batch_add(const selkie_node *node, struct revocation_batch *batch, const struct authority *authority,
                           const struct held_revocation *held) {
     struct selkie_writer writer = {batch->payload + batch->size, node->max_payload_size - batch->size, false};
@@ -35,7 +40,8 @@ void revocations_announce(selkie_node *node, const struct authority *authority, 
     revocations->announced = (struct selkie_cursor){0};
 }
 
-/* P42.2: includes members that are down, because the revoked member may have declared them failed or left. */
+/* Sends the announcement to the next few members, and empties it after the last one. P42.2: includes members that are
+ * down, because the revoked member may have declared them failed or left. */
 static void announce_to_next_members(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
     struct selkie_member member;
@@ -80,6 +86,8 @@ static bool has_gossip(const struct revocations *revocations) {
     return revocations->passed != revocations->added || revocations->announcement.size > 0;
 }
 
+/* A round passes on the new revocations, and continues the announcement. New revocations that do not fit into the
+ * round's datagram count as passed too, because repair spreads them. */
 void revocations_gossip(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
     if (node->trust == NULL) {
@@ -100,7 +108,8 @@ void revocations_gossip(selkie_node *node) {
 
 /* ---- Receiving ---- */
 
-/* The sender does not matter, because the authority has signed each revocation. */
+/* Adds the revocations of a batch, except those of authorities that we do not trust. The sender does not matter,
+ * because the authority has signed each revocation. */
 void revocations_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};
     struct revocation revocation;

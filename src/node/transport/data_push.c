@@ -4,7 +4,8 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-/* Sends data as the engine sends a change (P18.4, P18.5). */
+/* Sends the member data of `identity` in a MemberData packet of the engine, which we encode here in the same way as the
+ * engine encodes a change of data (P18.4, P18.5). */
 static void send_data(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *identity,
                       uint32_t version, const void *data, size_t size) {
     static const unsigned char no_updates_and_changes[] = {0, 0, 3};

@@ -17,7 +17,9 @@ static bool binds_receiver(const selkie_node *node, const struct selkie_inet *to
     return payload_is_bound(payload) && selkie_member_data(node->engine, to, &size) != NULL;
 }
 
-/* P31.9: pads short payloads, so that the challenge that they may draw is no larger (no amplification). */
+/* Encrypts a payload under the shared key, and returns the datagram's size. Keeps a copy if the receiver may answer
+ * with a challenge that asks for the payload again. P31.9: pads short payloads, so that such a challenge is no larger
+ * than our datagram (no amplification). */
 static size_t seal(selkie_node *node, unsigned char *datagram, const struct selkie_inet *to,
                    const unsigned char *payload, size_t size) {
     struct nonce nonce = sent_next_nonce(node);
@@ -43,17 +45,19 @@ static size_t wrap_plaintext(const selkie_node *node, unsigned char *datagram, c
     return size + sizeof node->cluster;
 }
 
+/* Sends a payload outside any pairwise session: under the shared key, or as plaintext if we have no key or the option
+ * `plaintext` says so. A handshake is part of the encryption, so that option does not apply to it. */
 static void send_without_session(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
                                  size_t size) {
     unsigned char datagram[DATAGRAM_MAX];
     const bool wants_plaintext = node->plaintext == SELKIE_PLAINTEXT_SEND && payload[0] != PAYLOAD_HANDSHAKE;
-    size_t total;
+    size_t datagram_size;
     if (node->keys.count == 0 || wants_plaintext) {
-        total = wrap_plaintext(node, datagram, payload, size);
+        datagram_size = wrap_plaintext(node, datagram, payload, size);
     } else {
-        total = seal(node, datagram, to, payload, size);
+        datagram_size = seal(node, datagram, to, payload, size);
     }
-    output_send(node, to, datagram, total);
+    output_send(node, to, datagram, datagram_size);
 }
 
 /* P40.20: we have both a certificate and a shared key. A member with unsigned data gets the payload under the key, and
@@ -64,8 +68,8 @@ static void send_during_migration(selkie_node *node, const struct selkie_inet *t
     struct signed_data data;
     size_t data_size;
     const bool is_stranger = selkie_member_data(node->engine, to, &data_size) == NULL;
-    const bool signs = !is_stranger && signed_data_find(node, to, &data);
-    if (payload[0] == PAYLOAD_HANDSHAKE || (!is_stranger && !signs)) {
+    const bool has_signed_data = !is_stranger && signed_data_find(node, to, &data);
+    if (payload[0] == PAYLOAD_HANDSHAKE || (!is_stranger && !has_signed_data)) {
         send_without_session(node, to, payload, size);
         return;
     }
@@ -96,6 +100,7 @@ static const char *guess_cause(const selkie_node *node, const struct opened *ope
                                   : "does it have another key or cluster name?";
 }
 
+/* Decrypts a datagram under the shared key into `opened`. If that fails, reports the likely cause and returns false. */
 static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
                         struct opened *opened) {
     bool fits = size > SEALED_OVERHEAD && size <= sizeof opened->buffer + SEALED_OVERHEAD;
@@ -114,7 +119,8 @@ static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const
     return true;
 }
 
-/* P31.6 */
+/* Accepts a plaintext datagram, which begins with the hash of the cluster's name. Reports it and returns false if we
+ * require encryption (P31.6), or if it is from another cluster (P31.5). */
 static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
                            size_t size, struct opened *opened) {
     if (keys_is_encrypted(node)) {
@@ -122,7 +128,7 @@ static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, co
         return false;
     }
     if (memcmp(datagram, node->cluster, sizeof node->cluster) != 0) {
-        problem_report(node, PROBLEM_OTHER_CLUSTER, from, NULL); /* P31.5 */
+        problem_report(node, PROBLEM_OTHER_CLUSTER, from, NULL);
         return false;
     }
     opened->kind = OPENED_PLAINTEXT;
@@ -131,6 +137,7 @@ static bool open_plaintext(selkie_node *node, const struct selkie_inet *from, co
     return true;
 }
 
+/* The first byte of a datagram, its form, selects the transport: plaintext, the shared key, or credentials. */
 bool envelope_open(selkie_node *node, const struct selkie_inet *from, const void *datagram, size_t size,
                    struct opened *opened) {
     const unsigned char *bytes = datagram;

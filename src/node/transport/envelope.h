@@ -1,5 +1,9 @@
 /* The one interface of all transports: plaintext, the shared key, and pairwise sessions (pairwise/pairwise.h). Sections
- * 31 and 40 of docs/protocol/ have the formats. */
+ * 31 and 40 of docs/protocol/ have the formats.
+ *
+ * To *seal* a payload is to encrypt it, and to *open* a datagram is to extract its payload. A payload is *bound* if the
+ * encryption covers the receiver's address, so that no other member can decrypt it. A datagram *draws* the reply that
+ * it causes. */
 #ifndef SELKIE_NODE_TRANSPORT_ENVELOPE_H
 #define SELKIE_NODE_TRANSPORT_ENVELOPE_H
 

@@ -10,7 +10,7 @@
 
 /* Sessions that are kept beyond two per member. A node that has restarted has several. */
 #define SESSIONS_SPARE 64u
-#define FAR_BEHIND 16u /* packets */
+#define FAR_BEHIND_PACKETS 16u
 
 enum {
     FLAG_CHALLENGE = 1, /* return `challenge`, and resend the payload `missed` */
@@ -36,9 +36,9 @@ static uint64_t challenge_for(const selkie_node *node, uint64_t session, const s
 /* A handshake payload. A payload that was dropped earlier may follow it. */
 struct handshake {
     uint8_t flags;
-    uint64_t challenge;
-    uint64_t answer;
-    uint64_t missed; /* the counter of the packet that was dropped; 0: none */
+    uint64_t challenge; /* with FLAG_USED: the receiver's session */
+    uint64_t answer;    /* without FLAG_ANSWER: the session of the packet that was dropped */
+    uint64_t missed;    /* the counter of the packet that was dropped; 0: none */
 };
 
 static void put_handshake(struct selkie_writer *writer, const struct handshake *handshake) {
@@ -59,7 +59,9 @@ static void send_handshake(selkie_node *node, const struct selkie_inet *to, cons
     envelope_send(node, to, bytes, sizeof bytes - writer.left);
 }
 
-/* `missed` may be cut off: see handshake_challenge. */
+/* Parses a handshake, and leaves the reader at the payload that may follow it. Returns false if it is too short. The
+ * sender may have truncated a challenge to prevent amplification. Then `missed`, the counter of the dropped packet, is
+ * absent, and we set it to 0. */
 static bool read_handshake(struct handshake *handshake, struct selkie_reader *reader) {
     uint8_t kind;
     if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &handshake->flags) ||
@@ -104,19 +106,20 @@ static bool requests_resend(const selkie_node *node, const struct handshake *han
     return (handshake->flags & FLAG_ANSWER) == 0 && handshake->answer == node->sent.session;
 }
 
-/* P31.17: the answer carries the payload that the peer dropped, if we still have it, and our own challenge if we do not
- * know the peer's session. */
+/* Returns the peer's challenge to it. P31.17: the answer carries the payload that the peer dropped (the one with the
+ * counter `missed`), if we still have it. Unless the peer has already proved that `peer_session` is live at its
+ * address, the answer also carries our own challenge. */
 static void answer_challenge(selkie_node *node, const struct selkie_inet *to, const struct handshake *theirs,
-                             uint64_t session, bool is_known) {
+                             uint64_t peer_session, bool is_peer_proved) {
     struct handshake handshake = {.flags = FLAG_ANSWER, .answer = theirs->challenge};
     size_t size = 0;
     const void *payload = requests_resend(node, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
     if (payload != NULL) {
         handshake.missed = theirs->missed;
     }
-    if (!is_known) {
+    if (!is_peer_proved) {
         handshake.flags |= FLAG_CHALLENGE;
-        handshake.challenge = challenge_for(node, session, to);
+        handshake.challenge = challenge_for(node, peer_session, to);
     }
     send_handshake(node, to, &handshake, payload, size);
 }
@@ -154,8 +157,10 @@ static bool is_bound_to(const struct session *session, const struct selkie_inet 
     return session != NULL && selkie_inet_same_address(&session->address, address);
 }
 
-/* A handshake is processed whether or not its sender is known, and after three of them both sides know each other. A
- * correct answer was written after our last eviction of a session, so it is accepted once even if it is late. */
+/* Handles a handshake, which may answer our challenge, challenge us, and tell us that our counters are used. `session`
+ * is NULL if we do not know the sender's session. Returns true if the handshake has a correct answer and carries a
+ * resent payload that is new; `opened` then points to that payload. A correct answer cannot be older than our last
+ * eviction of a session, so even a late one is safe to accept once. */
 static bool receive_handshake(selkie_node *node, const struct selkie_inet *from, const struct nonce *nonce,
                               struct session *session, struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
@@ -163,8 +168,9 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
     if (!read_handshake(&handshake, &reader)) {
         return false;
     }
-    bool valid = (handshake.flags & FLAG_ANSWER) != 0 && handshake.answer == challenge_for(node, nonce->session, from);
-    if (valid) { /* P31.18: only the right answer makes a session known */
+    const bool has_answer = (handshake.flags & FLAG_ANSWER) != 0;
+    bool is_answer_correct = has_answer && handshake.answer == challenge_for(node, nonce->session, from);
+    if (is_answer_correct) { /* P31.18: only the right answer makes a session known */
         if (session == NULL) {
             session = add_session(node, nonce);
         }
@@ -173,19 +179,19 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
         }
         sessions_bind(node, session, from);
     }
-    bool is_known = is_bound_to(session, from);
-    if (is_known) {
+    bool is_peer_proved = is_bound_to(session, from);
+    if (is_peer_proved) {
         accept_counter(node, session, nonce->counter);
     }
     if ((handshake.flags & FLAG_USED) != 0) {
         receive_used_counters(node, &handshake);
     }
     if ((handshake.flags & FLAG_CHALLENGE) != 0) {
-        answer_challenge(node, from, &handshake, nonce->session, is_known);
+        answer_challenge(node, from, &handshake, nonce->session, is_peer_proved);
     }
     opened->payload = reader.next;
     opened->size = reader.left;
-    if (!valid || reader.left == 0 || *reader.next == PAYLOAD_HANDSHAKE) {
+    if (!is_answer_correct || reader.left == 0 || *reader.next == PAYLOAD_HANDSHAKE) {
         return false;
     }
     /* P31.20: the missed payload is older than the handshake, and counts once. */
@@ -198,7 +204,8 @@ static bool is_engine_packet(const struct opened *opened) {
     return opened->payload[0] < SELKIE_MESSAGES_MAX;
 }
 
-/* P31.24: packets of the engine name their receiver. */
+/* Returns true for a packet of the engine whose header names another receiver than us. Such a packet may be a replay of
+ * one that was sent to that member (P31.24). */
 static bool is_for_other_member(const selkie_node *node, const struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
     struct selkie_header header = {.struct_size = sizeof header};
@@ -210,11 +217,14 @@ static bool is_for_other_member(const selkie_node *node, const struct opened *op
            !selkie_inet_same_address(&destination, node_self(node));
 }
 
+/* Returns true if a datagram that is neither a handshake nor a known replay may be handled. Otherwise the caller
+ * challenges its sender. `session` is NULL if we do not know the sender's session. */
 static bool is_acceptable(const struct session *session, const struct selkie_inet *from, const struct nonce *nonce,
                           const struct opened *opened) {
     if (session == NULL) {
         return false; /* P31.15: the sender has not proved that it is alive */
     }
+    /* `base` is the counter of the handshake that proved the session. */
     if (nonce->counter <= session->base) {
         return false; /* P31.20: it may have been recorded before the handshake */
     }
@@ -231,30 +241,37 @@ static bool is_acceptable(const struct session *session, const struct selkie_ine
     return is_bound_to(session, from);
 }
 
-/* P31.26: if the counter is far behind, the sender may have been restored from a VM snapshot, so tell it the highest
- * counter. Duplicates made by the network arrive at once, and draw no reply. Nor does a handshake, or two restored
- * machines would reply to each other forever. Nor does a payload that is smaller than the reply. */
+/* Reports a datagram whose counter we have already seen. P31.26: if the counter is far behind, the sender may have been
+ * restored from a VM snapshot, so we tell it our highest counter of its session, and it starts a new one. Duplicates
+ * made by the network are not far behind. We never reply to a handshake, or two restored machines would reply to each
+ * other forever, nor to a payload that is smaller than the reply (no amplification). */
 static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct session *session,
                           const struct nonce *nonce, const struct opened *opened) {
     const struct handshake handshake = {
-        .flags = FLAG_USED, .challenge = session->id, .missed = session->window.highest};
+        /* With FLAG_USED, `challenge` carries the session, and `missed` its highest counter. */
+        .flags = FLAG_USED,
+        .challenge = session->id,
+        .missed = session->window.highest};
     problem_report(node, PROBLEM_REPLAY, from, NULL);
     if (opened->payload[0] == PAYLOAD_HANDSHAKE || opened->size < HANDSHAKE_SIZE) {
         return;
     }
-    if (is_bound_to(session, from) && session->window.highest - nonce->counter >= FAR_BEHIND) {
+    if (is_bound_to(session, from) && session->window.highest - nonce->counter >= FAR_BEHIND_PACKETS) {
         send_handshake(node, from, &handshake, NULL, 0);
     }
 }
 
+/* Drops a datagram that is for another member or is a replay, processes a handshake, and challenges a sender that has
+ * yet to prove its session. */
 bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     struct session *session = sessions_find(&node->sessions, nonce->session);
     if (is_for_other_member(node, opened)) {
-        node_check(node, selkie_handle_data(node->engine, opened->payload, opened->size)); /* which counts it */
+        /* The engine gets it only to count it in packets_not_for_us. */
+        node_check(node, selkie_handle_data(node->engine, opened->payload, opened->size));
         return false;
     }
-    /* P31.19 */
+    /* P31.19: we accept each counter of a session once. */
     if (session != NULL && replay_window_has_seen(&session->window, nonce->counter)) {
         reject_replay(node, from, session, nonce, opened);
         return false;

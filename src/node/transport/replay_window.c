@@ -73,13 +73,15 @@ struct session *sessions_at(const struct sessions *sessions, const struct selkie
     return NULL;
 }
 
+/* P31.21: an address has one session, so the former session there loses the address, and becomes the first to be
+ * evicted. The port 0 stands for no address. */
 void sessions_bind(selkie_node *node, struct session *session, const struct selkie_inet *address) {
     struct sessions *sessions = &node->sessions;
     struct session *former = sessions_at(sessions, address);
     if (former == session) {
         return;
     }
-    if (former != NULL) { /* P31.21: an address has one session. The former one is evicted first */
+    if (former != NULL) {
         unbind_session(node, former);
         list_remove(&sessions->by_use, &former->by_use);
         list_prepend(&sessions->by_use, &former->by_use);

@@ -7,6 +7,7 @@
 
 #define RESEND_WITHIN SELKIE_S(2)
 
+/* The counters start again, so the payloads that were kept under the old counters are forgotten. */
 void sent_new_session(selkie_node *node, uint64_t age_us) {
     struct sent *sent = &node->sent;
     if (node->now - sent->started_at < age_us) {
@@ -20,7 +21,8 @@ void sent_new_session(selkie_node *node, uint64_t age_us) {
     }
 }
 
-/* P31.4 */
+/* P31.4: a nonce is our session, the next counter, and random bytes. The random bytes are new for each datagram, except
+ * in a burst (see sent_begin_burst), where all datagrams use those of the first one. */
 struct nonce sent_next_nonce(selkie_node *node) {
     struct sent *sent = &node->sent;
     if (sent->burst != BURST_HAS_RANDOM) {
@@ -42,6 +44,8 @@ void sent_end_burst(struct sent *sent) {
     sent->burst = BURST_NONE;
 }
 
+/* Copies a sent payload into the ring buffer, over the oldest payloads, so that sent_take can find it by its
+ * counter. */
 void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to, const void *payload, size_t size) {
     SELKIE_ASSERT(counter != 0 && size <= SENT_BYTES);
     size_t at = sent->written % SENT_BYTES;
@@ -55,7 +59,8 @@ void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to
     sent->written += size;
 }
 
-/* P31.17: at most once, and only to the address that it was meant for. */
+/* P31.17: a payload is resent at most once, and only to the address that it was meant for. The counter 0 marks an empty
+ * entry. */
 const void *sent_take(struct sent *sent, uint64_t counter, const struct selkie_inet *to, size_t *size) {
     struct sent_packet *packet = &sent->packets[counter % SENT_PACKETS];
     if (counter == 0 || packet->counter != counter) {
@@ -77,7 +82,9 @@ void sent_keep_for_session(selkie_node *node, uint64_t counter, uint64_t label, 
     node->sent.packets[counter % SENT_PACKETS].sent_at = node->now;
 }
 
-/* P40.13 */
+/* P40.13: after a Reset, the peer's notice that it has lost a pairwise session, we resend the payload that it names, if
+ * that is recent. `label` identifies the datagram: the peer's ID of the session plus the datagram's counter. Copies the
+ * payload, forgets it, and returns its size, or 0 if it is not kept. */
 size_t sent_take_for_session(selkie_node *node, uint64_t label, const struct selkie_inet *to, void *payload) {
     for (unsigned i = 0; i < SENT_PACKETS; i++) {
         const struct sent_packet *packet = &node->sent.packets[i];

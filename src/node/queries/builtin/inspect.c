@@ -14,6 +14,8 @@
 
 enum { WORD_SIZE = 24 };
 
+/* Writes the round-trip time to the member whose address is the first `length` bytes of `text`, or "unknown", and a
+ * space. */
 static void format_rtt(const selkie_node *node, const char *text, size_t length, char word[WORD_SIZE]) {
     char address[SELKIE_INET_TEXT_SIZE] = "";
     struct selkie_inet wanted;
@@ -44,6 +46,7 @@ size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incomi
 
 /* ---- selkie:view ---- */
 
+/* Writes a hash of the member data that we have for the address in `text`, or "unknown". Returns the size. */
 static size_t format_member_hash(const selkie_node *node, const char *text, char *answer, size_t capacity) {
     struct selkie_inet address;
     size_t size;
@@ -98,6 +101,7 @@ static size_t put_line(char *line, size_t capacity, const char *service, const c
     return size;
 }
 
+/* Returns true if we have more than one instance of this service. */
 static bool has_other_instances(const struct selkie_node_member *self, const char *service) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_instance instance;
@@ -112,7 +116,8 @@ static bool has_other_instances(const struct selkie_node_member *self, const cha
 
 enum { INSTANCE_LABEL_SIZE = SERVICE_NAME_MAX + 1 + SELKIE_INET_TEXT_SIZE };
 
-/* A service with one instance goes by its name, which is all that hosts without instances know. */
+/* Writes the name by which the host knows an instance: "web", or if the service has several instances "web:8081" or
+ * "web:172.17.0.2:80". The short form is all that a host knows which does not use instances. */
 static void write_instance_label(const struct selkie_node_member *self, const struct selkie_node_instance *instance,
                                  char label[INSTANCE_LABEL_SIZE]) {
     char address[SELKIE_INET_TEXT_SIZE];
@@ -127,6 +132,8 @@ static void write_instance_label(const struct selkie_node_member *self, const st
     }
 }
 
+/* Asks the host for the reason of each of our instances that does not pass. The first member of the iteration is this
+ * node. */
 size_t service_query_answer(const selkie_node *node, char *answer, size_t capacity) {
     struct selkie_cursor members = {0}, instances = {0};
     struct selkie_node_member self;
@@ -157,8 +164,10 @@ static const char *describe_set(const selkie_node *node, const struct revocation
     return "stored";
 }
 
-/* Of the members with this certified name, describes one whose certificate the revocation does not cover, or else
- * any. */
+/* Writes a `holder` line about a member with the certified name that a revocation is for, and returns its size, or 0 if
+ * there is no such member. The revocation is given by `authority`, `name` and `before`. We prefer a member that it has
+ * "missed": one whose certificate is valid, and has another authority or a serial above `before`. Otherwise the first
+ * member is described as "known". */
 static size_t describe_holder(const selkie_node *node, uint64_t authority, const char *name, uint64_t before,
                               char *text, size_t capacity) {
     struct selkie_cursor cursor = {0};
@@ -184,6 +193,9 @@ static size_t describe_holder(const selkie_node *node, uint64_t authority, const
     return size;
 }
 
+/* Answers the payload "FINGERPRINT NAME BEFORE", which names a revocation. Writes whether the host has "stored" that
+ * revocation or a higher one, whether it is only "held" in memory, or "missing", and then a line about a member with
+ * that name. Returns the size. */
 static size_t describe_revocation(const selkie_node *node, const char *payload, char *text, size_t capacity) {
     char name[CERTIFIED_NAME_MAX + 1] = "", *end;
     const struct authority *authority = trust_find_authority(node, strtoull(payload, &end, 16));
@@ -205,6 +217,9 @@ static size_t describe_revocation(const selkie_node *node, const char *payload, 
     return size + describe_holder(node, authority->id, name, before, text + size, capacity - size);
 }
 
+/* Writes whether we accept a shared key, our certificate, and for each authority the count and digest of its
+ * revocations and whether the host has stored them all. Then follows the state of the revocation that the payload
+ * names, or without a payload the senders that we have refused. The answer is truncated to `capacity`. */
 size_t credential_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                                size_t capacity) {
     char text[80 * (SELKIE_AUTHORITIES_MAX + 4 + 2 * REFUSALS_PER_KIND)]; /* only `holder` can exceed 80 bytes */
@@ -224,6 +239,7 @@ size_t credential_query_answer(const selkie_node *node, const struct selkie_node
     if (incoming->payload_size > 0) {
         size += describe_revocation(node, incoming->payload, text + size, sizeof text - size);
     }
+    /* The first half of the table is for members that are down, and the second half for all other senders. */
     for (unsigned i = 0; incoming->payload_size == 0 && i < 2 * REFUSALS_PER_KIND; i++) {
         const struct refusal *refusal = &node->problems.refusals[i];
         if (node->now < refusal->expires_at) {

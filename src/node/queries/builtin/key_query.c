@@ -38,7 +38,8 @@ static size_t count_all(const selkie_node *node) {
     return count;
 }
 
-/* Lists this node and all members that have not failed. Returns their number. */
+/* Lists this node and all members that we remember, except the failed ones, and returns their number. `left_ms` is
+ * ALIVE for those that have not left. They are listed because they show that a member with their name has returned. */
 static size_t list_all(const selkie_node *node, struct absentee *members) {
     struct remembered_cursor cursor = {.former = 0};
     struct remembered member;
@@ -63,7 +64,8 @@ static int compare_by_name(const void *a, const void *b) {
     return order != 0 ? order : (one->left_ms < other->left_ms) - (one->left_ms > other->left_ms);
 }
 
-/* Inserts a member in order of departure, keeping the earliest ABSENTEES_MAX. */
+/* Inserts a member into a list that is sorted by departure, and keeps only the earliest ABSENTEES_MAX. `count` is how
+ * many were inserted before, and may exceed that limit. */
 static void insert_by_departure(struct absentee members[ABSENTEES_MAX], size_t count, const struct absentee *member) {
     size_t at = min_size(count, ABSENTEES_MAX);
     for (; at > 0 && member->left_ms < members[at - 1].left_ms; at--) {
@@ -103,11 +105,12 @@ static bool key_absentees_list(selkie_node *node, struct absentee members[ABSENT
     return true;
 }
 
-/* Writes the indexes of the keys that a member has if it left at `left_ms`, and returns their number. The member
- * encrypts with the first key. The key that encrypted at `left_ms` is the first key whose use ended after that time. */
+/* Writes the indexes of our keys that a member has if it left at `left_ms`: those that were added by then. Returns
+ * their number. The key that the member encrypts with is moved to the front: it is the one whose use as the primary key
+ * ended soonest after `left_ms`. The use of our primary key, at index 0, has not ended, so it counts as ending last. */
 static size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint32_t indexes[SELKIE_KEYS_MAX]) {
     const struct keys *keys = &node->keys;
-    uint64_t ended_ms = UINT64_MAX;
+    uint64_t earliest_end_ms = UINT64_MAX;
     size_t count = 0;
     for (uint32_t i = 0; i < keys->count; i++) {
         uint64_t until_ms = i == 0 ? UINT64_MAX - 1 : keys->dates[i].used_until_ms;
@@ -115,8 +118,8 @@ static size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint
             continue;
         }
         indexes[count++] = i;
-        if (until_ms >= left_ms && until_ms < ended_ms) {
-            ended_ms = until_ms;
+        if (until_ms >= left_ms && until_ms < earliest_end_ms) {
+            earliest_end_ms = until_ms;
             indexes[count - 1] = indexes[0];
             indexes[0] = i;
         }
@@ -147,6 +150,7 @@ static size_t find_key(struct selkie_keys *keys, const char *fingerprint) {
     return i;
 }
 
+/* Appends the key with these hexadecimal digits to the plan, unless we have it. */
 static const char *prepare_install(struct plan *plan, const char *digits) {
     struct selkie_keys given;
     char fingerprint[SELKIE_FINGERPRINT_SIZE];
@@ -166,6 +170,7 @@ static const char *prepare_install(struct plan *plan, const char *digits) {
     return NULL;
 }
 
+/* Moves the key with this fingerprint to the front of the plan, which makes it the primary key. */
 static const char *prepare_use(struct plan *plan, const char *fingerprint) {
     struct selkie_keys *keys = &plan->keys;
     size_t index = find_key(keys, fingerprint);
@@ -179,6 +184,7 @@ static const char *prepare_use(struct plan *plan, const char *fingerprint) {
     return NULL;
 }
 
+/* Removes the key with this fingerprint from the plan, if we have it. */
 static const char *prepare_remove(struct plan *plan, const char *fingerprint) {
     struct selkie_keys *keys = &plan->keys;
     size_t index = find_key(keys, fingerprint);
@@ -186,7 +192,7 @@ static const char *prepare_remove(struct plan *plan, const char *fingerprint) {
     if (plan->is_done) {
         return NULL;
     }
-    if (index == 0) { /* P31.11 */
+    if (index == 0) { /* P31.11: the primary key cannot be removed */
         return "it encrypts with this key";
     }
     memcpy(plan->key, key_at(keys, index), sizeof plan->key);
@@ -212,6 +218,7 @@ static const struct action *find_action(const char *name) {
     return NULL;
 }
 
+/* Logs that a key was changed, or why not, with the member that asked for it. Only the key's fingerprint is logged. */
 static void log_change(const selkie_node *node, const struct action *action, const unsigned char *key,
                        const struct selkie_inet *sender, const char *error) {
     char line[900], who[600], fingerprint[SELKIE_FINGERPRINT_SIZE], address[SELKIE_INET_TEXT_SIZE];
@@ -237,7 +244,9 @@ static bool is_pending(const char *error) {
     return error != NULL && strcmp(error, SELKIE_KEYS_PENDING) == 0;
 }
 
-/* P31.14: the host stores the keys first, because a key that it did not store would be gone after a restart. */
+/* Has the host store the planned keys, then applies the change and logs the result. Returns an error message, or NULL.
+ * The error is SELKIE_KEYS_PENDING while the host is still storing. P31.14: storing comes first, because a key that is
+ * not stored would be gone after a restart. */
 static const char *store_and_apply(selkie_node *node, const struct action *action, struct plan *plan,
                                    const struct selkie_inet *sender) {
     const struct selkie_node_key_change stored = {.struct_size = sizeof stored,
@@ -282,7 +291,8 @@ static void put(struct selkie_writer *writer, const char *text) {
     selkie_put(writer, text, strlen(text));
 }
 
-/* Writes a JSON string. The host's error messages may contain any bytes. */
+/* Writes a JSON string. The host's error messages may contain any bytes, so unless the whole text is as clean as a
+ * member's name must be, each byte that is not printable ASCII becomes `?`. */
 static void put_string(struct selkie_writer *writer, const char *text) {
     bool is_clean = tags_is_name(text);
     put(writer, "\"");
@@ -315,6 +325,7 @@ static void put_keys(const selkie_node *node, struct selkie_writer *writer) {
     put(writer, "]");
 }
 
+/* Writes an absentee as a JSON object: its name and address, the seconds since it left, and the indexes of its keys. */
 static void put_absentee(const selkie_node *node, struct selkie_writer *writer, const struct absentee *member) {
     char text[SELKIE_INET_TEXT_SIZE + 40];
     uint32_t indexes[SELKIE_KEYS_MAX];
@@ -334,6 +345,8 @@ static void put_absentee(const selkie_node *node, struct selkie_writer *writer, 
     put(writer, "]}");
 }
 
+/* Writes "away" with as many absentees as fit, and "away_count" with their total, `count`. An absentee that leaves less
+ * than TRAILER_MAX bytes for the end of the answer is taken back. */
 static void put_absentees(const selkie_node *node, struct selkie_writer *writer, const struct absentee *members,
                           size_t count) {
     size_t listed = min_size(count, ABSENTEES_MAX);

@@ -6,7 +6,11 @@
  *
  * The answer also lists as many absentees as fit, earliest departure first: "away": [{"name": ...,
  * "address": ..., "for_s": SECONDS, "keys": [INDEXES]}], and their total in "away_count". The indexes refer to "keys",
- * from 0, and the absentee would encrypt with the first. */
+ * from 0, and the absentee would encrypt with the first.
+ *
+ * An *absentee* is a member that has left recently, and may return with the keys that it had then. A change is first
+ * worked out on a copy of the keys, the *plan*. The `prepare_` functions do that: they return an error message or NULL,
+ * and set `is_done` if nothing would change. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 

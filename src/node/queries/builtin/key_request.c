@@ -30,6 +30,8 @@ static bool consume(struct source *source, char wanted) {
     return true;
 }
 
+/* Consumes a JSON string and the white space after it, and points `text` at its content. Returns false if there is no
+ * string, or it has a control character or an escape. */
 static bool parse_string(struct source *source, struct text *text) {
     if (source->at == source->end || *source->at != '"') {
         return false;
@@ -59,6 +61,8 @@ static bool text_equals(const struct text *name, const char *wanted) {
     return name->size == strlen(wanted) && memcmp(name->begin, wanted, name->size) == 0;
 }
 
+/* Consumes one "name": "value" pair. Stores "do" and "key" in the request, and ignores other names. Returns false if
+ * the pair is malformed, or a stored value is too long. */
 static bool parse_field(struct source *source, struct key_request *request) {
     struct text name, value;
     if (!parse_string(source, &name) || !consume(source, ':') || !parse_string(source, &value)) {

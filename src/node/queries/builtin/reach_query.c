@@ -17,10 +17,10 @@ enum {
 enum awaited { AWAITS_NOTHING, AWAITS_SMALL, AWAITS_FULL_SIZE };
 
 struct reach {
-    uint64_t token;        /* of small pings. Full-size pings have its complement */
-    uint32_t size, silent; /* entries in `others`, and how many owe a reply */
-    uint32_t next;         /* the slot to ping next in this round */
-    unsigned waited;
+    uint64_t token;                  /* of small pings. Full-size pings have its complement */
+    uint32_t size, unfinished_count; /* entries in `others`, and how many owe a reply */
+    uint32_t next;                   /* the slot to ping next in this round */
+    unsigned waited_ticks;
     bool needs_round; /* a member has pings left */
     struct other {
         struct selkie_inet address;
@@ -34,8 +34,8 @@ static size_t allocation_size(uint32_t size) {
     return sizeof(struct reach) + size * sizeof(struct other);
 }
 
-/* Lists the members that have not left, or only returns the list's size if `reach` is NULL. Failed members are
- * included, because other members may see them alive. */
+/* Enters the members that have not left into reach->others, and returns the number of entries that this needs. With
+ * `reach` NULL it only returns that number. Failed members are included, because other members may see them alive. */
 static uint32_t list_others(const selkie_node *node, struct reach *reach) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -47,7 +47,7 @@ static uint32_t list_others(const selkie_node *node, struct reach *reach) {
         size = max_u32(size, member.slot + 1);
         if (reach != NULL) {
             reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .awaited = AWAITS_SMALL};
-            reach->silent++;
+            reach->unfinished_count++;
         }
     }
     return size;
@@ -78,6 +78,8 @@ void reach_free(selkie_node *node) {
     }
 }
 
+/* Sends a member the kind of ping whose reply it still owes. Unless that was its last attempt, another round is
+ * needed. */
 static void ping_other(selkie_node *node, struct other *other) {
     struct reach *reach = node->queries.reach;
     if (++other->pings < PINGS_MAX) {
@@ -90,14 +92,16 @@ static void ping_other(selkie_node *node, struct other *other) {
     }
 }
 
+/* Runs one tick. It pings enough members for a round to take at most ROUND_TICKS. After the last member it counts
+ * WAIT_TICKS ticks for the replies, and then begins another round if a member has attempts left. */
 bool reach_run(selkie_node *node) {
     struct reach *reach = node->queries.reach;
-    if (reach->silent == 0 || (reach->waited == WAIT_TICKS && !reach->needs_round)) {
+    if (reach->unfinished_count == 0 || (reach->waited_ticks == WAIT_TICKS && !reach->needs_round)) {
         return true;
     }
-    if (reach->waited == WAIT_TICKS) {
+    if (reach->waited_ticks == WAIT_TICKS) {
         reach->needs_round = false;
-        reach->next = reach->waited = 0;
+        reach->next = reach->waited_ticks = 0;
     }
     for (uint32_t budget = reach->size / ROUND_TICKS + TICK_PINGS_MIN; reach->next < reach->size && budget > 0;
          reach->next++) {
@@ -108,7 +112,7 @@ bool reach_run(selkie_node *node) {
         }
     }
     if (reach->next == reach->size) {
-        reach->waited++;
+        reach->waited_ticks++;
     }
     node_set_deadline(node, DEADLINE_REACH, TICK);
     return false;
@@ -119,6 +123,7 @@ bool reach_wants_full_size(const void *payload, size_t size) {
     return size == sizeof request - 1 && memcmp(payload, request, size) == 0;
 }
 
+/* Writes the title, and the addresses of the members that still owe this kind of reply. */
 static void put_awaited(struct selkie_writer *writer, const char *title, const struct reach *reach,
                         enum awaited awaited) {
     char text[SELKIE_INET_TEXT_SIZE];
@@ -126,6 +131,7 @@ static void put_awaited(struct selkie_writer *writer, const char *title, const s
     for (uint32_t i = 0; i < reach->size; i++) {
         const struct other *other = &reach->others[i];
         if (other->awaited == awaited) {
+            /* A space, and also `<` if the member did not reply although other datagrams from it have arrived. */
             selkie_put(writer, " <", awaited == AWAITS_SMALL && other->was_received ? 2 : 1);
             (void)selkie_inet_format(&other->address, text);
             selkie_put(writer, text, strlen(text));
@@ -159,6 +165,8 @@ void reach_note_datagram(selkie_node *node, const struct selkie_inet *from) {
     }
 }
 
+/* The first reply of a member makes us send it full-size pings. The reply to one of those finishes its test; a late
+ * reply to a small ping does not. */
 bool reach_receive_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     struct reach *reach = node->queries.reach;
     if (reach == NULL || (token != reach->token && token != ~reach->token)) {
@@ -171,7 +179,7 @@ bool reach_receive_answer(selkie_node *node, uint64_t token, const struct selkie
         ping_other(node, other);
     } else if (other != NULL && other->awaited == AWAITS_FULL_SIZE && token != reach->token) {
         other->awaited = AWAITS_NOTHING;
-        reach->silent--;
+        reach->unfinished_count--;
     }
     return true;
 }

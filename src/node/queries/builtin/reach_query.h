@@ -6,7 +6,11 @@
  *
  * A member that replies gets full-size pings next. Their replies are small, so each end tests its outgoing direction.
  * If the query's payload is "full-size", the answer continues with the addresses that replied only to small pings:
- * " full-size: 10.0.0.7:7946". Version 0.4 ignores that payload, and could not read that answer. */
+ * " full-size: 10.0.0.7:7946". Version 0.4 ignores that payload, and could not read that answer.
+ *
+ * The test runs in *rounds*. Each round pings the members that still owe a reply, spread over *ticks* of the timer, and
+ * then waits a few ticks. The table `others` has an entry for each *slot*, a member's index in the engine. Replies echo
+ * the test's token; full-size pings have its complement. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_REACH_QUERY_H
 

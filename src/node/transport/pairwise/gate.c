@@ -63,9 +63,11 @@ void gate_send_reset(selkie_node *node, uint64_t authority, const struct selkie_
 
 bool gate_is_reset_from(const struct gated *reset, const struct selkie_inet *address) {
     return reset->size >= GATED_RESET_SIZE &&
-           gated_number(reset, GATED_PAIR_SIZE) == codec_hash(0, address, SELKIE_INET_ADDR_SIZE);
+           gated_read_u64(reset, GATED_PAIR_SIZE) == codec_hash(0, address, SELKIE_INET_ADDR_SIZE);
 }
 
+/* Tries the gate key of each trusted authority. The second byte of the datagram is a hint, one byte of the authority's
+ * ID, which saves trying most of the wrong keys. */
 bool gate_open(selkie_node *node, const unsigned char *datagram, size_t size, unsigned char *buffer,
                struct gated *gated) {
     for (uint32_t i = 0; size >= SEALED_OVERHEAD + GATED_HEAD && i < node->trust->authority_count; i++) {
@@ -81,7 +83,7 @@ bool gate_open(selkie_node *node, const unsigned char *datagram, size_t size, un
     return false;
 }
 
-uint64_t gated_number(const struct gated *gated, size_t offset) {
+uint64_t gated_read_u64(const struct gated *gated, size_t offset) {
     uint64_t number;
     SELKIE_ASSERT(offset + sizeof number <= gated->size);
     selkie_get_u64(&(struct selkie_reader){gated->bytes + offset, sizeof number, false}, &number);
@@ -140,7 +142,8 @@ static void send_revocation(selkie_node *node, const struct certificate *certifi
     gate_send(node, authority->id, to, message, 1 + revocation->size);
 }
 
-/* P40.4 */
+/* P40.4: `static_key` is the key that the sender uses in the Noise handshake. The certificate must contain that key, or
+ * anybody could present a copy of another member's certificate. */
 bool introduction_verify(selkie_node *node, struct introduction *introduction, const unsigned char *static_key,
                          const struct gated *message) {
     struct certificate *certificate = &introduction->peer.certificate;

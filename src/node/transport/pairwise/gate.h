@@ -8,7 +8,11 @@
  *     Revoked    5, revocation
  *     Discover   6, ID 8, flags 1, padding
  *
- * The payload of both Noise messages is an introduction: ID 8, identity, certificate. */
+ * The payload of both Noise messages is an introduction: ID 8, identity, certificate.
+ *
+ * A *gated* message is one of these after decryption. Hello and Reply are the handshake. Retry supplies a cookie, Reset
+ * says that its sender does not have a session, Revoked tells a member of its own revocation, and Discover looks for
+ * members on the LAN. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_GATE_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_GATE_H
 
@@ -51,8 +55,8 @@ void gate_send_reset(selkie_node *node, uint64_t authority, const struct selkie_
 bool gate_is_reset_from(const struct gated *reset, const struct selkie_inet *address);
 
 /* Returns where one of the cookies is in a Hello whose Noise message has this size. */
-static inline size_t hello_cookie_offset(size_t first_size, size_t index) {
-    return index == 0 ? 1 : GATED_HEAD + first_size + (index - 1) * COOKIE_SIZE;
+static inline size_t hello_cookie_offset(size_t noise_size, size_t index) {
+    return index == 0 ? 1 : GATED_HEAD + noise_size + (index - 1) * COOKIE_SIZE;
 }
 
 /* Decrypts a datagram into `buffer`, which holds size - SEALED_OVERHEAD bytes, and sets all but gated->from. */
@@ -60,7 +64,7 @@ bool gate_open(selkie_node *node, const unsigned char *datagram, size_t size, un
                struct gated *gated);
 
 /* Returns the number at this offset, which the caller has checked. */
-uint64_t gated_number(const struct gated *gated, size_t offset);
+uint64_t gated_read_u64(const struct gated *gated, size_t offset);
 
 /* ---- IDs of sessions ---- */
 

@@ -15,7 +15,7 @@ enum { PADDING = 56 }; /* with its first cookie, a Hello has 64 bytes beyond its
 
 struct waiting_payload {
     struct list_link link;
-    uint64_t since;
+    uint64_t queued_at;
     size_t size;
     unsigned char bytes[];
 };
@@ -28,10 +28,10 @@ struct started_handshake {
     union vault_slot *ephemeral;
     bool is_contact;
     uint64_t created_at;
-    size_t first_size; /* of the Noise message; 0: the Hello is not written, and the fields below are not set */
+    size_t noise_size; /* of the Noise message; 0: the Hello is not written, and the fields below are not set */
     uint64_t id, authority;
     struct own_claim own;
-    uint64_t repeat_after, retry_after;
+    uint64_t next_hello_at, next_retry_hello_at;
     size_t retries, retries_at_hello; /* how many have arrived, and had when the last Hello was sent */
     unsigned char hello[GATED_MAX];
 };
@@ -50,7 +50,7 @@ static struct started_handshake *find_by_address(const selkie_node *node, const 
 }
 
 static struct started_handshake *find_by_id(const selkie_node *node, const struct gated *message) {
-    struct hash_link *link = hash_table_find(&node->pairwise.started.by_id, gated_number(message, 1));
+    struct hash_link *link = hash_table_find(&node->pairwise.started.by_id, gated_read_u64(message, 1));
     return CONTAINER_OF(link, struct started_handshake, by_id);
 }
 
@@ -63,6 +63,8 @@ static void await_budget(selkie_node *node, struct started_handshake *handshake)
     node_lower_deadline(node, DEADLINE_PAIRWISE, node->now);
 }
 
+/* Creates a handshake with this address, and queues it for its Hello. Its ephemeral secret gets a slot in the vault,
+ * which is locked memory. Returns NULL if there is no memory. */
 static struct started_handshake *add_handshake(selkie_node *node, const struct selkie_inet *to) {
     struct started_handshake *handshake = node_allocate(node, sizeof *handshake);
     union vault_slot *ephemeral = handshake != NULL ? vault_take(node) : NULL;
@@ -87,14 +89,16 @@ static void drop_first_payload(selkie_node *node, struct started_handshake *hand
 static void erase_hello(selkie_node *node, struct started_handshake *handshake) {
     hash_table_remove(&node->pairwise.started.by_id, &handshake->by_id, &node->allocator);
     sodium_memzero(handshake->ephemeral->secret, sizeof handshake->ephemeral->secret);
-    handshake->first_size = 0;
+    handshake->noise_size = 0;
 }
 
+/* Frees a handshake, and the payloads that still wait for it. */
 static void end_handshake(selkie_node *node, struct started_handshake *handshake) {
     while (!list_is_empty(&handshake->waiting)) {
         drop_first_payload(node, handshake);
     }
-    if (handshake->first_size > 0) {
+    /* A handshake either has a Hello, or waits in `unsent` for one. */
+    if (handshake->noise_size > 0) {
         erase_hello(node, handshake);
     } else {
         list_remove(&node->pairwise.started.unsent, &handshake->unsent);
@@ -105,7 +109,7 @@ static void end_handshake(selkie_node *node, struct started_handshake *handshake
     node_release(node, handshake, sizeof *handshake);
 }
 
-/* P40.6 */
+/* P40.6: an unfinished handshake ends after HANDSHAKE_TIMEOUT. The list has the oldest first. */
 uint64_t pairwise_initiator_expire(selkie_node *node) {
     LIST_EACH_SAFE (handshake, &node->pairwise.started.by_age, struct started_handshake, by_age) {
         if (node->now - handshake->created_at < HANDSHAKE_TIMEOUT) {
@@ -129,13 +133,16 @@ void pairwise_initiator_free(selkie_node *node) {
 /* P40.7: the padding lets the Reply be larger than the Noise message, without amplification. A cookie
  * does not prevent that, because the Hello can be replayed. So after a Retry, the Hello is as large as any Reply. */
 static void send_hello(selkie_node *node, struct started_handshake *handshake) {
-    const size_t padded_size = min_size(GATED_HEAD + handshake->first_size + PADDING, GATED_MAX);
+    const size_t padded_size = min_size(GATED_HEAD + handshake->noise_size + PADDING, GATED_MAX);
     const size_t size = handshake->retries > 0 ? GATED_MAX : padded_size;
-    handshake->repeat_after = node->now + REPEAT_AFTER;
+    handshake->next_hello_at = node->now + REPEAT_AFTER;
     handshake->retries_at_hello = handshake->retries;
     gate_send(node, handshake->authority, &handshake->address, handshake->hello, size);
 }
 
+/* Draws the session's ID and our ephemeral secret, and writes the Hello into the handshake, where it stays for
+ * retransmissions. The Noise message carries our introduction: the ID, our identity and our certificate. The cookies
+ * are zero until a Retry supplies one. */
 static void write_hello(selkie_node *node, struct started_handshake *handshake) {
     unsigned char introduction[INTRODUCTION_MAX];
     handshake->own = own_claim_of(node);
@@ -148,7 +155,7 @@ static void write_hello(selkie_node *node, struct started_handshake *handshake) 
     memset(handshake->hello, 0, sizeof handshake->hello);
     handshake->hello[0] = GATED_HELLO;
     noise_write_first(&party, (struct noise_bytes){introduction, size}, handshake->hello + GATED_HEAD);
-    handshake->first_size = NOISE_FIRST_OVERHEAD + size;
+    handshake->noise_size = NOISE_FIRST_OVERHEAD + size;
 }
 
 bool pairwise_initiator_send_next(selkie_node *node) {
@@ -163,11 +170,11 @@ bool pairwise_initiator_send_next(selkie_node *node) {
 
 /* P40.15: a Hello with our former certificate or address is written again. Returns true if the Hello can be used. */
 static bool has_current_hello(selkie_node *node, struct started_handshake *handshake) {
-    if (handshake->first_size > 0 && !own_claim_is_current(node, &handshake->own)) {
+    if (handshake->noise_size > 0 && !own_claim_is_current(node, &handshake->own)) {
         erase_hello(node, handshake);
         await_budget(node, handshake);
     }
-    return handshake->first_size > 0;
+    return handshake->noise_size > 0;
 }
 
 /* Each handshake may keep one payload, so that silent addresses cannot stop the traffic to the others. */
@@ -176,13 +183,15 @@ static bool lacks_space(const selkie_node *node, const struct started_handshake 
     return count == WAITING_MAX || (count > 0 && node->pairwise.started.waiting_bytes > WAITING_BYTES_MAX);
 }
 
+/* Keeps a copy of a payload until the handshake is finished. At the limits, the oldest payloads of this handshake are
+ * dropped. Without memory the payload is lost, as it could be on the network. */
 static void keep_payload(selkie_node *node, struct started_handshake *handshake, const unsigned char *bytes,
                          size_t size) {
     struct waiting_payload *payload = node_allocate(node, sizeof *payload + size);
     if (payload == NULL) {
         return;
     }
-    *payload = (struct waiting_payload){.since = node->now, .size = size};
+    *payload = (struct waiting_payload){.queued_at = node->now, .size = size};
     memcpy(payload->bytes, bytes, size);
     node->pairwise.started.waiting_bytes += sizeof *payload + size;
     while (lacks_space(node, handshake)) {
@@ -191,7 +200,7 @@ static void keep_payload(selkie_node *node, struct started_handshake *handshake,
     list_append(&handshake->waiting, &payload->link);
 }
 
-/* P40.6 */
+/* P40.6: a Hello has no timer. Each further payload for the address repeats it, at most every REPEAT_AFTER. */
 void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
                                 size_t size, bool is_contact) {
     struct started_handshake *handshake = find_by_address(node, to);
@@ -204,7 +213,7 @@ void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to,
     if (is_contact) {
         handshake->is_contact = true;
     }
-    if (has_current_hello(node, handshake) && node->now >= handshake->repeat_after) {
+    if (has_current_hello(node, handshake) && node->now >= handshake->next_hello_at) {
         send_hello(node, handshake);
     }
     if (size > 0) {
@@ -214,14 +223,16 @@ void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to,
 
 static bool holds_cookie(const struct started_handshake *handshake, const unsigned char *cookie) {
     for (size_t i = 0; i < HELLO_COOKIES; i++) {
-        if (memcmp(handshake->hello + hello_cookie_offset(handshake->first_size, i), cookie, COOKIE_SIZE) == 0) {
+        if (memcmp(handshake->hello + hello_cookie_offset(handshake->noise_size, i), cookie, COOKIE_SIZE) == 0) {
             return true;
         }
     }
     return false;
 }
 
-/* P40.8: forged Retries cannot displace the real cookie, because each cookie is in a Hello before it is overwritten. */
+/* Stores the Retry's cookie in the Hello, and repeats the Hello, at most every REPEAT_AFTER. Anybody with the gate key
+ * can forge a Retry, so a Hello carries the last HELLO_COOKIES cookies. P40.8: we send it early if the next Retry would
+ * overwrite a cookie that we have not sent, so forged Retries cannot displace the real cookie. */
 bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *retry) {
     struct started_handshake *handshake = find_by_id(node, retry);
     if (handshake == NULL) {
@@ -230,12 +241,12 @@ bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *ret
     if (!has_current_hello(node, handshake) || holds_cookie(handshake, retry->bytes + GATED_HEAD)) {
         return true;
     }
-    const size_t offset = hello_cookie_offset(handshake->first_size, handshake->retries % HELLO_COOKIES);
+    const size_t offset = hello_cookie_offset(handshake->noise_size, handshake->retries % HELLO_COOKIES);
     memcpy(handshake->hello + offset, retry->bytes + GATED_HEAD, COOKIE_SIZE);
     handshake->retries++;
     const bool are_all_cookies_unsent = handshake->retries - handshake->retries_at_hello == HELLO_COOKIES;
-    if (node->now >= handshake->retry_after || are_all_cookies_unsent) {
-        handshake->retry_after = node->now + REPEAT_AFTER;
+    if (node->now >= handshake->next_retry_hello_at || are_all_cookies_unsent) {
+        handshake->next_retry_hello_at = node->now + REPEAT_AFTER;
         send_hello(node, handshake);
     }
     return true;
@@ -243,10 +254,11 @@ bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *ret
 
 /* ---- Reply ---- */
 
-/* Sends the payloads that are still recent, and ends the handshake. */
+/* Sends the waiting payloads in the new session, and ends the handshake. Drops those that have waited too long, and
+ * those that this session may not carry. */
 static void finish_handshake(selkie_node *node, struct started_handshake *handshake, struct pairwise_session *session) {
     LIST_EACH (payload, &handshake->waiting, struct waiting_payload, link) {
-        const bool is_recent = node->now - payload->since < PAYLOAD_TIMEOUT;
+        const bool is_recent = node->now - payload->queued_at < PAYLOAD_TIMEOUT;
         const bool suits_path = session->is_direct || payload_is_contact(payload->bytes);
         if (is_recent && suits_path && pairwise_session_carries(node, session, payload->bytes)) {
             pairwise_session_send(node, session, payload->bytes, payload->size);
@@ -280,6 +292,9 @@ static bool is_expected_peer(const selkie_node *node, const struct started_hands
     return handshake->is_contact && !node_find_active(node, &handshake->address, &member);
 }
 
+/* Creates the session from a verified Reply, makes it the current one of its address, and sends the waiting payloads.
+ * If we have sent no datagram in it by then, we send an empty one, because only our first datagram authenticates us to
+ * the responder. */
 static void open_session(selkie_node *node, struct started_handshake *handshake, const struct gated *reply,
                          const struct introduction *introduction, const struct noise_keys *keys) {
     struct pairwise_session *session = pairwise_session_new(node, handshake->id, introduction, &handshake->address);
@@ -296,7 +311,9 @@ static void open_session(selkie_node *node, struct started_handshake *handshake,
     }
 }
 
-/* P40.6: an invalid Reply changes nothing, because every holder of the gate key can send one. */
+/* Completes the Noise handshake, and opens the session if the Reply is from the peer that we wanted, with a valid
+ * certificate. P40.6: an invalid Reply does not end the handshake, because every holder of the gate key can send
+ * one. */
 void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *reply) {
     struct started_handshake *handshake = find_by_id(node, reply);
     unsigned char remote_static[NOISE_KEY_SIZE], payload[GATED_MAX];
@@ -306,12 +323,12 @@ void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *repl
         return;
     }
     const struct noise_party party = introduction_party(node, handshake->ephemeral->secret);
-    const struct noise_bytes first = {handshake->hello + GATED_HEAD, handshake->first_size};
-    const struct noise_bytes second = {reply->bytes + GATED_HEAD, reply->size - GATED_HEAD};
-    if (!noise_read_second(&party, first, second, remote_static, payload, &keys)) {
+    const struct noise_bytes noise_of_hello = {handshake->hello + GATED_HEAD, handshake->noise_size};
+    const struct noise_bytes noise_of_reply = {reply->bytes + GATED_HEAD, reply->size - GATED_HEAD};
+    if (!noise_read_second(&party, noise_of_hello, noise_of_reply, remote_static, payload, &keys)) {
         return;
     }
-    struct selkie_reader reader = {payload, second.size - NOISE_SECOND_OVERHEAD, false};
+    struct selkie_reader reader = {payload, noise_of_reply.size - NOISE_SECOND_OVERHEAD, false};
     if (introduction_read(&reader, &introduction) && is_expected_peer(node, handshake, &introduction.peer) &&
         introduction_verify(node, &introduction, remote_static, reply)) {
         open_session(node, handshake, reply, &introduction, &keys);

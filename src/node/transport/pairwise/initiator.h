@@ -1,4 +1,9 @@
-/* The handshakes that we start, and the payloads that wait for them. An address has at most one. */
+/* The handshakes that we start, and the payloads that wait for them. An address has at most one.
+ *
+ * We send a Hello, and the peer answers with a Reply, or with a Retry that has a cookie for our next Hello. These
+ * arrive as `struct gated` (gate.h). Writing a Hello is slow, so a new handshake first waits in the list `unsent` for
+ * the *budget* of key operations. A *contact* payload is Who or Me. A session is *direct* if its peer advertises the
+ * address of the handshake. Our *claim* is the address and certificate that a Hello presents. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_INITIATOR_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_INITIATOR_H
 

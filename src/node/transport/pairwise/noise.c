@@ -31,7 +31,8 @@ static void mix_hash(struct symmetric_state *state, const unsigned char *bytes, 
     mix_hash_of_parts(state, &(struct noise_bytes){bytes, size}, 1);
 }
 
-/* HKDF of section 4.3 with two outputs. `first` may be the chaining key. */
+/* HKDF of section 4.3 of the Noise specification, with two outputs: first = HMAC(key, 0x01) and second = HMAC(key,
+ * first, 0x02), where key = HMAC(chaining_key, input). `first` may point to the chaining key. */
 static void hkdf(const unsigned char *chaining_key, const unsigned char *input, size_t size, unsigned char *first,
                  unsigned char *second) {
     unsigned char temporary_key[NOISE_KEY_SIZE], block[NOISE_KEY_SIZE + 1] = {1};
@@ -94,6 +95,8 @@ void noise_write_first(const struct noise_party *initiator, struct noise_bytes p
     memcpy(first + NOISE_FIRST_OVERHEAD, payload.bytes, payload.size);
 }
 
+/* Writes the responder's message, token by token: e, ee, se, s, es, and then the payload. `first` is the initiator's
+ * message. Returns false if one of the initiator's keys has a low order. */
 static bool write_second(struct symmetric_state *state, const struct noise_party *responder, const unsigned char *first,
                          struct noise_bytes payload, unsigned char *second) {
     const unsigned char *remote_ephemeral = first, *remote_static = first + STATIC_AT;
@@ -133,6 +136,8 @@ static bool read_second(struct symmetric_state *state, const struct noise_party 
            decrypt_and_hash(state, payload, second.bytes + SECOND_PAYLOAD_AT, second.size - SECOND_PAYLOAD_AT);
 }
 
+/* Keeps no state between the messages, so it first recomputes the state from our own first message. Derives the two
+ * keys of the session only if the second message is authentic. */
 bool noise_read_second(const struct noise_party *initiator, struct noise_bytes first, struct noise_bytes second,
                        unsigned char remote_static[NOISE_KEY_SIZE], unsigned char *payload, struct noise_keys *keys) {
     if (second.size < NOISE_SECOND_OVERHEAD) {

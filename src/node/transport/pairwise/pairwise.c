@@ -34,7 +34,7 @@ static void draw_secrets(selkie_node *node) {
  * a session whose peer advertises another address than `to`; the newer session wins. */
 static struct pairwise_session *session_for_sending(const selkie_node *node, const struct selkie_inet *to,
                                                     const unsigned char *payload) {
-    struct pairwise_session *session = pairwise_session_at(node, to, true);
+    struct pairwise_session *session = pairwise_session_at(node, to, true); /* the direct one */
     struct pairwise_session *indirect = payload_is_contact(payload) ? pairwise_session_at(node, to, false) : NULL;
     if (indirect != NULL && (session == NULL || indirect->created_at > session->created_at)) {
         session = indirect;
@@ -55,7 +55,8 @@ bool pairwise_is_silent(const selkie_node *node, const struct selkie_inet *to) {
     return session != NULL && is_silent(node, session);
 }
 
-/* Starts a handshake that replaces the session, at most once a second. The payload waits for it, unless `size` is 0. */
+/* Starts a handshake that replaces the session, at most once per RENEW_INTERVAL, or joins the one that is running. The
+ * payload waits for that handshake, unless `size` is 0. It is dropped if no handshake may start yet. */
 static void renew_session(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
                           size_t size, bool is_contact) {
     if (!pairwise_initiator_is_connecting(node, &session->address)) {
@@ -73,6 +74,9 @@ static bool needs_renewal(const selkie_node *node, const struct pairwise_session
            !own_claim_is_current(node, &session->own);
 }
 
+/* Sends the payload in a session, or lets it wait for a handshake. Most payloads may only go to a peer with the
+ * certified name that the member data at its address has; if the session fails that check, the payload waits for a new
+ * one. A session that is old, silent or outdated is still used while it is renewed. */
 void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload, size_t size) {
     draw_secrets(node);
     struct pairwise_session *session = session_for_sending(node, to, payload);
@@ -92,10 +96,12 @@ void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsign
 
 /* ---- Receiving gated messages ---- */
 
-/* P40.13: anybody with the gate key can forge a Reset, so the session stays in use until another one replaces it. */
+/* Handles a Reset, which names a datagram of ours by session ID and counter: starts a new handshake, and resends that
+ * datagram's payload if we have kept it. P40.13: anybody with the gate key can forge a Reset, so the session stays in
+ * use until another one replaces it. */
 static void receive_reset(selkie_node *node, const struct gated *reset) {
-    const uint64_t id = gated_number(reset, 1);
-    const uint64_t counter = gated_number(reset, GATED_HEAD);
+    const uint64_t id = gated_read_u64(reset, 1);
+    const uint64_t counter = gated_read_u64(reset, GATED_HEAD);
     struct pairwise_session *session = pairwise_session_by_remote_id(node, id, &reset->from);
     unsigned char payload[PAYLOAD_MAX];
     if (session == NULL) { /* late Resets are normal after a restart, but not those from another address */
@@ -106,16 +112,17 @@ static void receive_reset(selkie_node *node, const struct gated *reset) {
     }
     /* An outsider can draw a Reset from another member with a copy of a datagram that the peer has handled. */
     const bool is_from_peer = gate_is_reset_from(reset, &session->peer.address);
-    const size_t size = is_from_peer ? sent_take_for_session(node, id + counter, &session->address, payload) : 0;
-    if (session->is_reset && size == 0) { /* it may be a replay, which must not draw a Hello */
+    const size_t resend_size = is_from_peer ? sent_take_for_session(node, id + counter, &session->address, payload) : 0;
+    if (session->is_reset && resend_size == 0) { /* it may be a replay, which must not draw a Hello */
         return;
     }
     session->is_reset = true;
     if (session->is_current) {
+        /* In these cases the member that answers at this address may advertise another one. */
         const bool is_contact = !is_from_peer || !session->is_direct;
-        renew_session(node, session, payload, size, is_contact);
-    } else if (size > 0) {
-        pairwise_send(node, &session->address, payload, size);
+        renew_session(node, session, payload, resend_size, is_contact);
+    } else if (resend_size > 0) {
+        pairwise_send(node, &session->address, payload, resend_size);
     }
 }
 
@@ -151,15 +158,17 @@ static bool pass_to_lan(const selkie_node *node, const struct gated *gated, enum
                         struct opened *opened) {
     opened->kind = kind;
     opened->authority = trust_find_authority(node, gated->authority);
-    opened->discovery_id = gated_number(gated, 1);
+    opened->discovery_id = gated_read_u64(gated, 1);
     opened->payload = gated->bytes + GATED_HEAD;
     opened->size = gated->size - GATED_HEAD;
     return true;
 }
 
+/* Dispatches a gated message by its kind. Returns true only for a message of LAN discovery, which `opened` passes to
+ * the caller: a Discover, or a Retry that belongs to none of our handshakes, and so may answer our Discover. */
 static bool receive_gated(selkie_node *node, const struct gated *gated, struct opened *opened) {
     const unsigned kind = gated->bytes[0];
-    if (kind == GATED_DISCOVER && gated->size >= GATED_MAX) { /* it is larger than all its Retries */
+    if (kind == GATED_DISCOVER && gated->size >= GATED_MAX) { /* padded, so that our answers are smaller */
         return pass_to_lan(node, gated, OPENED_DISCOVERY, opened);
     }
     if (gated->size < GATED_PAIR_SIZE || gated->size > GATED_MAX) {
@@ -178,6 +187,8 @@ static bool receive_gated(selkie_node *node, const struct gated *gated, struct o
     return false;
 }
 
+/* Decrypts a datagram with a gate key, and handles its message if we have a certificate. Returns true if `opened` has a
+ * message of LAN discovery for the caller. */
 static bool open_gated(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
                        struct opened *opened) {
     struct gated gated = {.from = *from};
@@ -197,7 +208,9 @@ struct datagram_head {
     uint64_t id, counter, random;
 };
 
-/* P40.12. With the counter 0, the sender does not resend its payload. */
+/* Tells the sender of a datagram of `size` bytes to start a new session, and to resend the payload with this counter;
+ * with the counter 0 it resends nothing. P40.12: we answer only an ID that was derived from one of our gate keys, and
+ * never with more bytes than we received. */
 static void send_reset(selkie_node *node, const struct selkie_inet *to, uint64_t id, uint64_t counter, size_t size) {
     const struct authority *authority = gate_authority_of_id(node, id);
     if (authority == NULL) {
@@ -207,7 +220,10 @@ static void send_reset(selkie_node *node, const struct selkie_inet *to, uint64_t
     }
 }
 
-/* P40.12: a machine that was restored from a VM snapshot repeats counters, with other random bytes. */
+/* Reports a datagram whose counter we have already seen. P40.12: its sender may have been restored from a VM snapshot,
+ * and then needs a Reset to start a new session. Such a sender repeats counters with other random bytes, which we
+ * remember for the last PAIRWISE_RECENT counters. For an older counter we cannot tell, so that Reset has the counter 0,
+ * which asks for no payload. */
 static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct pairwise_session *session,
                           const struct datagram_head *head, size_t size) {
     problem_report(node, PROBLEM_REPLAY, from, NULL);
@@ -227,6 +243,8 @@ static void note_answer(struct pairwise_session *asked, const struct pairwise_se
     }
 }
 
+/* Records an authentic datagram: remembers its random bytes for reject_replay, confirms the session if the peer started
+ * it and this is its first datagram, and notes that the peer is not silent. */
 static void note_received(selkie_node *node, struct pairwise_session *session, const struct datagram_head *head) {
     if (session->window.highest - head->counter < PAIRWISE_RECENT) {
         session->randoms[head->counter % PAIRWISE_RECENT] = (uint16_t)head->random;
@@ -256,10 +274,12 @@ static bool read_source(const struct opened *opened, struct selkie_inet *source)
     return codec.decode_header(&codec, &reader, &header, source, &destination, &peer) == 0;
 }
 
+/* Fills in the sender of a decrypted payload, and returns true if the payload may be handled. P40.17: a packet of the
+ * engine must name the session's peer as its source, so that no member can speak for another. */
 static bool admit_payload(selkie_node *node, struct pairwise_session *session, struct opened *opened) {
     struct selkie_inet source;
     if (read_source(opened, &source)) {
-        if (!selkie_inet_same_address(&source, &session->peer.address)) { /* P40.17 */
+        if (!selkie_inet_same_address(&source, &session->peer.address)) {
             return false;
         }
         pairwise_session_note_generation(node, session, &source);
@@ -270,8 +290,9 @@ static bool admit_payload(selkie_node *node, struct pairwise_session *session, s
     return pairwise_session_carries(node, session, opened->payload);
 }
 
-/* P40.20: we have given up our credential, but the peer probes us in its session until our unsigned data has reached
- * it. */
+/* Decrypts a datagram of a confirmed session after we have given up our certificate. P40.20: the peer still probes us
+ * in that session until our unsigned member data has reached it, so we accept packets of the engine, and nothing else.
+ * The payload follows the digest of the peer's revocations, which we skip. */
 static bool open_after_rollback(struct pairwise_session *session, const struct datagram_head *head,
                                 const unsigned char *datagram, size_t size, struct opened *opened) {
     opened->kind = OPENED_AFTER_ROLLBACK;
@@ -287,6 +308,8 @@ static bool open_after_rollback(struct pairwise_session *session, const struct d
     return opened->payload[0] < SELKIE_MESSAGES_MAX; /* only packets of the engine */
 }
 
+/* Decrypts and checks a datagram of a session. Returns true if `opened` has a payload to handle; an empty datagram only
+ * confirms the session. `opened` also gets the digest of the peer's revocations, which precedes the payload. */
 static bool open_in_session(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram,
                             size_t size, struct opened *opened) {
     struct selkie_reader reader = {datagram + 1, size - 1, false};
@@ -303,7 +326,7 @@ static bool open_in_session(selkie_node *node, const struct selkie_inet *from, c
         return open_after_rollback(session, &head, datagram, size, opened);
     }
     if (session == NULL || !pairwise_session_is_valid(node, session) ||
-        !selkie_inet_same_address(&session->own.address, node_self(node))) { /* P40.15 */
+        !selkie_inet_same_address(&session->own.address, node_self(node))) { /* P40.15: a new address ends a session */
         send_reset(node, from, head.id, head.counter, size);
         return false;
     }
@@ -311,7 +334,7 @@ static bool open_in_session(selkie_node *node, const struct selkie_inet *from, c
         problem_report(node, PROBLEM_NO_KEY, from, "it was changed on its way, or forged");
         return false;
     }
-    if (!replay_window_accept(&session->window, head.counter)) { /* P40.11 */
+    if (!replay_window_accept(&session->window, head.counter)) { /* P40.11: each counter is accepted once */
         reject_replay(node, from, session, &head, size);
         return false;
     }
@@ -363,23 +386,25 @@ static bool may_handle_revoked(const struct pairwise *pairwise) {
     return fair_queue_length(&pairwise->revoked) > 0 && pairwise->budget.revoked < REVOKED_PER_PERIOD;
 }
 
-/* P40.9. Writing a Hello costs a fraction of the other two steps, and has a budget of its own. */
+/* Handles the queued Hellos, Replies and Revoked messages, and writes our own Hellos, as far as the budget allows
+ * (P40.9). Hellos get at most half of a call's budget, so that a flood of them leaves room for the Replies to our own
+ * handshakes. Writing a Hello is much cheaper than handling one, and has a separate budget. */
 static void run_key_operations(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
     unsigned char buffer[GATED_MAX];
     struct gated gated;
-    unsigned done = 0;
-    while (done < BUDGET_PER_CALL / 2 && may_handle_hello(pairwise) &&
+    unsigned handled = 0;
+    while (handled < BUDGET_PER_CALL / 2 && may_handle_hello(pairwise) &&
            fair_queue_pop(node, &pairwise->hellos, buffer, &gated)) {
         pairwise_responder_handle_hello(node, &gated);
         pairwise->budget.hellos++;
-        done++;
+        handled++;
     }
-    while (done < BUDGET_PER_CALL && may_handle_reply(pairwise) &&
+    while (handled < BUDGET_PER_CALL && may_handle_reply(pairwise) &&
            fair_queue_pop(node, &pairwise->replies, buffer, &gated)) {
         pairwise_initiator_handle_reply(node, &gated);
         pairwise->budget.replies++;
-        done++;
+        handled++;
     }
     while (may_handle_revoked(pairwise) && fair_queue_pop(node, &pairwise->revoked, buffer, &gated)) {
         handle_revoked(node, &gated);
@@ -411,7 +436,9 @@ static uint64_t expire_sessions(selkie_node *node) {
     return NEVER;
 }
 
-/* Without a credential, the sessions stay open for CLOSING_TIME: see open_after_rollback. */
+/* We have no certificate any more. Keeps the sessions for CLOSING_TIME from the first call, because peers still probe
+ * us in them until they learn of the change, and then frees everything. Without `has_secrets` this node has never used
+ * a session. */
 static void close_after_rollback(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
     if (pairwise->closes_at == 0 && pairwise->has_secrets) {
@@ -424,6 +451,8 @@ static void close_after_rollback(selkie_node *node) {
     }
 }
 
+/* Renews the budget when its period has ended, does the queued key operations, ends the handshakes and sessions that
+ * have expired, and sets the deadline to the next of these tasks. */
 void pairwise_run(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
     if (trust_own(node) == NULL) {
@@ -434,25 +463,25 @@ void pairwise_run(selkie_node *node) {
         memset(&pairwise->budget, 0, sizeof pairwise->budget);
         pairwise->budget.ends_at = node->now + BUDGET_PERIOD;
     }
-    const uint64_t started_due = pairwise_initiator_expire(node);
+    const uint64_t own_handshake_due = pairwise_initiator_expire(node);
     run_key_operations(node);
     const uint64_t expiry_due = min_u64(pairwise_responder_expire(node), expire_sessions(node));
-    node->deadlines[DEADLINE_PAIRWISE] = min_u64(next_key_operation(node), min_u64(started_due, expiry_due));
+    node->deadlines[DEADLINE_PAIRWISE] = min_u64(next_key_operation(node), min_u64(own_handshake_due, expiry_due));
 }
 
 /* ---- Changes of trust ---- */
 
-/* P40.19 */
+/* P40.19: ends the sessions and handshakes whose peer is revoked, or whose peer's authority we no longer trust. */
 void pairwise_review(selkie_node *node) {
     if (trust_own(node) == NULL) {
         close_after_rollback(node);
         return;
     }
-    if (node->pairwise.closes_at != 0) { /* the timers of the sessions have not run meanwhile */
+    if (node->pairwise.closes_at != 0) { /* we have a certificate again after a rollback: restart the timers */
         node->pairwise.closes_at = 0;
         node_lower_deadline(node, DEADLINE_PAIRWISE, node->now);
     }
-    node->pairwise.epoch++;
+    node->pairwise.epoch++; /* makes each session compare its peer with the member data again */
     pairwise_responder_review(node);
     LIST_EACH_SAFE (session, &node->pairwise.sessions.by_age, struct pairwise_session, by_age) {
         if (trust_recheck(node, &session->peer.certificate) != CERTIFICATE_VALID) {

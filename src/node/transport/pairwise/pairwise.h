@@ -8,7 +8,14 @@
  *
  * noise.h has the cryptography, gate.h the messages outside a session, and session.h the datagrams inside one. Key
  * operations take a thousand times as long as a datagram, so they wait in queues (queue.h), and run from a deadline with
- * a budget. */
+ * a budget.
+ *
+ * The *budget* limits the key operations in each call and in each period. The messages outside a session are *gated*:
+ * encrypted with a gate key that all members of an authority share. Besides Hello and Reply they are Retry (supplies a
+ * cookie), Reset (its sender does not have our session), Revoked (our certificate is revoked) and Discover (LAN
+ * discovery). We send in the *current* session of an address. A session is *direct* if its peer advertises that
+ * address; other sessions carry only our *contact* payloads, Who and Me. Our *claim* is the address and certificate
+ * that we presented in the handshake. A *rollback* is the removal of our certificate, to go back to a shared key. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_PAIRWISE_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_PAIRWISE_H
 

@@ -50,6 +50,7 @@ static struct source *find_longest(const struct fair_queue *queue) {
     return longest;
 }
 
+/* Returns the source of this address. A new source takes the last turn. Returns NULL if there is no memory. */
 static struct source *find_or_add_source(selkie_node *node, struct fair_queue *queue, const struct selkie_inet *from) {
     const size_t size = selkie_inet_is_v4(from) ? sizeof from->ip : IPV6_PREFIX_SIZE;
     const uint64_t hash = codec_secret_hash(node->pairwise.hash_secret, from->ip, size);
@@ -66,7 +67,7 @@ static struct source *find_or_add_source(selkie_node *node, struct fair_queue *q
     return source;
 }
 
-/* P40.9 */
+/* P40.9: key operations are slow, so the message is handled later, from the deadline. Without memory it is dropped. */
 void fair_queue_push(selkie_node *node, struct fair_queue *queue, const struct gated *gated, uint64_t hash) {
     SELKIE_ASSERT(gated->size <= GATED_MAX);
     if (hash_table_find(&queue->by_content, hash) != NULL) {
@@ -89,6 +90,8 @@ void fair_queue_push(selkie_node *node, struct fair_queue *queue, const struct g
     node_lower_deadline(node, DEADLINE_PAIRWISE, node->now);
 }
 
+/* Takes the oldest message of the source whose turn it is, and moves that source to the end of the turns. Drops
+ * messages that are so old that their handshake has timed out. */
 bool fair_queue_pop(selkie_node *node, struct fair_queue *queue, unsigned char buffer[GATED_MAX], struct gated *gated) {
     while (!list_is_empty(&queue->turns)) {
         struct source *source = LIST_POP(&queue->turns, struct source, turn);

@@ -1,5 +1,8 @@
 /* Gated messages that wait for the budget of key operations. Their sources take turns, so a flood from one source does
- * not delay the others. */
+ * not delay the others.
+ *
+ * A *gated* message is a decrypted message outside a session, such as a Hello (gate.h). Its *source* is the sender's IP
+ * address, or for IPv6 its /64 network. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_QUEUE_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_QUEUE_H
 

@@ -80,12 +80,13 @@ void pairwise_responder_send_retry(selkie_node *node, uint64_t authority, const 
 /* ---- Hello ---- */
 
 struct hello {
-    struct noise_bytes first;
+    struct noise_bytes noise_message;
     struct introduction introduction;
     uint64_t hash;
 };
 
-/* The first Noise message is plaintext, and its certificate shows where it ends. */
+/* Parses a Hello, and computes the hash by which we recognise a repetition of it. Returns false if it is malformed. The
+ * Noise message is plaintext and has no length field: it ends with the introduction. */
 static bool read_hello(const selkie_node *node, const struct gated *gated, struct hello *hello) {
     const size_t introduction_at = GATED_HEAD + NOISE_FIRST_OVERHEAD;
     if (gated->size < introduction_at) {
@@ -95,19 +96,22 @@ static bool read_hello(const selkie_node *node, const struct gated *gated, struc
     if (!introduction_read(&reader, &hello->introduction)) {
         return false;
     }
-    hello->first = (struct noise_bytes){gated->bytes + GATED_HEAD, gated->size - GATED_HEAD - reader.left};
-    hello->hash = pairwise_hash(node, &gated->from, hello->first.bytes, hello->first.size);
+    hello->noise_message = (struct noise_bytes){gated->bytes + GATED_HEAD, gated->size - GATED_HEAD - reader.left};
+    hello->hash = pairwise_hash(node, &gated->from, hello->noise_message.bytes, hello->noise_message.size);
     return true;
 }
 
+/* Returns true if the Hello has our cookie for its source address, of this period or the previous one, which proves
+ * that the sender receives at that address. A Hello has the cookies of up to HELLO_COOKIES Retries, because its sender
+ * cannot tell ours from forged ones. Any one of them will do. */
 static bool has_cookie(const selkie_node *node, const struct gated *gated, const struct hello *hello) {
     const uint64_t period = node->now / COOKIE_PERIOD;
     const uint64_t current = cookie_of(node, &gated->from, period);
     const uint64_t former = cookie_of(node, &gated->from, period - 1);
     for (size_t i = 0; i < HELLO_COOKIES; i++) {
-        const size_t offset = hello_cookie_offset(hello->first.size, i);
+        const size_t offset = hello_cookie_offset(hello->noise_message.size, i);
         if (offset + COOKIE_SIZE <= gated->size &&
-            (gated_number(gated, offset) == current || gated_number(gated, offset) == former)) {
+            (gated_read_u64(gated, offset) == current || gated_read_u64(gated, offset) == former)) {
             return true;
         }
     }
@@ -130,6 +134,8 @@ static struct answered_hello *find_answered(const selkie_node *node, const struc
     return CONTAINER_OF(link, struct answered_hello, by_hello);
 }
 
+/* Does only cheap work. P40.7: we require a cookie if our Reply would be larger than the Hello, or if many Hellos are
+ * queued, so that a forged source address can neither amplify traffic nor fill the queue. */
 void pairwise_responder_receive_hello(selkie_node *node, const struct gated *gated) {
     struct hello hello;
     if (!read_hello(node, gated, &hello)) {
@@ -141,13 +147,15 @@ void pairwise_responder_receive_hello(selkie_node *node, const struct gated *gat
     const size_t reply_size = answered != NULL ? answered->reply_size : own_reply_size(node);
     if (is_too_large(node, gated, &hello, reply_size) || (is_busy && !has_cookie(node, gated, &hello))) {
         pairwise_responder_send_retry(node, gated->authority, &gated->from, hello.introduction.id);
-    } else if (answered != NULL) { /* P40.6 */
+    } else if (answered != NULL) { /* P40.6: a repeated Hello gets the stored Reply */
         gate_send(node, gated->authority, &gated->from, answered->reply, answered->reply_size);
     } else {
         fair_queue_push(node, &node->pairwise.hellos, gated, hello.hash);
     }
 }
 
+/* Writes the Reply into `answered`: its kind, the initiator's ID, and the second Noise message with our introduction.
+ * That also derives the keys of the session. Returns false if a key of the initiator has a low order. */
 static bool write_reply(selkie_node *node, const struct hello *hello, struct answered_hello *answered) {
     unsigned char introduction[INTRODUCTION_MAX], ephemeral_secret[NOISE_KEY_SIZE];
     struct selkie_writer writer = {answered->reply, GATED_HEAD, false};
@@ -158,11 +166,13 @@ static bool write_reply(selkie_node *node, const struct hello *hello, struct ans
     node_random(node, ephemeral_secret, sizeof ephemeral_secret);
     const struct noise_party party = introduction_party(node, ephemeral_secret);
     const bool is_valid =
-        noise_write_second(&party, hello->first, payload, writer.next, &answered->session->slot->keys);
+        noise_write_second(&party, hello->noise_message, payload, writer.next, &answered->session->slot->keys);
     sodium_memzero(ephemeral_secret, sizeof ephemeral_secret);
     return is_valid;
 }
 
+/* Creates the unconfirmed session for a Hello, and the entry that will hold our Reply. At the limit, the oldest
+ * unconfirmed handshake is abandoned. Returns NULL if there is no memory. */
 static struct answered_hello *add_answered(selkie_node *node, const struct hello *hello, const struct gated *gated) {
     struct pairwise *pairwise = &node->pairwise;
     if (pairwise->answered.by_hello.count == ANSWERED_MAX) {
@@ -183,11 +193,13 @@ static struct answered_hello *add_answered(selkie_node *node, const struct hello
     return answered;
 }
 
-/* Our credential may have grown while the Hello was queued, so the size is checked again. */
+/* Verifies the certificate in a queued Hello, creates an unconfirmed session, and sends the Reply. We may have got a
+ * larger certificate while the Hello was queued, so we check again that the Reply does not amplify traffic. */
 void pairwise_responder_handle_hello(selkie_node *node, const struct gated *gated) {
     struct hello hello;
+    /* In the Noise message, the sender's static key follows its ephemeral key. */
     if (!read_hello(node, gated, &hello) || is_too_large(node, gated, &hello, own_reply_size(node)) ||
-        !introduction_verify(node, &hello.introduction, hello.first.bytes + NOISE_KEY_SIZE, gated)) {
+        !introduction_verify(node, &hello.introduction, hello.noise_message.bytes + NOISE_KEY_SIZE, gated)) {
         return;
     }
     struct answered_hello *answered = add_answered(node, &hello, gated);

@@ -1,5 +1,10 @@
 /* The handshakes that others start. A Hello proves nothing, so its session stays unconfirmed until the first datagram:
- * we send nothing in it, and it replaces no other session. */
+ * we send nothing in it, and it replaces no other session.
+ *
+ * A Hello arrives as a `struct gated`: a decrypted message with its source address (gate.h). It has the first Noise
+ * message, whose payload is the sender's *introduction*: its ID for the session, its identity and its certificate. We
+ * answer with a Reply, and keep that Reply in a `struct answered_hello` until the session is confirmed. Or we answer
+ * with a Retry, which has a cookie for the next Hello. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_RESPONDER_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_RESPONDER_H
 

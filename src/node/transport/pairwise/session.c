@@ -47,6 +47,9 @@ bool own_claim_is_current(const selkie_node *node, const struct own_claim *claim
            selkie_inet_same_address(&claim->address, node_self(node));
 }
 
+/* P40.15: after a change of our certificate, we may use the old session until the new one is ready. Our address and
+ * certified name must be the same, we must still trust the old authority, and for a payload for members our rights must
+ * be the same too. */
 bool own_claim_covers(const selkie_node *node, const struct own_claim *claim, const unsigned char *payload) {
     if (own_claim_is_current(node, claim)) {
         return true;
@@ -107,6 +110,9 @@ uint64_t pairwise_session_draw_id(selkie_node *node, uint64_t authority) {
 
 /* ---- Life ---- */
 
+/* `id` is the ID under which we receive, and the peer's introduction has its ID, its advertised address and its
+ * certificate. `address` is where the handshake took place. The session gets a copy of the certificate, and a slot for
+ * its keys in the vault, which is locked memory. */
 struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, const struct introduction *introduction,
                                               const struct selkie_inet *address) {
     const struct certificate *certificate = &introduction->peer.certificate;
@@ -132,6 +138,8 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
     return session;
 }
 
+/* Only a confirmed session is in `by_age`, `by_address` and `by_remote_id`. The session must not be the one whose
+ * payload is being handled (node->peer). */
 void pairwise_session_close(selkie_node *node, struct pairwise_session *session) {
     struct pairwise *pairwise = &node->pairwise;
     SELKIE_ASSERT(node->peer != &session->peer);
@@ -152,6 +160,9 @@ bool pairwise_sessions_share_process(const struct pairwise_session *one, const s
            selkie_inet_generation(&other->peer.address) <= one->latest_generation;
 }
 
+/* Raises the latest generation of this session, and of the current one if that is with the same process. We use it to
+ * tell whether a later handshake comes from that process. A generation that is so high that a later process could not
+ * exceed it is ignored. */
 void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session,
                                       const struct selkie_inet *source) {
     const uint64_t generation = selkie_inet_generation(source);
@@ -165,26 +176,28 @@ void pairwise_session_note_generation(selkie_node *node, struct pairwise_session
     session->latest_generation = generation;
 }
 
-/* P40.14: the peer may still send in the former session, unless that is of its previous process. After simultaneous
- * handshakes the two sides prefer different sessions, so we also keep an older one that has the peer's latest datagram. */
+/* Makes way for a newly confirmed session, among the sessions of the same address and kind. If the peer is a new
+ * process, all of them are closed. Otherwise we keep the formerly current one for receiving, because the peer may still
+ * send in it (P40.14). After simultaneous handshakes the two sides prefer different sessions, so we also keep an older
+ * one if it had the peer's latest datagram. */
 static void replace_sessions(selkie_node *node, struct pairwise_session *session) {
     struct pairwise_session *former = pairwise_session_at(node, &session->address, session->is_direct);
     const bool is_same_process = former != NULL && pairwise_sessions_share_process(former, session);
     const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);
-    const struct pairwise_session *in_use = former;
+    const struct pairwise_session *last_used_by_peer = former;
     struct pairwise_session *older[2];
-    size_t count = 0;
+    size_t older_count = 0;
     HASH_TABLE_EACH_MATCH (other, &node->pairwise.sessions.by_address, hash, struct pairwise_session, by_address) {
         if (is_at(other, &session->address, session->is_direct) && !other->is_current) {
-            SELKIE_ASSERT(count < 2);
-            older[count++] = other;
-            if (is_same_process && other->received_at > in_use->received_at) {
-                in_use = other;
+            SELKIE_ASSERT(older_count < 2);
+            older[older_count++] = other;
+            if (is_same_process && other->received_at > last_used_by_peer->received_at) {
+                last_used_by_peer = other;
             }
         }
     }
-    for (size_t i = 0; i < count; i++) {
-        if (older[i] != in_use) {
+    for (size_t i = 0; i < older_count; i++) {
+        if (older[i] != last_used_by_peer) {
             pairwise_session_close(node, older[i]);
         }
     }
@@ -209,6 +222,8 @@ static struct pairwise_session *least_needed_session(const selkie_node *node) {
     return LIST_FRONT(&node->pairwise.sessions.by_age, struct pairwise_session, by_age);
 }
 
+/* Enters the session into the tables of confirmed sessions, and schedules its expiry. If there are too many sessions,
+ * another one is closed first. */
 void pairwise_session_confirm(selkie_node *node, struct pairwise_session *session) {
     struct pairwise *pairwise = &node->pairwise;
     replace_sessions(node, session);
@@ -219,6 +234,7 @@ void pairwise_session_confirm(selkie_node *node, struct pairwise_session *sessio
     const uint64_t hash = pairwise_hash(node, &session->address, NULL, 0);
     hash_table_add(&pairwise->sessions.by_address, &session->by_address, hash, &node->allocator);
     hash_table_add(&pairwise->sessions.by_remote_id, &session->by_remote_id, session->remote_id, &node->allocator);
+    /* Sessions may be confirmed in another order than they were created in, and `by_age` must stay sorted. */
     struct pairwise_session *older = LIST_BACK(&pairwise->sessions.by_age, struct pairwise_session, by_age);
     while (older != NULL && older->created_at > session->created_at) {
         older = LIST_BEFORE(older, struct pairwise_session, by_age);
@@ -238,14 +254,16 @@ bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_se
 
 /* ---- Datagrams ---- */
 
-/* P40.18 */
+/* P40.18: unless we have a shared key, a payload for members needs signed member data at the peer's address, with the
+ * peer's certified name. The session remembers a success until the epoch rises, which it does whenever member data may
+ * have changed. */
 bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const unsigned char *payload) {
     struct signed_data data;
     if (!payload_is_for_members(payload) || node->keys.count > 0) {
         return true;
     }
-    if (session->member_epoch ==
-        1 + node->pairwise.epoch) { /* the check below has passed in this epoch; 0 means never */
+    /* `member_epoch` is 1 + the epoch of the last success, so that 0 can mean never. */
+    if (session->member_epoch == 1 + node->pairwise.epoch) {
         return true;
     }
     if (!signed_data_find(node, &session->peer.address, &data) ||
@@ -256,17 +274,19 @@ bool pairwise_session_carries(selkie_node *node, struct pairwise_session *sessio
     return true;
 }
 
-static void note_sent(selkie_node *node, struct pairwise_session *session, uint64_t number,
+static void note_sent(selkie_node *node, struct pairwise_session *session, uint64_t nonce_counter,
                       const unsigned char *payload, size_t size) {
     if (payload_is_kept(payload)) {
-        sent_keep_for_session(node, number, session->remote_id + session->counter, &session->address, payload, size);
+        sent_keep_for_session(node, nonce_counter, session->remote_id + session->counter, &session->address, payload,
+                              size);
     }
     if ((payload[0] == SELKIE_PING || payload[0] == PAYLOAD_WHO) && session->unanswered_since == NEVER) {
         session->unanswered_since = node->now;
     }
 }
 
-/* P40.11: the random bytes keep nonces unique if a virtual machine is cloned. */
+/* Encrypts the digest of our revocations and the payload, and sends the datagram. The ID, the counter and the random
+ * bytes are the nonce. P40.11: the random bytes keep nonces unique if a virtual machine is cloned. */
 void pairwise_session_send(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
                            size_t size) {
     unsigned char datagram[PAIRWISE_OVERHEAD + PAYLOAD_MAX];
@@ -282,7 +302,8 @@ void pairwise_session_send(selkie_node *node, struct pairwise_session *session, 
         note_sent(node, session, nonce.counter, payload, size);
         selkie_put(&writer, payload, size);
     }
-    if (size > 0 && size < HANDSHAKE_SIZE && payload_is_padded(payload)) { /* so that it can draw a Reset */
+    /* A peer that has lost the session answers with a Reset only if our datagram is at least as large as that. */
+    if (size > 0 && size < HANDSHAKE_SIZE && payload_is_padded(payload)) {
         memset(writer_take(&writer, HANDSHAKE_SIZE - size), 0, HANDSHAKE_SIZE - size);
     }
     const size_t text_size = (size_t)(writer.next - text);

@@ -5,7 +5,10 @@
  * A session belongs to the address at which its handshake took place, because the peer has proved that it receives
  * there. It is *direct* if the peer also advertises that address. Other sessions arise behind a NAT, or if somebody
  * redirects a handshake. We send only Who and Me in them, and they never replace a direct session. An address has up to
- * three sessions of each kind: we send in the current one, and receive in all. */
+ * three sessions of each kind: we send in the current one, and receive in all.
+ *
+ * The *kinds* are direct and not direct. Our *claim* is what we told the peer about ourselves in the handshake. A
+ * payload is *for members* if it needs a peer whose signed member data we have (../payloads.h). */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_SESSION_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_SESSION_H
 

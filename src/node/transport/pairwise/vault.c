@@ -18,6 +18,9 @@ static size_t vault_block_size(size_t size) {
     return sizeof(struct vault_block) + VAULT_PAGE_SIZE + size;
 }
 
+/* Allocates a block, locks it, and adds its slots to the free list. Each block is twice as large as the last, up to a
+ * limit. The allocation has a spare page, so that the slots can begin at a page boundary. A failure to lock is reported
+ * only once. Without memory, nothing is added. */
 static void add_vault_block(selkie_node *node) {
     struct vault *vault = &node->pairwise.vault;
     const struct vault_block *last = LIST_BACK(&vault->blocks, struct vault_block, link);
