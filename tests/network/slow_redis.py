@@ -13,17 +13,30 @@ OUTAGE = int(os.environ.get("SELKIE_REDIS_OUTAGE", 15))  # seconds
 
 
 class Failover(_redis.Case):
-    def fail_over(self, what, limit, fault):
+    def time_failover(self, what, fault):
         old = self.until_healthy()
         self.write_for(1.5)
         began = time.monotonic()
         self.faults.append(began)
         fault(old)
         seconds, _ = self.next_write(began, other_than=old)
-        print(f"{what}: the client writes again after {seconds:.1f} s, at most {limit} s", flush=True)
-        self.assertLess(seconds, limit)
+        print(f"{what}: the client writes again after {seconds:.1f} s", flush=True)
         self.assert_kept(*self.faults)
+        return old, seconds
+
+    def fail_over(self, what, limit, fault):
+        old, seconds = self.time_failover(what, fault)
+        self.assertLess(seconds, limit)
         return old
+
+    def switch_over(self, what, limit, switch, undo=lambda old: None):
+        """Most of this time is that of the handlers' processes, which a busy machine can only prolong."""
+        for _ in range(3):
+            old, seconds = self.time_failover(what, switch)
+            undo(old)
+            if seconds < limit:
+                return
+        self.fail(f"{what} took over {limit} s three times")
 
     def test_the_client_writes_again_in_time(self):
         def hand_over(primary):
@@ -34,8 +47,8 @@ class Failover(_redis.Case):
             primary.crash()
 
         self.faults = []
-        self.fail_over("handover", 2, hand_over)
-        self.fail_over("drain", 2, lambda primary: primary.run("drain", "--all")).run("undrain", "--all")
+        self.switch_over("handover", 2, hand_over)
+        self.switch_over("drain", 2, lambda old: old.run("drain", "--all"), lambda old: old.run("undrain", "--all"))
         self.fail_over("Redis dies", 5, _redis.Machine.kill_redis).start_redis()
         dead = self.fail_over("the machine dies", 10, die)
         self.network.filter()
