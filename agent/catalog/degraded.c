@@ -1,11 +1,12 @@
-/* Decides which passing instances of degraded (impaired or unresponsive) members are left out of rotation.
+/* Decides which passing instances of degraded (impaired or unresponsive) members are left out of rotation. Such an
+ * instance is called a degraded instance.
  *
  * An instance belongs to several groups: its service, and for each of its tags, the instances of the service with that
  * tag. A degraded instance is left out if each of its groups has at least as many replacements as degraded instances.
  * So no group shrinks by more than half, and a service whose machines are all degraded does not change.
  *
- * Only the groups are counted. The verdict on an instance follows from them when it is read, so a change never visits
- * the instances of other members. */
+ * Only the counts of the groups are stored. Whether an instance is left out is computed from them when a reader asks,
+ * so a change never visits the instances of other members. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 
@@ -40,8 +41,8 @@ static bool is_replacement(const struct catalog_instance *instance) {
     return !member->is_impaired && !member->is_suspect && !member->is_failed;
 }
 
-static uint64_t hash_tag(const struct service_entry *entry, const char *tag) {
-    uint64_t hash = fnv64_add(FNV64_INIT, entry->name, strlen(entry->name) + 1);
+static uint64_t hash_tag(const struct tracked_service *tracked, const char *tag) {
+    uint64_t hash = fnv64_add(FNV64_INIT, tracked->name, strlen(tracked->name) + 1);
     for (; *tag != '\0'; tag++) {
         const char lower = (char)tolower((unsigned char)*tag);
         hash = fnv64_add(hash, &lower, 1);
@@ -53,9 +54,9 @@ static struct tag_group *find_group(const struct catalog *catalog, uint64_t hash
     return CONTAINER_OF(hash_table_find(&catalog->tag_groups, hash), struct tag_group, link);
 }
 
-/* Adds the instance to the counts of the tag group with this hash (`sign` is 1), or removes it (-1). The group exists
- * only while it counts an instance. The caller increments tag_visit for each instance, so a group with the current
- * value has seen this instance already. */
+/* Adds the instance to the counts of the tag group with this hash (`sign` is 1), or removes it (-1). A group exists
+ * only while it counts an instance. An instance that has the same tag twice must count once. So the caller gives each
+ * instance a new number, `tag_visit`, and the group remembers the number of the instance that it counted last. */
 static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct catalog_instance *instance, int sign) {
     struct tag_group *group = find_group(catalog, hash);
     if (group == NULL && sign > 0) {
@@ -63,7 +64,7 @@ static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct ca
         hash_table_add(&catalog->tag_groups, &group->link, hash, NULL);
     }
     if (group == NULL || group->visit == catalog->tag_visit) {
-        return; /* the instance has this tag twice, and the first has already been counted, or has freed the group */
+        return; /* a repeated tag: its first occurrence was counted, and may have freed the group */
     }
     group->visit = catalog->tag_visit;
     count_if(&group->degraded_count, sign, is_degraded(instance));
@@ -76,34 +77,34 @@ static void count_in_tag(struct catalog *catalog, uint64_t hash, const struct ca
 
 /* Adds a degraded instance or a replacement to the counts of its service and its tags (`sign` is 1), or removes it
  * (-1). */
-void degraded_count_instance(struct catalog *catalog, struct service_entry *entry,
+void degraded_count_instance(struct catalog *catalog, struct tracked_service *tracked,
                              const struct catalog_instance *instance, int sign) {
     if (!is_degraded(instance) && !is_replacement(instance)) {
         return;
     }
-    count_if(&entry->service.degraded_count, sign, is_degraded(instance));
-    count_if(&entry->replacement_count, sign, is_replacement(instance));
+    count_if(&tracked->service.degraded_count, sign, is_degraded(instance));
+    count_if(&tracked->replacement_count, sign, is_replacement(instance));
     catalog->tag_visit++; /* lets count_in_tag recognize a tag that this instance repeats */
     for (size_t i = 0; i < instance->record.tag_count; i++) {
-        count_in_tag(catalog, hash_tag(entry, instance->record.tags[i]), instance, sign);
+        count_in_tag(catalog, hash_tag(tracked, instance->record.tags[i]), instance, sign);
     }
-    /* A suspicion does not otherwise change the version. But it removes a replacement, which can bring a degraded
-     * instance back into rotation. */
-    if (entry->service.degraded_count > 0) {
-        entry->service.version = next_version(catalog);
+    /* When a member becomes suspect, no other code changes the version of its services. But its instances stop being
+     * replacements, which can bring a degraded instance back into rotation, and readers must learn of that. */
+    if (tracked->service.degraded_count > 0) {
+        tracked->service.version = next_version(catalog);
     }
 }
 
-bool degraded_is_left_out(const struct catalog *catalog, const struct service_entry *entry,
+bool degraded_is_left_out(const struct catalog *catalog, const struct tracked_service *tracked,
                           const struct catalog_instance *instance) {
     if (!is_degraded(instance)) {
         return false;
     }
-    if (entry->service.degraded_count > entry->replacement_count) {
+    if (tracked->service.degraded_count > tracked->replacement_count) {
         return false; /* the service needs the instance */
     }
     for (size_t i = 0; i < instance->record.tag_count; i++) {
-        const struct tag_group *group = find_group(catalog, hash_tag(entry, instance->record.tags[i]));
+        const struct tag_group *group = find_group(catalog, hash_tag(tracked, instance->record.tags[i]));
         if (group == NULL || group->degraded_count > group->replacement_count) {
             return false; /* this tag needs the instance */
         }
@@ -111,12 +112,12 @@ bool degraded_is_left_out(const struct catalog *catalog, const struct service_en
     return true;
 }
 
-/* Applies the same rule to the instances that a reader's filter `selects`, as one more group. Returns true if that
- * selection has at least as many replacements as instances that would be left out. Otherwise the reader needs its
- * degraded instances. */
+/* Returns true if a reader that sees only the instances that its filter `selects` can leave out degraded instances. The
+ * selection is treated like one more group: it must have at least as many replacements as instances that would be left
+ * out. */
 bool catalog_can_leave_out(const struct catalog *catalog, const struct catalog_service *service,
                            catalog_selector *selects, const void *context) {
-    const struct service_entry *entry = (const struct service_entry *)service;
+    const struct tracked_service *tracked = (const struct tracked_service *)service;
     size_t left_out_count = 0, replacement_count = 0;
     for (size_t i = 0; i < service->instances.count; i++) {
         const struct catalog_instance *instance = service->instances.items[i];
@@ -128,7 +129,7 @@ bool catalog_can_leave_out(const struct catalog *catalog, const struct catalog_s
             continue;
         }
         const bool is_candidate = is_degraded(instance) && selects(context, instance);
-        if (is_candidate && degraded_is_left_out(catalog, entry, instance)) {
+        if (is_candidate && degraded_is_left_out(catalog, tracked, instance)) {
             left_out_count++;
         }
     }

@@ -1,16 +1,17 @@
-/* The instances of one member, merged from its member data and its records. Each is one allocation, which ends with
- * whatever its record does not supply. Only member data and the records that have changed are merged again.
+/* The instances of one member, merged from its member data and its records. Only member data and the records that have
+ * changed are merged again. Each instance is one allocation: the struct, followed by any texts and checks that it
+ * cannot share with a record.
  *
  * merge_instances has three steps:
  *
- *     1. add_records lists an instance for each record.
+ *     1. add_records puts an instance for each record into merge->list.
  *     2. add_entry applies each entry of member data to the instances at its endpoint, or makes an instance from it.
  *     3. finish_instances completes the new instances, and keeps the previous ones where nothing differs.
  *
  * `current` is the member in the catalog, which still has its previous instances, and `next` is the state that is being
  * built. Lists of instances are sorted by service and ID. A finished instance never changes, so both states share the
- * unchanged ones, and equal pointers mean equal instances. `source` is the record from which an instance was made, or
- * NULL. A plain instance has no record: member data alone describes it. */
+ * unchanged ones, and equal pointers mean equal instances. A known_record is a decoded record, and `source` is the one
+ * from which an instance was made. A plain instance has no `source`: member data alone describes it. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 #include "base/minmax.h"
@@ -95,8 +96,9 @@ static size_t size_of_default_check(const char *id) {
     return sizeof(struct record_check) + sizeof CHECK_PREFIX + strlen(id);
 }
 
-/* Gives the record the one check `service:ID`, which is built in `space`. record->id then points to the ID within that
- * text, which saves a second copy. Returns the end of what it has used of `space`. */
+/* Gives the record a single check with the ID `service:ID`, and builds that check and its text in `space`. The record's
+ * own ID is the end of that text, so record->id is made to point there, which saves a second copy. Returns the first
+ * unused byte of `space`. */
 static char *set_default_check(struct instance_record *record, void *space, enum check_status status) {
     struct record_check *check = space;
     char *id = (char *)(check + 1);
@@ -129,18 +131,18 @@ static size_t count_tags(const char *tags) {
     return count;
 }
 
-/* Makes a plain instance from an entry of member data. Its allocation continues with the array of tags, one check that
- * has the entry's health, and the three texts with their NULs. */
+/* Makes a plain instance from an entry of member data. One allocation holds, in this order: the instance, the array of
+ * its tags, one check that has the entry's health, and the texts of the service, the host and the tags. */
 static struct catalog_instance *from_member_data(const struct selkie_node_instance *entry,
-                                                 const struct selkie_inet *endpoint, const char *id) {
+                                                 const struct selkie_inet *endpoint, const char *default_id) {
     char ip[SELKIE_INET_TEXT_SIZE];
     const char *host = entry->has_own_address ? catalog_format_ip(&entry->address, ip) : "";
     const size_t tag_count = count_tags(entry->tags);
     const size_t texts_size = strlen(entry->service) + strlen(host) + strlen(entry->tags) + 3;
-    struct catalog_instance *instance =
-        memory_resize(NULL, sizeof *instance + tag_count * sizeof(char *) + size_of_default_check(id) + texts_size, 1);
+    struct catalog_instance *instance = memory_resize(
+        NULL, sizeof *instance + tag_count * sizeof(char *) + size_of_default_check(default_id) + texts_size, 1);
     const char **tags = (const char **)(instance + 1);
-    *instance = (struct catalog_instance){.record = {.id = id,
+    *instance = (struct catalog_instance){.record = {.id = default_id,
                                                      .port = selkie_inet_port(&entry->address),
                                                      .weight = entry->weight,
                                                      .warning_weight = 1,
@@ -159,7 +161,7 @@ static struct catalog_instance *from_member_data(const struct selkie_node_instan
     for (char *tag = strtok_r(tag_text, ",", &rest); tag != NULL; tag = strtok_r(NULL, ",", &rest)) {
         tags[instance->record.tag_count++] = tag;
     }
-    instance->digest = records_hash(&instance->record);
+    instance->digest = records_hash_definition(&instance->record);
     return instance;
 }
 
@@ -167,7 +169,7 @@ static struct catalog_instance *from_record(struct known_record *known) {
     struct catalog_instance *instance = memory_resize(NULL, 1, sizeof *instance);
     *instance = (struct catalog_instance){.record = *known->record,
                                           .source = known,
-                                          .digest = known->digest,
+                                          .digest = known->definition_hash,
                                           .endpoint = known->endpoint,
                                           .has_record = true};
     known->references++;
@@ -182,7 +184,8 @@ static enum instance_health health_of(enum check_status status, bool is_draining
     return is_draining ? INSTANCE_DRAINING : healths[status];
 }
 
-/* Gives the instance its own copy of the record's checks, all with this status. Returns the reallocated instance. */
+/* Gives the instance its own copy of the record's checks, all with this status. If the record has no checks, the
+ * instance gets one. Returns the reallocated instance. */
 static struct catalog_instance *override_checks(struct catalog_instance *instance, enum check_status status) {
     const struct instance_record *record = instance->source->record;
     if (record->check_count == 0) {
@@ -200,8 +203,9 @@ static struct catalog_instance *override_checks(struct catalog_instance *instanc
     return instance;
 }
 
-/* Member data decides the health of an instance, because it also arrives while the store lags behind. `is_shared`: the
- * entry stands for several instances. Returns the instance, which may have been reallocated. */
+/* Applies the health and the drain of an entry of member data to an instance that was made from a record. The entry
+ * wins over the record, because member data also arrives while the store lags behind. `is_shared` says that the entry
+ * stands for several instances. Returns the instance, which may have been reallocated. */
 static struct catalog_instance *apply_entry_health(struct catalog_instance *instance,
                                                    const struct selkie_node_instance *entry, bool is_shared) {
     const struct instance_record *record = instance->source->record;
@@ -218,7 +222,7 @@ static struct catalog_instance *apply_entry_health(struct catalog_instance *inst
     instance->record = *record; /* undoes an earlier call, if faulty member data repeats the endpoint */
     instance->record.is_draining = entry->is_draining;
     if (is_shared && entry->is_draining) {
-        return instance; /* the drain applies to all instances, but the checks may be those of another one */
+        return instance; /* all its instances are drained, but its health may be that of another instance */
     }
     if (health_of(record_status, false) == health_of(entry_status, false)) {
         return instance; /* the record agrees, and has more detail */
@@ -301,11 +305,11 @@ struct merge {
     bool are_all_incomplete;
     struct member_records *records; /* may be NULL */
     struct sorted list;             /* previous instances that stay, and new ones, which have no member yet */
-    struct sorted plain;            /* the new instances without a record, until they join the list */
-    size_t in_member_data_max;      /* at most so many instances are in member data */
+    struct sorted plain_instances;  /* the new instances without a record, until they join the list */
+    size_t in_member_data_capacity; /* counts the instances that entries describe, to size their array */
 };
 
-static bool is_new(const struct catalog_instance *instance) {
+static bool is_unfinished(const struct catalog_instance *instance) {
     return instance->member == NULL;
 }
 
@@ -321,8 +325,9 @@ static bool can_reuse_instances(const struct merge *merge) {
     return merge->records->merged.were_all_incomplete == merge->are_all_incomplete;
 }
 
-/* records_is_allowed, which runs only once for each record and credential. */
-static bool is_allowed(struct known_record *known, const struct selkie_credential_info *credential) {
+/* Returns true if the credential allows the record's service. The record remembers the serial of the credential that
+ * last allowed it, so the rights are not searched again in each merge. */
+static bool is_allowed_cached(struct known_record *known, const struct selkie_credential_info *credential) {
     const bool was_checked = credential->serial != 0 && known->allowed_serial == credential->serial;
     if (!was_checked && !records_is_allowed(known, credential)) {
         return false;
@@ -356,13 +361,13 @@ static size_t find_index(struct catalog_instances list, const struct catalog_ins
 }
 
 /* Appends `rest`, a range of the previous instances whose records have not changed, to merge->list. Most are copied as
- * pointers, in blocks. The exceptions are the few that member data has described, because member data may have changed:
- * one with a record is built again from that record, and a plain one is dropped. add_entry later applies the current
- * member data. */
+ * pointers, in blocks. But the few instances that member data described cannot be reused, because member data may have
+ * changed. If such an instance has a record, it is built again from the record alone, and otherwise it is dropped.
+ * add_entry later applies the current member data. */
 static void add_unchanged(struct merge *merge, struct catalog_instances rest) {
-    const struct catalog_instances exceptions = merge->current->in_member_data;
-    for (size_t i = 0; i < exceptions.count && rest.count > 0; i++) {
-        const struct catalog_instance *old = exceptions.items[i];
+    const struct catalog_instances in_member_data = merge->current->in_member_data;
+    for (size_t i = 0; i < in_member_data.count && rest.count > 0; i++) {
+        const struct catalog_instance *old = in_member_data.items[i];
         const size_t index = find_index(rest, old);
         if (index == rest.count) {
             continue; /* it is outside this range */
@@ -383,14 +388,15 @@ static size_t find_previous(const struct merge *merge, const struct known_record
     return sorted_search(previous.items, previous.count, order_in_member, &search_key, side);
 }
 
-/* Appends an instance for each record from index `first` up to `end` of by_id, if the member's credential allows its
- * service. A previous instance in `reusable` is used again if it was made from the same record, and member data has not
- * altered it. `credential` is NULL if the member has no certificate. */
+/* Appends an instance to merge->list for each record from index `first` up to `end` of the member's array by_id. It
+ * skips a record if the member's credential does not allow its service. `credential` is NULL if the member has no
+ * certificate, and then nothing is skipped. A previous instance in `reusable` is used again if it was made from the
+ * same record, and no entry of member data was applied to it. */
 static void add_changed(struct merge *merge, size_t first, size_t end, struct catalog_instances reusable,
                         const struct selkie_credential_info *credential) {
     for (size_t i = first; i < end; i++) {
         struct known_record *known = merge->records->by_id.items[i];
-        if (credential != NULL && !is_allowed(known, credential)) {
+        if (credential != NULL && !is_allowed_cached(known, credential)) {
             continue;
         }
         const struct catalog_instance *old = reusable.count > 0 ? advance_to_record(&reusable, known) : NULL;
@@ -410,9 +416,10 @@ static bool has_same_rights(const struct merged_records *merged, const struct se
     return credential->serial != 0 && credential->serial == merged->serial; /* a serial of 0 identifies nothing */
 }
 
-/* Lists an instance for each record that the member's credential allows. `merged` says how many records at the head and
- * at the tail of the sorted array by_id are unchanged since the previous merge. Their instances are copied in blocks,
- * and only the middle is visited record by record. At the end, all records count as unchanged. */
+/* Fills merge->list with an instance for each record that the member's credential allows. The sorted array of records,
+ * by_id, is split in three: a head and a tail that are unchanged since the previous merge, and the middle. The
+ * instances of the head and the tail are copied in blocks, and only the middle is visited record by record. Finally,
+ * `merged` notes for the next merge that all records are unchanged. */
 static void add_records(struct merge *merge) {
     const struct sorted *by_id = &merge->records->by_id;
     const struct catalog_instances previous = merge->current->instances;
@@ -425,28 +432,29 @@ static void add_records(struct merge *merge) {
     const bool can_reuse = can_reuse_instances(merge);
 
     /* After a change of the member or its rights, all records belong to the middle. */
-    size_t head = 0, tail = 0;
+    size_t head_count = 0, tail_count = 0;
     if (can_reuse && has_same_rights(merged, credential)) {
-        head = merged->head;
-        tail = min_size(merged->tail, by_id->count - head); /* without any change, both cover all records */
+        head_count = merged->head_count;
+        /* If nothing has changed, the head and the tail each cover all records. They must not overlap. */
+        tail_count = min_size(merged->tail_count, by_id->count - head_count);
     }
 
     /* The previous instances from `first` up to `end` lie between those of the head and those of the tail. */
     size_t first = 0, end = previous.count;
-    if (head > 0) {
-        first = find_previous(merge, by_id->items[head - 1], SORTED_AFTER);
+    if (head_count > 0) {
+        first = find_previous(merge, by_id->items[head_count - 1], SORTED_AFTER);
     }
-    if (tail > 0) {
-        end = find_previous(merge, by_id->items[by_id->count - tail], SORTED_AT);
+    if (tail_count > 0) {
+        end = find_previous(merge, by_id->items[by_id->count - tail_count], SORTED_AT);
     }
     const struct catalog_instances reusable = can_reuse ? slice(previous, first, end) : (struct catalog_instances){0};
 
     sorted_reserve(&merge->list, by_id->count);
     add_unchanged(merge, slice(previous, 0, first));
-    add_changed(merge, head, by_id->count - tail, reusable, credential);
+    add_changed(merge, head_count, by_id->count - tail_count, reusable, credential);
     add_unchanged(merge, slice(previous, end, previous.count));
-    *merged = (struct merged_records){.head = by_id->count,
-                                      .tail = by_id->count,
+    *merged = (struct merged_records){.head_count = by_id->count,
+                                      .tail_count = by_id->count,
                                       .serial = is_certified ? found.serial : 0,
                                       .were_all_incomplete = merge->are_all_incomplete};
 }
@@ -457,19 +465,22 @@ static bool entry_describes(const struct selkie_node_instance *entry, const char
                             const struct known_record *known) {
     const bool has_host_name = known->record->host[0] != '\0' && selkie_inet_is_unspecified(&known->endpoint);
     if (has_host_name) {
-        return false; /* entries have no host names: the record was found only because its IP is unset */
+        /* An entry cannot have a host name. The search has found this record only because a host name leaves the IP
+         * address unset, like that of an instance at the address of its member. */
+        return false;
     }
     if (known->record->port != selkie_inet_port(&entry->address)) {
         return false;
     }
-    /* The first record of an instance can arrive before its entry has `has_record`. Then only the ID connects them. */
+    /* If the entry announces records, it describes all records at its endpoint. But an instance's first record can
+     * arrive before that announcement, and then belongs to the entry only if it has the default ID. */
     return entry->has_record || strcmp(known->record->id, default_id) == 0;
 }
 
 /* Returns the slot of the record's instance in merge->list. Returns NULL if the entry does not describe that instance,
  * or if the member's credential does not allow it. */
-static void **find_slot(const struct merge *merge, const struct known_record *known,
-                        const struct selkie_node_instance *entry, const char *default_id) {
+static void **find_described_slot(const struct merge *merge, const struct known_record *known,
+                                  const struct selkie_node_instance *entry, const char *default_id) {
     if (!entry_describes(entry, default_id, known)) {
         return NULL;
     }
@@ -482,47 +493,52 @@ static void **find_slot(const struct merge *merge, const struct known_record *kn
     return &list->items[index];
 }
 
-/* Applies the health and drain of an entry to the instances in merge->list whose records are at its endpoint `id`.
- * Returns false if there are none. `default_id` is the text of that endpoint. */
+/* Applies the health and the drain of an entry to the instances in merge->list whose records are at the entry's
+ * endpoint. Returns false if there are none. `default_id` is the text of that endpoint. */
 static bool apply_entry_to_records(struct merge *merge, const struct selkie_node_instance *entry,
-                                   const struct instance_id *id, const char *default_id) {
-    const struct sorted *all = &merge->records->by_endpoint;
-    const size_t first = sorted_search(all->items, all->count, records_order_by_endpoint, id, SORTED_AT);
-    size_t end = first, count = 0;
+                                   const struct instance_id *endpoint, const char *default_id) {
+    const struct sorted *by_endpoint = &merge->records->by_endpoint;
+    const size_t first =
+        sorted_search(by_endpoint->items, by_endpoint->count, records_order_by_endpoint, endpoint, SORTED_AT);
+    size_t end = first, described_count = 0;
 
     /* The first pass only counts. An entry that several instances share describes the best of them, so
      * apply_entry_health has to know whether there are several. */
-    for (; end < all->count && records_order_by_endpoint(all->items[end], id) == 0; end++) {
-        if (find_slot(merge, all->items[end], entry, default_id) != NULL) {
-            count++;
+    for (; end < by_endpoint->count && records_order_by_endpoint(by_endpoint->items[end], endpoint) == 0; end++) {
+        if (find_described_slot(merge, by_endpoint->items[end], entry, default_id) != NULL) {
+            described_count++;
         }
     }
     for (size_t i = first; i < end; i++) {
-        void **slot = find_slot(merge, all->items[i], entry, default_id);
+        void **slot = find_described_slot(merge, by_endpoint->items[i], entry, default_id);
         if (slot == NULL) {
             continue;
         }
-        if (!is_new(*slot)) {
-            *slot = from_record(all->items[i]); /* the previous state shares this instance, so it must not change */
+        if (!is_unfinished(*slot)) {
+            /* The previous state shares this instance, so a new one is made that can be changed. */
+            *slot = from_record(by_endpoint->items[i]);
         }
-        *slot = apply_entry_health(*slot, entry, count > 1);
+        *slot = apply_entry_health(*slot, entry, described_count > 1);
     }
-    merge->in_member_data_max += count;
-    return count > 0;
+    merge->in_member_data_capacity += described_count; /* finish_instances allocates an array of this size */
+    return described_count > 0;
 }
 
 /* Applies an entry of member data to the instances of the records at its endpoint. Without such records, the entry
  * becomes a plain instance. */
 static void add_entry(struct merge *merge, const struct selkie_node_instance *entry) {
-    const struct instance_id id = instance_id_of(entry);
-    char text[INSTANCE_ID_SIZE];
-    const struct catalog_instance plain = {.record = {.service = entry->service, .id = instance_id_format(&id, text)}};
-    if (merge->records != NULL && apply_entry_to_records(merge, entry, &id, text)) {
+    const struct instance_id endpoint = instance_id_of(entry);
+    char default_id[INSTANCE_ID_SIZE];
+    const struct catalog_instance search_key = {
+        .record = {.service = entry->service, .id = instance_id_format(&endpoint, default_id)}};
+    if (merge->records != NULL && apply_entry_to_records(merge, entry, &endpoint, default_id)) {
         return;
     }
-    if (sorted_find(&merge->plain, order_in_member, &plain) == NULL) { /* faulty member data can repeat an endpoint */
-        sorted_insert(&merge->plain, order_in_member, &plain, from_member_data(entry, &id.address, text));
-        merge->in_member_data_max++;
+    /* Faulty member data can repeat an endpoint. Only its first entry makes an instance. */
+    if (sorted_find(&merge->plain_instances, order_in_member, &search_key) == NULL) {
+        sorted_insert(&merge->plain_instances, order_in_member, &search_key,
+                      from_member_data(entry, &endpoint.address, default_id));
+        merge->in_member_data_capacity++; /* finish_instances allocates an array of this size */
     }
 }
 
@@ -535,9 +551,10 @@ static const struct catalog_instance *finish_instance(const struct merge *merge,
     const bool was_shown = old != NULL && !old->is_incomplete;
     const bool awaits_record = instance->expects_record && merge->catalog->has_store && !was_shown;
     instance->is_incomplete = merge->are_all_incomplete || awaits_record;
-    instance->member = merge->current; /* `next` is a temporary copy, which will overwrite `current` */
+    instance->member = merge->current; /* `next` is temporary, and will be copied to this address */
     derive_fields(instance, merge->next);
-    const bool has_same_ip = merge->current->ip == merge->next->ip; /* old->address can point to that text */
+    /* old->address can point to current->ip, which is freed if `next` has another text. */
+    const bool has_same_ip = merge->current->ip == merge->next->ip;
     if (old != NULL && has_same_ip && is_unchanged(old, instance)) {
         free_instance(instance);
         return old;
@@ -551,34 +568,34 @@ static void finish_instances(const struct merge *merge, struct catalog_member *n
     /* Without records, all instances are in member data, so one list serves as both. */
     const bool has_second_list = merge->records != NULL;
     const size_t count = merge->list.count;
-    const size_t in_data_max = has_second_list ? merge->in_member_data_max : 0;
-    const struct catalog_instance **items = memory_resize(NULL, count + in_data_max + 1, sizeof(void *));
-    const struct catalog_instance **in_data = has_second_list ? items + count : items;
+    const size_t second_list_capacity = has_second_list ? merge->in_member_data_capacity : 0;
+    const struct catalog_instance **items = memory_resize(NULL, count + second_list_capacity + 1, sizeof(void *));
+    const struct catalog_instance **in_member_data = has_second_list ? items + count : items;
     struct catalog_instances previous = merge->current->instances;
-    size_t in_data_count = 0;
+    size_t in_member_data_count = 0;
     for (size_t i = 0; i < count; i++) {
         struct catalog_instance *instance = merge->list.items[i];
         const bool is_reused = previous.count > 0 && previous.items[0] == instance;
         const struct catalog_instance *old = merge_advance_to(&previous, instance);
         items[i] = instance;
         if (is_reused) {
-            /* A reused instance is finished, and is never in member data. Skipping it without reading it avoids a cache
-             * miss for each of thousands. */
+            /* A reused instance is finished, and is never in member data, so the tests below would do nothing. But they
+             * would read the instance, which costs a cache miss for each of thousands of instances. */
             continue;
         }
-        if (is_new(instance)) {
+        if (is_unfinished(instance)) {
             items[i] = finish_instance(merge, instance, old);
         }
         if (items[i]->is_in_member_data) {
-            in_data[in_data_count++] = items[i];
+            in_member_data[in_member_data_count++] = items[i];
         }
     }
     next->instances = (struct catalog_instances){items, count};
-    next->in_member_data = (struct catalog_instances){in_data, in_data_count};
+    next->in_member_data = (struct catalog_instances){in_member_data, in_member_data_count};
 }
 
 /* Builds the instances of `next` from the member's records and its member data. With `are_all_incomplete`, all of them
- * are marked as waiting for records. A member without a name has sent no member data yet. */
+ * are marked as waiting for records. `has_name` is false until the member's data has arrived. */
 void merge_instances(const struct catalog *catalog, const struct catalog_member *current, struct catalog_member *next,
                      bool are_all_incomplete) {
     const struct selkie_node_member data = catalog_describe_member(next);
@@ -590,16 +607,17 @@ void merge_instances(const struct catalog *catalog, const struct catalog_member 
         merge.records = records;
         add_records(&merge);
     } else if (records != NULL) {
-        /* The records have arrived before the data of their live member. They wait for it, and are then all merged. */
+        /* The records have arrived before the data of their live member, and give no instances yet. This reset makes
+         * the next merge treat all of them as changed. */
         records->merged = (struct merged_records){0};
     }
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&data, &cursor, &entry);) {
         add_entry(&merge, &entry);
     }
-    sorted_insert_all(&merge.list, order_in_member, merge.plain.items, merge.plain.count);
+    sorted_insert_all(&merge.list, order_in_member, merge.plain_instances.items, merge.plain_instances.count);
     finish_instances(&merge, next);
     free(merge.list.items);
-    free(merge.plain.items);
+    free(merge.plain_instances.items);
 }
 
 /* Shortens both lists by the pointers that they have in common at their beginning and at their end. A change usually
@@ -615,7 +633,6 @@ static void drop_common_ends(struct catalog_instances *a, struct catalog_instanc
         a->count -= BLOCK;
         b->count -= BLOCK;
     }
-    /* The rest goes one by one. */
     while (a->count > 0 && b->count > 0 && a->items[0] == b->items[0]) {
         *a = (struct catalog_instances){a->items + 1, a->count - 1};
         *b = (struct catalog_instances){b->items + 1, b->count - 1};
@@ -640,12 +657,12 @@ struct catalog_instances catalog_instances_without(struct catalog_instances list
     return (struct catalog_instances){items, count};
 }
 
-/* Frees the array of `list`, and those of its instances that the sorted list `rest` does not share. */
-void merge_free(struct catalog_instances list, struct catalog_instances rest) {
+/* Frees the array of `list`, and those of its instances that the sorted list `still_used` does not share. */
+void merge_free(struct catalog_instances list, struct catalog_instances still_used) {
     void *items = (void *)list.items;
-    drop_common_ends(&list, &rest);
+    drop_common_ends(&list, &still_used);
     for (size_t i = 0; i < list.count; i++) {
-        if (merge_advance_to(&rest, list.items[i]) != list.items[i]) {
+        if (merge_advance_to(&still_used, list.items[i]) != list.items[i]) {
             free_instance(list.items[i]);
         }
     }

@@ -1,11 +1,14 @@
-/* What this agent's own probes say about a suspicion. A member fails only after `failed-after`, which protects keys,
- * leases and handlers from pauses. Taking an instance out of rotation is cheap and can be undone immediately, so a
- * suspect member is *unresponsive* much earlier, unless the fault may be on this agent's side. */
+/* Uses the answers to this agent's own probes to judge whether the agent is cut off, and whether a suspicion is
+ * credible.
+ *
+ * A suspect member fails only after the time of the setting `failed-after`, so that a short pause does not affect keys,
+ * leases and handlers. Taking an instance out of rotation is cheap and can be undone immediately, so a suspect member
+ * is *unresponsive* much earlier, unless the fault may be on this agent's side. */
 #include "agent/catalog/state.h"
 
 enum {
     UNANSWERED_PERIODS = 3,
-    SUSPICION_DIVISOR = 5 /* a healthy member refutes a suspicion within that part of failed-after */
+    SUSPICION_DIVISOR = 5 /* a healthy member refutes a suspicion within a fifth of failed-after */
 };
 
 static struct selkie_config read_config(const struct catalog *catalog) {
@@ -39,10 +42,12 @@ bool own_probes_follow(struct catalog *catalog) {
     if (unanswered_ms < UNANSWERED_PERIODS * read_config(catalog).probe_period_us / 1000) {
         return false;
     }
-    /* This agent may be cut off, so its suspicions prove nothing until the members have had time to refute them. */
+    /* This agent may be cut off. A suspicion that begins before reliable_from_ms may be caused by that, and will not
+     * make its member unresponsive. */
     probes->reliable_from_ms = catalog->now_ms + RETURN_MS;
 
-    /* A few probes in a row can also go to dead members. But a cut makes no member fail in less than failed-after. */
+    /* A few unanswered probes do not prove a cut, because they may have gone to dead members. And a cut needs at least
+     * `failed-after` to make a member fail, so a shorter silence explains no failure. */
     return unanswered_ms >= failed_after_ms(catalog);
 }
 

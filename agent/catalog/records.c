@@ -1,13 +1,15 @@
 /* The decoded records of each member, including this one.
  *
- * The store hides the records of a member that fails or restarts. They are kept here until the member leaves or is
- * forgotten, until the records in the store match the digest in its member data again, or until it loses the right.
- * A record that is here but not in the store is called stale.
+ * A record that is here but no longer in the store is called stale. A stale record is VANISHED while the reason is not
+ * known. It is ORPHANED if the reason is that its writer has failed or restarted: the store then stops showing the
+ * record, although nobody has withdrawn it. An orphaned record stays here until the member leaves or is forgotten,
+ * until the records in the store match the member's digest again, or until the member's credential no longer allows the
+ * record's service.
  *
- * A stale record is VANISHED while it is not known why the store has stopped showing it, and KEPT once the reason is
- * that its writer has failed or restarted. A known_record wraps one entry of the store; its `record` is NULL if the
- * value is invalid. A member has its records in three sorted arrays: by_key has all, by_id and by_endpoint only the
- * valid ones. The cost of a record estimates its memory. A serial numbers a credential, and is 0 if it is not known. */
+ * A known_record wraps one entry of the store; its `record` is NULL if the value is invalid. A member has its records
+ * in three sorted arrays: by_key has all, by_id and by_endpoint only the valid ones. `stored_count` and `digest` cover
+ * only its records that are in the store. The cost of a record estimates its memory. A serial numbers a credential, and
+ * is 0 if it is not known. A merge (merge.c) builds a member's instances from its records. */
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 #include "base/minmax.h"
@@ -17,8 +19,8 @@
 #include <strings.h>
 
 enum {
-    STALE_COST_MAX = 32 << 20, /* of all members together: the store no longer limits their records */
-    VANISHED_MS = 2000 /* a record that is gone for this long from a live member was withdrawn, whatever the digest */
+    STALE_COST_MAX = 32 << 20, /* for the members with stale records together, because the store does not limit these */
+    VANISHED_MS = 2000         /* after this time, a vanished record counts as withdrawn */
 };
 
 /* ---- One record ---- */
@@ -30,8 +32,9 @@ static uint64_t hash_item(uint64_t hash, const char *text, size_t number) {
 }
 
 /* Hashes the definition of an instance, without its checks and its drain, so that a change of the definition can be
- * detected. The letters mark the items as tags, metadata or addresses. */
-uint64_t records_hash(const struct instance_record *record) {
+ * detected. hash_item adds a text and a number, so the fixed fields are hashed in pairs. In the lists, a letter as the
+ * number marks an item as a tag, metadata or an address. */
+uint64_t records_hash_definition(const struct instance_record *record) {
     uint64_t hash = hash_item(FNV64_INIT, record->service, record->weight);
     hash = hash_item(hash, record->id, record->warning_weight);
     hash = hash_item(hash, record->host, record->port);
@@ -51,21 +54,22 @@ uint64_t records_hash(const struct instance_record *record) {
     return hash;
 }
 
-/* Makes a known_record from an entry of the store, and notes the serial of its writer's credential for later
- * revocations. An invalid entry gets one too, because its key counts in the member's digest. */
+/* Makes a known_record from an entry of the store. It notes the serial of the writer's credential, so that the record
+ * can be dropped if that credential is revoked later. An entry with an invalid value also gets a known_record, because
+ * its key counts in the member's digest. */
 static struct known_record *decode_entry(const selkie_node *node, const struct selkie_kv_entry *entry) {
     const size_t key_size = strlen(entry->key) + 1;
     struct known_record *known = memory_zeroed(1, sizeof *known + key_size);
     struct selkie_credential_info credential;
     memcpy(known->key, entry->key, key_size);
     known->references = 1;
-    known->owner = entry->member;
+    known->writer = entry->member;
     known->serial = selkie_node_find_credential(node, &entry->member, &credential) ? credential.serial : 0;
     known->record = record_decode(entry->key, entry->value, entry->value_size);
     if (known->record != NULL) {
         known->endpoint = record_identity(known->record).address;
         known->cost = record_cost(known->record, entry->value_size);
-        known->digest = records_hash(known->record);
+        known->definition_hash = records_hash_definition(known->record);
     }
     return known;
 }
@@ -131,13 +135,14 @@ static void mark_vanished(struct member_records *records, struct known_record *k
     }
 }
 
-/* Shortens the unchanged head and tail of by_id so that they exclude this record, and the next merge visits it. Call it
- * while the record is in by_id: after adding it, or before removing or replacing it. Returns its index there. */
+/* Makes the next merge visit this record. A merge skips the unchanged records at the head and at the tail of by_id, so
+ * this shortens both ranges until they exclude the record. Call it while the record is in by_id: after adding it, or
+ * before removing or replacing it. Returns its index there. */
 static size_t mark_unmerged(struct member_records *records, const struct known_record *known) {
-    const struct sorted *all = &records->by_id;
-    const size_t index = sorted_search(all->items, all->count, order_by_id, known->record, SORTED_AT);
-    records->merged.head = min_size(records->merged.head, index);
-    records->merged.tail = min_size(records->merged.tail, all->count - 1 - index);
+    const struct sorted *by_id = &records->by_id;
+    const size_t index = sorted_search(by_id->items, by_id->count, order_by_id, known->record, SORTED_AT);
+    records->merged.head_count = min_size(records->merged.head_count, index);
+    records->merged.tail_count = min_size(records->merged.tail_count, by_id->count - 1 - index);
     return index;
 }
 
@@ -188,8 +193,9 @@ static bool can_replace_in_place(const struct member_records *records, const str
     return records->cost - previous->cost + known->cost <= MEMBER_RECORD_BYTES_MAX;
 }
 
-/* Puts `known` into the positions that `previous` has in all three arrays. Most changes are only of health or drain,
- * and a removal and an insertion would each move half of every array. */
+/* Puts `known` into the positions that `previous` has in all three arrays, and releases `previous`. This is the fast
+ * path for the usual change, which is only of health or drain: a removal and an insertion would each move half of every
+ * array. */
 static void replace_in_place(struct member_records *records, struct known_record *previous,
                              struct known_record *known) {
     const size_t index = mark_unmerged(records, previous);
@@ -215,7 +221,7 @@ static bool put_record(struct member_records *records, struct known_record *know
         remove_record(records, previous);
     }
     if (!has_capacity(records, known)) {
-        remove_stale(records); /* current records come first */
+        remove_stale(records); /* a record that is in the store matters more than the stale ones */
     }
     if (!has_capacity(records, known)) {
         records_release(known);
@@ -241,29 +247,30 @@ static bool matches_digest(uint32_t digest, const struct selkie_node_member *mem
 
 /* Compares the generation too. */
 static bool is_written_by(const struct known_record *known, const struct selkie_node_member *member) {
-    return memcmp(&member->address, &known->owner, sizeof known->owner) == 0;
+    return memcmp(&member->address, &known->writer, sizeof known->writer) == 0;
 }
 
-/* Returns true if the store hides the record although nobody has withdrawn it: its writer has failed or restarted. */
+/* Returns true if the record's writer has failed or restarted. */
 static bool has_lost_writer(const struct known_record *known, const struct selkie_node_member *member) {
     return member->status == SELKIE_MEMBER_FAILED || !is_written_by(known, member);
 }
 
-/* Marks the stale records whose writer has failed or restarted as kept. Any other stale record was withdrawn by its
- * member, and is removed after VANISHED_MS. That does not wait for the member's digest to match, which may not happen
- * while the member keeps registering. `member` is NULL if the node does not list the member, and then nothing is
- * kept. */
-static void review_vanished(struct member_records *records, const struct selkie_node_member *member, uint64_t now_ms) {
+/* Marks a stale record as orphaned if its writer has failed or restarted. Any other stale record was withdrawn by its
+ * member, and is removed VANISHED_MS after it left the store. The removal does not wait until the member's digest
+ * matches, because that may never happen while the member keeps registering instances. `member` is NULL if the node has
+ * forgotten the member, and then orphaned records are removed too. */
+static void orphan_or_expire_stale(struct member_records *records, const struct selkie_node_member *member,
+                                   uint64_t now_ms) {
     for (size_t i = records->by_key.count; i > 0; i--) {
         struct known_record *known = records->by_key.items[i - 1];
         if (known->state == RECORD_STORED) {
             continue;
         }
         if (member != NULL && has_lost_writer(known, member)) {
-            known->state = RECORD_KEPT;
+            known->state = RECORD_ORPHANED;
         }
-        const bool is_kept = member != NULL && known->state == RECORD_KEPT;
-        if (!is_kept && now_ms - known->vanished_ms >= VANISHED_MS) {
+        const bool is_orphaned = member != NULL && known->state == RECORD_ORPHANED;
+        if (!is_orphaned && now_ms - known->vanished_ms >= VANISHED_MS) {
             remove_record(records, known);
         }
     }
@@ -281,12 +288,12 @@ static uint64_t lowest_valid_serial(const selkie_node *node, const struct selkie
     return 0;
 }
 
-/* Drops the kept records that were signed with a revoked credential, or that the member's current credential does not
- * allow. The store cannot do that, because it no longer holds them. Nor can this wait for the digest to match: the
- * member chooses its digest, and could keep the records forever.
- * `member` is NULL if the node does not list it. */
-static void review_rights(const selkie_node *node, struct member_records *records,
-                          const struct selkie_node_member *member) {
+/* Removes the orphaned records that were signed with a revoked credential, or whose service the member's current
+ * credential does not allow. The store cannot do that, because it no longer has them. Waiting until the member's digest
+ * matches would be unsafe: the member chooses its digest, and could make the records stay forever. `member` is NULL if
+ * the node does not list it. */
+static void remove_unauthorized_orphans(const selkie_node *node, struct member_records *records,
+                                        const struct selkie_node_member *member) {
     struct selkie_credential_info credential;
     if (!selkie_node_find_credential(node, &records->address, &credential)) {
         return;
@@ -294,7 +301,7 @@ static void review_rights(const selkie_node *node, struct member_records *record
     uint64_t lowest_valid = UINT64_MAX; /* not looked up yet */
     for (size_t i = records->by_key.count; i > 0; i--) {
         struct known_record *known = records->by_key.items[i - 1];
-        if (known->state != RECORD_KEPT || known->serial == credential.serial) {
+        if (known->state != RECORD_ORPHANED || known->serial == credential.serial) {
             continue;
         }
         /* If the writer is still the current generation, it has signed its records again with its new credential. The
@@ -312,7 +319,7 @@ static void review_rights(const selkie_node *node, struct member_records *record
     }
 }
 
-bool records_is_owner_hidden(const selkie_node *node, const struct selkie_inet *address) {
+bool records_is_member_hidden(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_node_member listed;
     struct selkie_member member;
     if (selkie_node_find(node, address, &listed)) {
@@ -321,11 +328,12 @@ bool records_is_owner_hidden(const selkie_node *node, const struct selkie_inet *
     return selkie_find(selkie_node_engine(node), address, &member) && member.state != SELKIE_DOWN;
 }
 
-/* Drops all stale records of a member that has left, or whose records in the store match its digest without them. While
- * this agent is leaving, the records of members that have left stay. `member` is NULL if the node does not list it, and
- * an empty name means that its member data has not arrived. */
-static void remove_stale_if_obsolete(const struct catalog *catalog, struct member_records *records,
-                                     const struct selkie_node_member *member) {
+/* Removes all stale records of a member in two cases: the member has left, or the store has all the records that its
+ * digest announces. The first case does not apply while this agent is leaving too, because then the members are
+ * probably restarting together. `member` is NULL if the node does not list it. Its name is empty until its member data
+ * has arrived. */
+static void remove_stale_if_left_or_complete(const struct catalog *catalog, struct member_records *records,
+                                             const struct selkie_node_member *member) {
     if (member == NULL) {
         return;
     }
@@ -337,26 +345,30 @@ static void remove_stale_if_obsolete(const struct catalog *catalog, struct membe
     }
 }
 
-/* Fills in and returns `member`, or returns NULL if the node does not list the owner of the records. */
-static const struct selkie_node_member *find_owner(const struct catalog *catalog, const struct member_records *records,
-                                                   struct selkie_node_member *member) {
+/* Fills in and returns `member`, or returns NULL if the node does not list the member that has these records. */
+static const struct selkie_node_member *find_listed_member(const struct catalog *catalog,
+                                                           const struct member_records *records,
+                                                           struct selkie_node_member *member) {
     return selkie_node_find(catalog->options.node, &records->address, member) ? member : NULL;
 }
 
-/* Drops the stale records that are no longer needed. Returns true if there were any. */
-static bool review_stale(const struct catalog *catalog, struct member_records *records) {
+/* Removes those stale records of one member that are no longer needed, and returns true if it has removed any. All of
+ * them go if the member has left, or if the store has all its records. Otherwise those go that the member has
+ * withdrawn, or that its credential no longer allows. */
+static bool prune_stale(const struct catalog *catalog, struct member_records *records) {
     const selkie_node *node = catalog->options.node;
     struct selkie_node_member found;
-    const struct selkie_node_member *member = find_owner(catalog, records, &found);
-    const size_t count = records->by_key.count;
-    remove_stale_if_obsolete(catalog, records, member);
+    const struct selkie_node_member *member = find_listed_member(catalog, records, &found);
+    const size_t count_before = records->by_key.count;
+    remove_stale_if_left_or_complete(catalog, records, member);
 
-    /* A hidden member may be back immediately, so its records wait for it. */
-    if (has_stale(records) && !records_is_owner_hidden(node, &records->address)) {
-        review_vanished(records, member, catalog->now_ms);
-        review_rights(node, records, member);
+    /* The node does not list a hidden member, so the calls below would take it for a forgotten one and remove its
+     * records. But it is listed again as soon as its signed data arrives. */
+    if (has_stale(records) && !records_is_member_hidden(node, &records->address)) {
+        orphan_or_expire_stale(records, member, catalog->now_ms);
+        remove_unauthorized_orphans(node, records, member);
     }
-    return records->by_key.count != count;
+    return records->by_key.count != count_before;
 }
 
 /* ---- All members ---- */
@@ -371,12 +383,12 @@ bool catalog_shares_endpoint(const struct catalog *catalog, const struct catalog
     if (records == NULL) {
         return false;
     }
-    const struct sorted *all = &records->by_endpoint;
+    const struct sorted *by_endpoint = &records->by_endpoint;
     const struct known_record search_key = {.record = (struct instance_record *)&instance->record,
                                             .endpoint = instance->endpoint};
-    size_t index = sorted_search(all->items, all->count, order_by_endpoint, &search_key, SORTED_AT);
-    for (; index < all->count && order_by_endpoint(all->items[index], &search_key) == 0; index++) {
-        const struct known_record *known = all->items[index];
+    size_t index = sorted_search(by_endpoint->items, by_endpoint->count, order_by_endpoint, &search_key, SORTED_AT);
+    for (; index < by_endpoint->count && order_by_endpoint(by_endpoint->items[index], &search_key) == 0; index++) {
+        const struct known_record *known = by_endpoint->items[index];
         const bool is_its_own = instance->has_record && strcmp(known->record->id, instance->record.id) == 0;
         if (!is_its_own) {
             return true;
@@ -406,11 +418,12 @@ static struct member_records *find_or_add_records(struct catalog *catalog, const
     return records;
 }
 
-/* Makes the next update merge the member's instances again. Frees `records` if none are left. */
+/* Call it after changing a member's records. It makes the next update merge the member's instances again, and keeps the
+ * list of members with stale records up to date. It frees `records` if no record is left. */
 static void finish_change(struct catalog *catalog, struct member_records *records) {
-    struct member_entry *entry = find_entry(catalog, &records->address);
-    if (entry != NULL) {
-        set_in_list(&catalog->outdated, &entry->outdated_link, true);
+    struct tracked_member *tracked = find_tracked_member(catalog, &records->address);
+    if (tracked != NULL) {
+        set_in_list(&catalog->unmerged, &tracked->unmerged_link, true);
     }
     set_in_list(&catalog->stale, &records->stale_link, has_stale(records));
     if (records->by_key.count == 0) {
@@ -419,18 +432,19 @@ static void finish_change(struct catalog *catalog, struct member_records *record
     }
 }
 
-/* Drops the stale records that are no longer needed, and limits the memory of the rest. The list begins with the
- * members that have had stale records for longest, so these keep theirs. */
+/* Removes the stale records that are no longer needed, and limits the memory of the rest: a member whose records would
+ * exceed STALE_COST_MAX loses all its stale ones. The members that have had stale records for longest come first in the
+ * list, so they are the last to lose them. */
 void records_review(struct catalog *catalog) {
-    size_t cost = 0;
+    size_t total_cost = 0;
     LIST_EACH_SAFE (records, &catalog->stale, struct member_records, stale_link) {
-        if (cost + records->cost > STALE_COST_MAX) {
+        if (total_cost + records->cost > STALE_COST_MAX) {
             remove_stale(records);
             finish_change(catalog, records);
             continue;
         }
-        cost += records->cost;
-        if (review_stale(catalog, records)) {
+        total_cost += records->cost;
+        if (prune_stale(catalog, records)) {
             finish_change(catalog, records);
         }
     }
@@ -438,18 +452,19 @@ void records_review(struct catalog *catalog) {
 
 void records_review_member(struct catalog *catalog, const struct selkie_inet *address) {
     struct member_records *records = records_find(catalog, address);
-    if (records != NULL && review_stale(catalog, records)) {
+    if (records != NULL && prune_stale(catalog, records)) {
         finish_change(catalog, records);
     }
 }
 
-/* Adds a record from the saved file, as if the store had shown it and then hidden it. */
-void records_keep(struct catalog *catalog, const struct selkie_kv_entry *entry) {
+/* Adds a record from the file that the previous run has saved. The store does not have it, so it is orphaned from the
+ * start. */
+void records_add_saved(struct catalog *catalog, const struct selkie_kv_entry *entry) {
     struct member_records *records = find_or_add_records(catalog, &entry->member);
     struct known_record *known = decode_entry(catalog->options.node, entry);
     if (put_record(records, known)) {
         mark_vanished(records, known, catalog->now_ms);
-        known->state = RECORD_KEPT;
+        known->state = RECORD_ORPHANED;
     }
     finish_change(catalog, records);
 }
@@ -463,14 +478,14 @@ void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry 
     } else {
         struct known_record *known = sorted_find(&records->by_key, order_by_key, entry->key);
         /* The removal of a former generation's entry must not remove the record of the current generation. */
-        if (known != NULL && memcmp(&known->owner, &entry->member, sizeof known->owner) == 0) {
+        if (known != NULL && memcmp(&known->writer, &entry->member, sizeof known->writer) == 0) {
             mark_vanished(records, known, catalog->now_ms);
         }
     }
-    /* Only this cheap test for unneeded stale records runs now. The others visit all records of the member, which is
-     * too slow for each entry of a burst, so records_review runs them periodically. */
+    /* This is the only test for unneeded stale records that is cheap enough to run for each entry of a burst. The other
+     * tests visit all records of the member, so records_review runs them periodically. */
     struct selkie_node_member found;
-    remove_stale_if_obsolete(catalog, records, find_owner(catalog, records, &found));
+    remove_stale_if_left_or_complete(catalog, records, find_listed_member(catalog, records, &found));
     finish_change(catalog, records);
 }
 
@@ -479,7 +494,7 @@ bool records_are_complete(const struct catalog *catalog, const struct selkie_nod
     return matches_digest(records != NULL ? records->digest : 0, member);
 }
 
-bool records_are_all_kept(const struct catalog *catalog, const struct selkie_node_member *member) {
+bool records_are_complete_with_stale(const struct catalog *catalog, const struct selkie_node_member *member) {
     const struct member_records *records = records_find(catalog, &member->address);
     uint32_t digest = 0;
     for (size_t i = 0; records != NULL && i < records->by_key.count; i++) {

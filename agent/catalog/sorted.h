@@ -81,7 +81,8 @@ static inline void sorted_reserve(struct sorted *array, size_t count) {
     }
 }
 
-/* Replaces all items that have the key. `items` is an array of pointers to items with that key. */
+/* Removes all items that have the key, and puts the `count` pointers of `items` in their place. The new items must have
+ * that key too. */
 static inline void sorted_replace(struct sorted *array, sorted_order *order, const void *key, const void *items,
                                   size_t count) {
     const size_t first = sorted_search(array->items, array->count, order, key, SORTED_AT);
@@ -97,34 +98,37 @@ static inline void sorted_replace(struct sorted *array, sorted_order *order, con
     array->count = first + count + later_count;
 }
 
-/* Inserts sorted items, each of which is its own key. It begins with the last, so that each item of the array moves at
- * most once: by the number of new items that come before it. */
+/* Inserts several items, which must be sorted. Each item serves as its own key. The last item is inserted first, so
+ * each item of the array moves at most once, straight to its final position. */
 static inline void sorted_insert_all(struct sorted *array, sorted_order *order, void *const *items, size_t count) {
-    size_t end = array->count; /* of the items that have not moved */
+    size_t unmoved_end = array->count;
     sorted_reserve(array, array->count + count);
     array->count += count;
-    for (size_t left = count; left > 0; left--) {
-        const size_t index = sorted_search(array->items, end, order, items[left - 1], SORTED_AFTER);
-        memmove(array->items + index + left, array->items + index, (end - index) * sizeof(void *));
-        array->items[index + left - 1] = items[left - 1];
-        end = index;
+    for (size_t remaining = count; remaining > 0; remaining--) {
+        const size_t index = sorted_search(array->items, unmoved_end, order, items[remaining - 1], SORTED_AFTER);
+        memmove(array->items + index + remaining, array->items + index, (unmoved_end - index) * sizeof(void *));
+        array->items[index + remaining - 1] = items[remaining - 1];
+        unmoved_end = index;
     }
 }
 
-/* Removes sorted items, each of which is its own key. No two may be equal in the order. Each run of items between two
- * removed ones moves once: by the number of removed items before it. */
+/* Removes several items, which must be sorted and must all differ in the order. Each item serves as its own key. A run
+ * is a stretch of remaining items, up to the next removed item or the end of the array. Each run moves only once,
+ * straight to its final position. */
 static inline void sorted_remove_all(struct sorted *array, sorted_order *order, void *const *items, size_t count) {
-    size_t first = 0; /* of the items that have not moved */
-    for (size_t done = 0; done <= count; done++) {
-        size_t end = array->count;
-        if (done < count) {
-            end = first + sorted_search(array->items + first, array->count - first, order, items[done], SORTED_AT);
-            SELKIE_ASSERT(end < array->count && array->items[end] == items[done]);
+    size_t run_first = 0;
+    for (size_t removed_count = 0; removed_count <= count; removed_count++) {
+        size_t run_end = array->count;
+        if (removed_count < count) {
+            run_end = run_first + sorted_search(array->items + run_first, array->count - run_first, order,
+                                                items[removed_count], SORTED_AT);
+            SELKIE_ASSERT(run_end < array->count && array->items[run_end] == items[removed_count]);
         }
-        if (done > 0) {
-            memmove(array->items + first - done, array->items + first, (end - first) * sizeof(void *));
+        if (removed_count > 0) {
+            memmove(array->items + run_first - removed_count, array->items + run_first,
+                    (run_end - run_first) * sizeof(void *));
         }
-        first = end + 1;
+        run_first = run_end + 1;
     }
     array->count -= count;
 }

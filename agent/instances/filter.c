@@ -43,8 +43,9 @@ const char *service_shown_state(const json_t *service) {
     return state;
 }
 
-/* Returns true if the filter asks for no state, or for one that the instance has. The two states differ only for a
- * starting instance: its field "state" is "failing", it is shown as "starting", and it matches both. */
+/* Returns true if the filter asks for no state, or for one that the instance has. A starting instance matches two
+ * states: its field "state" says "failing", and it is shown to people as "starting". For any other instance, the field
+ * and the shown state are the same. */
 static bool matches_wanted_state(const struct service_filter *filter, const json_t *service) {
     if (!filter->filters_by_state) {
         return true;

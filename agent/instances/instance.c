@@ -60,7 +60,7 @@ static bool has_tag(const char *tags, const char *tag, size_t length) {
 }
 
 /* Appends the tag to those for member data. Returns false if it is no DNS label, is a duplicate, or does not fit. */
-static bool add_label(struct instance_spec *spec, const char *tag) {
+static bool add_member_data_tag(struct instance_spec *spec, const char *tag) {
     const size_t used = strlen(spec->tags), length = strlen(tag);
     const char *comma = used > 0 ? "," : "";
     if (!service_name_is_valid(tag) || has_tag(spec->tags, tag, length)) {
@@ -77,11 +77,11 @@ bool instance_spec_add_tag(struct instance_spec *spec, const char *tag, struct e
     if (!instance_text_is_valid(tag)) {
         return error_set(error, "a tag must be UTF-8 without control characters");
     }
-    /* The details get the list of all tags once member data cannot hold one of them. If they have that list already,
-     * `all` is the same object. */
+    /* Once member data cannot hold one of the tags, the details get the list of all tags. If the details have that list
+     * already, `all` is that very list, so appending to `all` updates them. */
     json_t *all = instance_spec_tags(spec);
     json_append(all, json_text(tag));
-    if (add_label(spec, tag)) {
+    if (add_member_data_tag(spec, tag)) {
         json_decref(all);
     } else {
         instance_spec_put_detail(spec, "tags", all);
@@ -292,9 +292,9 @@ static bool set_value(struct instance_spec *spec, const char *key, const char *v
     return check_options_set(&spec->check_options, key + strlen(CHECK_PREFIX), value, error);
 }
 
-/* Refuses an unknown option, and suggests a similar one. The error shows only the part of the key that cannot be a
- * secret. */
-static bool check_key(const char *key, struct error *error) {
+/* Refuses an unknown option, and suggests a similar one. A mistyped word may contain a secret, so the error shows only
+ * as much of the key as redact_length allows. */
+static bool validate_option_name(const char *key, struct error *error) {
     static const char *const keys[] = {"tag",
                                        "weight",
                                        "strict",
@@ -329,7 +329,7 @@ static bool check_key(const char *key, struct error *error) {
 
 /* Sets one option. `value` is NULL for a word without "=", which only a switch may be, and then means "yes". */
 bool instance_spec_set(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
-    if (!check_key(key, error)) {
+    if (!validate_option_name(key, error)) {
         return false;
     }
     const bool is_switch = strcmp(key, "strict") == 0 || strcmp(key, "check-https") == 0;
@@ -366,8 +366,8 @@ bool instance_spec_has_check(const struct instance_spec *spec) {
     return spec->has_own_check || spec->check_ttl_ms != 0 || json_object_get(spec->details, "checks") != NULL;
 }
 
-/* Returns true if member data cannot describe the instance alone. It has no room for a given ID, for details, or for
- * the fact that `strict` is only implied by Consul's format. */
+/* Returns true if member data cannot describe the instance alone. Member data cannot express a given ID, some endpoints
+ * (such as a host name), the details, or that `strict` was only implied by Consul's format. */
 bool instance_spec_needs_record(const struct instance_spec *spec) {
     if (spec->id.given[0] != '\0' || !instance_id_suits_member_data(&spec->id)) {
         return true;
@@ -387,18 +387,23 @@ bool instance_spec_is_basic(const struct instance_spec *spec) {
 }
 
 /* Refuses options for HTTP or gRPC requests that no check would use: neither the instance's own check, nor one of its
- * further checks. */
+ * further checks. `further.any_suits_options` says that a single further check can use all the given options. */
 static bool validate_request_options(const struct instance_spec *spec, struct further_checks further,
                                      struct error *error) {
     const struct check_options *options = &spec->check_options;
-    const bool sends_request = spec->has_own_check && check_kind_sends_request(spec->own_check);
-    const enum check_kind kind = sends_request ? spec->own_check : CHECK_TCP; /* TCP takes no option of a request */
-    if (!check_options_suit(options, kind) && !further.take_options) {
+    const bool own_sends_request = spec->has_own_check && check_kind_sends_request(spec->own_check);
+    /* check_options_suit returns false if an option is given that this kind of check cannot use. If no own check sends
+     * a request, it is asked about TCP, which can use none of these options. */
+    const enum check_kind own_kind = own_sends_request ? spec->own_check : CHECK_TCP;
+    if (!check_options_suit(options, own_kind) && !further.any_suits_options) {
         return error_set(error, "options of a request or its status, such as check-host and check-status, need an HTTP "
                                 "check: add check-path=/PATH");
     }
-    const bool has_unused_https = spec->uses_https && !sends_request;
-    const bool has_unused_verify_tls = options->verify_tls[0] != '\0' && !spec->uses_https && !further.has_request;
+
+    /* check-https applies only to the own check. check-verify-tls also applies to the further checks. */
+    const bool has_unused_https = spec->uses_https && !own_sends_request;
+    const bool has_unused_verify_tls =
+        options->verify_tls[0] != '\0' && !spec->uses_https && !further.any_sends_request;
     if (has_unused_https || has_unused_verify_tls) {
         return error_set(error, "an HTTPS check needs both check-https and check-path=/PATH, or check=grpc");
     }
@@ -410,7 +415,7 @@ static bool has_timing_option(const struct check_options *options) {
            options->successes != 0;
 }
 
-/* Returns true if an option is given, but no check that it could apply to. */
+/* Returns true if an option for checks is given, but the instance has no check to which it could apply. */
 static bool has_option_without_check(const struct instance_spec *spec, struct further_checks further) {
     if (spec->has_own_check) {
         return false;
@@ -422,7 +427,7 @@ static bool has_option_without_check(const struct instance_spec *spec, struct fu
         return false;
     }
     if (has_timing_option(&spec->check_options)) {
-        return true; /* at most a TTL check is left, which the agent does not run */
+        return true; /* the only possible check is a TTL check, which the agent does not run */
     }
     /* remove-after needs a check that can fail, and a TTL check is enough. */
     return spec->check_options.remove_after_ms != 0 && spec->check_ttl_ms == 0;

@@ -144,8 +144,8 @@ bool instance_spec_validate(const struct instance_spec *spec, struct error *erro
 /* What the `check` lines of an instance are like. */
 struct further_checks {
     bool has_any;
-    bool has_request;  /* one of them sends a request */
-    bool take_options; /* the instance's options suit one of them */
+    bool any_sends_request; /* an HTTP or gRPC request */
+    bool any_suits_options; /* one of them can use all the instance's options for requests */
 };
 
 /* The same for an instance that has further checks. */

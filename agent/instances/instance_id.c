@@ -75,8 +75,8 @@ bool instance_text_is_valid(const char *text) {
 
 /* ---- Parsing ---- */
 
-/* Parses an IP address into id->address, or a host name into id->host. The parser of addresses needs a port, so it gets
- * a dummy, and the caller sets the real port afterwards. */
+/* Parses an IP address into id->address, or a host name into id->host. selkie_inet_parse needs a port, so this appends
+ * port 1. The caller sets the real port afterwards. */
 static bool read_host(struct instance_id *id, const char *text, size_t length, struct error *error) {
     char with_port[INSTANCE_ID_SIZE];
     snprintf(with_port, sizeof with_port, "%.*s:1", (int)length, text);
@@ -173,8 +173,8 @@ bool instance_id_suits_member_data(const struct instance_id *id) {
     return service_name_is_valid(id->service) && id->host[0] == '\0' && !id->has_no_port;
 }
 
-/* Writes the number in decimal at `end`, and returns the new end of the text. It avoids printf, which took a quarter of
- * the time of an operation on the table, because each formats an ID several times. */
+/* Writes the number in decimal at `end`, and returns the new end of the text. Each operation on the table of own
+ * instances formats an ID several times, and with printf that took a quarter of the operation's time. */
 static char *put_number(char *end, unsigned number) {
     size_t digits = 1;
     for (unsigned rest = number / 10; rest > 0; rest /= 10) {

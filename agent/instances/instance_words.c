@@ -45,21 +45,22 @@ static void unescape(char *text) {
     *to = '\0';
 }
 
-static bool takes_text(const char *word) {
+static bool has_free_form_value(const char *word) {
     return plain_begins(word, "id=") || plain_begins(word, "tag=") || plain_begins(word, "meta=");
 }
 
 /* If `at` is the opening quote of a free-form value in this word, returns the closing quote. Otherwise returns NULL. */
 static const char *find_closing_quote(const char *word, const char *at) {
     const bool is_quote = *at == '"' || *at == '\'';
-    if (!is_quote || !takes_text(word) || at[-1] != '=') {
+    if (!is_quote || !has_free_form_value(word) || at[-1] != '=') {
         return NULL;
     }
     return strchr(at + 1, *at);
 }
 
-/* Prepares a line of the settings for parsing: replaces each quoted free-form value by its escaped form, so that it is
- * one word. plain_value then normalizes the line like any other setting. The caller frees the result. */
+/* Prepares a line of the settings for parsing. Each quoted free-form value is replaced by its escaped form, so that
+ * blanks within it do not split the word. The line then goes through plain_value, like the value of any other setting.
+ * The caller frees the result. */
 char *instance_words_normalize(const char *line) {
     char *escaped = memory_zeroed(strlen(line) + 1, ESCAPED_SIZE);
     char *to = escaped;
@@ -106,9 +107,10 @@ static bool read_words(struct instance_spec *spec, char *text, struct error *err
 /* Parses and validates the words of an instance in the settings, where separate `check` lines can add checks to it. */
 bool instance_spec_read_setting(struct instance_spec *spec, const char *words, struct error *error) {
     /* The `check` lines are not known here, so this assumes that they use every option. */
-    const struct further_checks any = {.has_any = true, .has_request = true, .take_options = true};
+    const struct further_checks assumed_checks = {
+        .has_any = true, .any_sends_request = true, .any_suits_options = true};
     char *text = memory_copy(words);
-    bool good = read_words(spec, text, error) && instance_spec_validate_with(spec, any, error);
+    bool good = read_words(spec, text, error) && instance_spec_validate_with(spec, assumed_checks, error);
     free(text);
     if (!good) {
         instance_spec_free(spec);

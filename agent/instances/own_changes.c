@@ -1,9 +1,9 @@
 /* The operations of the table (own_table.h), and their commit.
  *
- * Operations put the rows that they change into the list `changed`. The lifecycle of a row is CURRENT until it is
- * REPLACED by a new row with its ID, REMOVED on request, or EVICTED by a conflict. It is WITHDRAWING if a commit has
- * ended it, but the node still has its entry or record. The file is the one that stores registrations and drains across
- * a restart. */
+ * Operations put the rows that they change into the list `changed`. The lifecycle of a row is CURRENT until the row
+ * ends: it is REPLACED by a new row with its ID, REMOVED on request, or EVICTED by a conflict. It is WITHDRAWING if a
+ * commit has ended it, but the node still has its entry or record. The file is the one that stores registrations,
+ * drains and the status of TTL checks across a restart. */
 #include "agent/base/own_member.h"
 #include "agent/instances/own_index.h"
 #include "agent/instances/own_records.h"
@@ -99,7 +99,7 @@ static const char *append_text(char **end, const char *text) {
  * texts of each check, with their NULs, are one allocation. */
 static void copy_checks(struct own_table *table, struct own_instance *instance, const struct record_check *checks,
                         size_t count) {
-    size_t size = count * sizeof *checks + 1;
+    size_t size = count * sizeof *checks + 1; /* never 0, even without checks */
     for (size_t i = 0; i < count; i++) {
         size += strlen(checks[i].id) + strlen(checks[i].name) + strlen(checks[i].type) + 3;
     }
@@ -153,13 +153,14 @@ void own_table_recheck(struct own_table *table, struct own_instance *instance) {
 
 void own_table_drain(struct own_table *table, struct own_instance *instance, const char *reason) {
     SELKIE_ASSERT(own_instance_is_offered(instance));
-    char *before = instance->drain;
-    if (before != NULL && reason == NULL) { /* the drain ends, and the server has probably been restarted meanwhile */
+    char *previous_reason = instance->drain;
+    if (previous_reason != NULL && reason == NULL) {
+        /* The drain ends. The server was probably restarted during it, so earlier results of checks prove nothing. */
         own_table_recheck(table, instance);
     }
     instance->drain = reason != NULL ? memory_copy(reason) : NULL;
     own_index_mark_stale(table, instance);
-    free(before);
+    free(previous_reason);
     own_states_update(table, instance);
 }
 
@@ -170,8 +171,9 @@ void own_table_remove(struct own_table *table, struct own_instance *instance) {
     own_index_set_lifecycle(table, instance, OWN_REMOVED);
 }
 
-/* Makes `row` the replacement of `old`, which has the same ID. The row takes over the health, the drain, the check
- * results and the runner of the checks, so that a new definition does not move the instance into or out of rotation. */
+/* Marks `old` as replaced by `row`, which has the same ID. The new row takes over the health, the drain, the check
+ * results and the object that runs the checks (`runner`). So a new definition does not move the instance into or out of
+ * rotation. */
 static void inherit_from_row(struct own_table *table, struct own_instance *row, struct own_instance *old) {
     SELKIE_ASSERT(old->origin == row->origin && old->stream == NULL);
     own_index_set_lifecycle(table, old, OWN_REPLACED);
@@ -179,7 +181,7 @@ static void inherit_from_row(struct own_table *table, struct own_instance *row, 
     row->drain = old->drain != NULL ? memory_copy(old->drain) : NULL;
     row->is_in_member_data = old->is_in_member_data && instance_id_same_endpoint(own_id(old), own_id(row));
     if (old->has_record) {
-        row->has_record = true; /* an instance keeps its record until it is removed: see own_table.h */
+        row->has_record = true; /* otherwise readers could see the record go while the entry still announces it */
     }
     own_index_set_pending(table, row, old->is_pending);
     row->runner = old->runner;
@@ -191,19 +193,23 @@ static void inherit_from_row(struct own_table *table, struct own_instance *row, 
     }
 }
 
-/* For a row that replaces no offered instance. */
-static void init_row_state(struct own_table *table, struct own_instance *row) {
+/* Gives a row that replaces no offered instance its drain and its TTL statuses of the previous run, and computes its
+ * health. */
+static void restore_row_state(struct own_table *table, struct own_instance *row) {
     if (!table->is_dry_run) {
         own_states_resume(table, row);
     }
-    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_removes_only_drained(row)) {
-        row->drain = memory_copy(""); /* a new port must not put a drained service back into rotation */
+    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_are_removed_settings_drained(row)) {
+        /* A setting with a changed port has another default ID, so it looks new, and the former setting looks removed.
+         * If that was drained, the new port must not put the service back into rotation. */
+        row->drain = memory_copy("");
     }
     row->health = health_of_checks(row, SELKIE_HEALTH_UNCHECKED);
 }
 
-/* Adds a tentative row for the request, unless it conflicts with another instance. The row takes its state from the
- * instance with the same ID, which it replaces, or else from the previous run. */
+/* Adds a tentative row for the request, unless the rules for conflicts refuse it. If an instance with the same ID is
+ * offered, the row replaces it and inherits its health and its drain. Otherwise the row gets its state from the
+ * previous run. */
 enum service_result own_table_put(struct own_table *table, const struct own_request *request, struct error *error) {
     const struct instance_spec *spec = &request->definition->spec;
     const enum instance_origin origin = request->is_setting ? ORIGIN_SETTINGS : origin_of(request->definition);
@@ -211,21 +217,23 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
     if (result != SERVICE_OK) {
         return result;
     }
-    /* `old` is the offered instance with this ID. `stored` is the registration with this ID, which may be inactive. */
-    struct own_instance *old = own_table_find(table, &spec->id);
-    struct own_instance *stored = request->is_setting ? NULL : own_table_find_registration(table, &spec->id);
-    struct own_instance *row = add_tentative_row(table, request->definition, origin, old != NULL ? old : stored);
+    /* Both lookups find the same row for an active registration. Only the first finds a setting, and only the second
+     * finds an inactive registration. The new row is inserted directly after the row that was found. */
+    struct own_instance *offered = own_table_find(table, &spec->id);
+    struct own_instance *registration = request->is_setting ? NULL : own_table_find_registration(table, &spec->id);
+    struct own_instance *row =
+        add_tentative_row(table, request->definition, origin, offered != NULL ? offered : registration);
     row->has_record = request->needs_record || instance_spec_needs_record(spec);
     copy_checks(table, row, request->checks, request->check_count);
-    if (old != NULL) {
-        inherit_from_row(table, row, old);
+    if (offered != NULL) {
+        inherit_from_row(table, row, offered);
     } else {
-        init_row_state(table, row);
+        restore_row_state(table, row);
     }
-    if (stored != NULL && stored->is_inactive) {
-        /* A row replaces only one of its own origin. So if the operator takes the ID of a client's registration, that
-         * registration is evicted. */
-        own_index_set_lifecycle(table, stored, stored->origin == origin ? OWN_REPLACED : OWN_EVICTED);
+    if (registration != NULL && registration->is_inactive) {
+        /* The new row also ends an inactive registration with its ID. If the origins differ, the operator is taking the
+         * ID from a client, which counts as an eviction. */
+        own_index_set_lifecycle(table, registration, registration->origin == origin ? OWN_REPLACED : OWN_EVICTED);
     }
     return SERVICE_OK;
 }
@@ -240,8 +248,8 @@ struct own_instance *own_table_put_inactive(struct own_table *table, const struc
     row = add_row(table, definition, origin_of(definition), NULL);
     row->is_inactive = true;
 
-    /* Takes over the drain of the previous run, which only the snapshot may have. But if an offered instance now has
-     * this ID, the drain belongs to that instance. */
+    /* The snapshot may be the only place that has a drain of this registration, so the drain is taken over now. But if
+     * an offered instance has the same ID, the drain belongs to that instance. */
     if (own_table_find(table, own_id(row)) == NULL) {
         own_states_resume(table, row);
     }
@@ -250,37 +258,40 @@ struct own_instance *own_table_put_inactive(struct own_table *table, const struc
 
 /* ---- Committing ---- */
 
-static bool is_stored(const struct own_instance *row) {
+static bool belongs_in_file(const struct own_instance *row) {
     return row->origin >= ORIGIN_REGISTRATION && !row->definition.is_attached;
 }
 
-static bool is_dropped(const struct own_instance *row) {
+static bool is_removed_or_evicted(const struct own_instance *row) {
     return row->lifecycle == OWN_REMOVED || row->lifecycle == OWN_EVICTED;
 }
 
-/* Returns true if committing this row adds, changes or removes something in the file of registrations. A changed state
- * of a row that stays is left to own_states_update. */
+/* Returns true if committing this row changes the file: it adds or changes a registration, or removes a registration or
+ * a saved state (`state_text`). This ignores a new drain or TTL status of a row that stays, because own_states_update
+ * notices those. */
 static bool changes_file(const struct own_instance *row) {
-    if (is_dropped(row)) {
-        return is_stored(row) || row->state_text[0] != '\0';
+    if (is_removed_or_evicted(row)) {
+        return belongs_in_file(row) || row->state_text[0] != '\0';
     }
-    if (!row->is_new || !is_stored(row)) {
+    if (!row->is_new || !belongs_in_file(row)) {
         return false;
     }
     const struct own_instance *old = own_index_predecessor(row);
     return old == NULL || !definition_equal(&old->definition, &row->definition);
 }
 
-/* Ends a commit or an abort: no row is new any more, and the rows that have ended are freed, unless the node still has
- * their entry or record. Overflowed instances then move into the room that this has made in member data. */
-static void end_change(struct own_table *table) {
+/* Settles each changed row after it was published. No row is new any more. A row that has ended is freed, unless the
+ * node still has its entry or its record. Freed rows can leave room in member data, so overflowed instances then get
+ * entries if they fit. */
+static void finish_commit_or_abort(struct own_table *table) {
     bool has_freed_room = false;
     LIST_EACH_SAFE (row, &table->changed, struct own_instance, changed_link) {
         SELKIE_ASSERT(!own_instance_is_offered(row) || row->is_in_member_data || row->has_record || row->is_pending);
         SELKIE_ASSERT(!row->is_inactive || (!row->is_in_member_data && !row->has_record));
         row->is_new = false;
         if (row->is_stale && own_instance_is_offered(row)) {
-            SELKIE_ASSERT(table->has_backlog); /* a limited commit has left it for the next one, so it stays listed */
+            /* own_table_commit_step has left this row for the next commit, so it stays in `changed`. */
+            SELKIE_ASSERT(table->has_backlog);
         } else if (row->lifecycle == OWN_CURRENT) {
             row->is_stale = false;
             list_remove(&table->changed, &row->changed_link);
@@ -296,10 +307,11 @@ static void end_change(struct own_table *table) {
     }
 }
 
-/* Undoes the tentative changes: the new rows go, and the rows that they were to end return. If the node has seen the
- * changes (`were_published`), the returning rows must be published again. */
-static void drop_changes(struct own_table *table, bool were_published) {
-    struct error ignored; /* the rows are then pending */
+/* Undoes the tentative changes: the new rows are removed, and the rows that were replaced, removed or evicted become
+ * current again. If the node has already seen the changes (`were_published`), these restored rows must be published
+ * again. */
+static void undo_changes(struct own_table *table, bool were_published) {
+    struct error ignored; /* a row that cannot be published becomes pending, and is retried */
     OWN_CHANGED_EACH (row, table) {
         if (row->is_new) {
             own_index_set_lifecycle(table, row, OWN_REMOVED);
@@ -308,19 +320,19 @@ static void drop_changes(struct own_table *table, bool were_published) {
             row->is_stale = were_published;
         }
     }
-    /* If a new row gives way to a returning one with its ID, it counts as replaced. The publisher withdraws replaced
-     * rows only after it has published the others, so the instance is never missing. */
+    /* If a restored row has the ID of a new row, the new row is marked as replaced instead of removed. The publisher
+     * withdraws replaced rows only after it has published the current ones, so readers never miss the instance. */
     OWN_CHANGED_EACH (row, table) {
         if (row->is_new && own_table_find(table, own_id(row)) != NULL) {
             own_index_set_lifecycle(table, row, OWN_REPLACED);
         }
     }
     (void)own_table_publish(table, &ignored);
-    end_change(table);
+    finish_commit_or_abort(table);
 }
 
 void own_table_abort(struct own_table *table) {
-    drop_changes(table, true);
+    undo_changes(table, true);
 }
 
 void own_table_begin_dry_run(struct own_table *table) {
@@ -329,11 +341,12 @@ void own_table_begin_dry_run(struct own_table *table) {
 
 void own_table_end_dry_run(struct own_table *table) {
     table->is_dry_run = false;
-    drop_changes(table, false);
+    undo_changes(table, false);
 }
 
-/* Publishes the changed rows, and makes the changes final, or undoes them if the node refuses. A committed new row
- * replaces its held state by its current state. `records_max` limits how many existing records are rewritten now. */
+/* Publishes the changed rows and makes the changes final, or undoes them if the node refuses. For a new row, the file
+ * then gets the row's current drain and TTL statuses in place of the held state. At most `records_max` existing records
+ * are rewritten now, and the others wait for the next commit. */
 static enum service_result commit_rows(struct own_table *table, size_t records_max, struct error *error) {
     const enum service_result result = own_table_publish_up_to(table, records_max, error);
     if (result != SERVICE_OK) {
@@ -347,11 +360,11 @@ static enum service_result commit_rows(struct own_table *table, size_t records_m
         if (row->is_new && row->lifecycle == OWN_CURRENT) {
             own_states_release(table, row);
             own_states_update(table, row);
-        } else if (is_dropped(row) && table->host.removed != NULL) {
+        } else if (is_removed_or_evicted(row) && table->host.removed != NULL) {
             table->host.removed(table->host.context, row);
         }
     }
-    end_change(table);
+    finish_commit_or_abort(table);
     return SERVICE_OK;
 }
 
@@ -364,12 +377,14 @@ static struct own_instance *find_row_of_tags(const struct own_table *table) {
     return NULL;
 }
 
-/* Returns true if the tags name a service that no other row describes or hides. `service` is the tag, or NULL. */
-static bool is_only_in_tags(const struct own_table *table, const char *service) {
+/* Returns true if the service in the tags needs a row of its own. `service` is the value of the tag `service`, or NULL.
+ * No row is needed if a setting or a registration has that service at the member's address, because such an instance
+ * takes precedence over the tags. */
+static bool tags_need_row(const struct own_table *table, const char *service) {
     if (service == NULL || !service_name_is_valid(service)) {
         return false;
     }
-    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_LOCAL_SERVICE, service) {
+    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_SERVICE_AT_MEMBER, service) {
         if (each->origin != ORIGIN_TAGS) {
             return false;
         }
@@ -377,12 +392,12 @@ static bool is_only_in_tags(const struct own_table *table, const char *service) 
     return true;
 }
 
-/* Adds, replaces or removes the row for the service in the tags. That service needs a row to hold its drain, unless
- * another row describes or hides it. Returns true if the table has changed. */
+/* Adds, replaces or removes the row for the service in the tags, so that the table matches the member's current tags.
+ * That row exists to hold the drain of the service. Returns true if the table has changed. */
 static bool follow_tags(struct own_table *table) {
     const struct selkie_node_member self = own_member(table->node);
     const char *service = selkie_node_tag(&self, "service");
-    const bool needs_row = is_only_in_tags(table, service);
+    const bool needs_row = tags_need_row(table, service);
     struct own_instance *row = find_row_of_tags(table);
     if (row != NULL && needs_row && strcasecmp(own_id(row)->service, service) == 0) {
         return false; /* the row is up to date */
@@ -394,7 +409,7 @@ static bool follow_tags(struct own_table *table) {
         struct definition definition = {.is_resumed = true};
         snprintf(definition.spec.id.service, sizeof definition.spec.id.service, "%s", service);
         struct own_instance *added = add_tentative_row(table, &definition, ORIGIN_TAGS, NULL);
-        init_row_state(table, added);
+        restore_row_state(table, added);
     }
     return row != NULL || needs_row;
 }

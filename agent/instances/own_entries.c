@@ -14,11 +14,11 @@
 
 bool own_entries_include(enum entry_scope scope, const struct own_instance *row) {
     switch (scope) {
-    case ENTRY_OF_ALL:
+    case SCOPE_ALL_OFFERED:
         return own_instance_is_offered(row);
-    case ENTRY_OF_PUBLISHED:
+    case SCOPE_ALREADY_IN_ENTRY:
         return own_instance_is_offered(row) && row->is_in_member_data;
-    case ENTRY_OF_NONE:
+    case SCOPE_NO_ENTRY:
         break;
     }
     return false;
@@ -33,13 +33,14 @@ static unsigned rank_in_entry(const struct own_instance *instance) {
 }
 
 /* Begins the entry for the row's endpoint: sets its service, address, tags and has_record from the instances in the
- * scope. The entry gets the tags of all of them. `merged` is only the buffer for these tags, and the entry points into
- * it. Returns false if the scope has no instance. */
-static bool describe_instances(const struct own_instance *row, enum entry_scope scope, struct instance_spec *merged,
-                               struct selkie_node_instance *entry) {
-    struct error ignored; /* only instances with records share an entry, and the records have all tags */
+ * scope. The entry gets the tags of all these instances. They are collected in `tag_buffer`, which is an instance_spec
+ * only because that type can merge tags, and the entry points into it. Returns false if the scope has no instance. */
+static bool begin_entry(const struct own_instance *row, enum entry_scope scope, struct instance_spec *tag_buffer,
+                        struct selkie_node_instance *entry) {
+    /* Tags that do not fit can be ignored: instances that share an entry have records, which list all their tags. */
+    struct error ignored;
     *entry = (struct selkie_node_instance){
-        .struct_size = sizeof *entry, .address = own_id(row)->address, .tags = merged->tags};
+        .struct_size = sizeof *entry, .address = own_id(row)->address, .tags = tag_buffer->tags};
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         const struct instance_spec *spec = &each->definition.spec;
         if (!own_entries_include(scope, each)) {
@@ -52,23 +53,25 @@ static bool describe_instances(const struct own_instance *row, enum entry_scope 
             entry->has_record = true;
         }
         if (spec->tags[0] != '\0') {
-            (void)instance_spec_set(merged, "tag", spec->tags, &ignored);
+            (void)instance_spec_set(tag_buffer, "tag", spec->tags, &ignored);
         }
     }
-    instance_spec_free(merged); /* frees only the list of tags that did not fit: merged->tags stays valid */
+    instance_spec_free(tag_buffer); /* frees only the tags that did not fit, so entry->tags stays valid */
     return entry->service != NULL;
 }
 
-/* Gives the entry the health, drain and weight of its best instance. It is strict if any instance is.
+/* Gives the entry the health, drain and weight of the best instance, and makes it strict if any instance is strict.
  *
- * If the entry has `has_record`, readers apply its health to all records at the endpoint, also to those outside the
- * scope, whose tags did not fit. So these count too: otherwise a failing entry would make a passing record fail. */
-static void describe_state(const struct own_instance *row, enum entry_scope scope, struct selkie_node_instance *entry) {
+ * Besides the instances in the scope, all offered instances with a record count if the entry has `has_record`. The
+ * reason is that readers then apply the entry's health to all records at the endpoint. If a passing instance outside
+ * the scope were ignored here, a failing entry would make it fail for readers. */
+static void set_entry_health(const struct own_instance *row, enum entry_scope scope,
+                             struct selkie_node_instance *entry) {
     const struct own_instance *best = NULL;
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         const struct instance_spec *spec = &each->definition.spec;
-        const bool is_affected = entry->has_record && each->has_record && own_instance_is_offered(each);
-        if (!is_affected && !own_entries_include(scope, each)) {
+        const bool gets_health_of_entry = entry->has_record && each->has_record && own_instance_is_offered(each);
+        if (!gets_health_of_entry && !own_entries_include(scope, each)) {
             continue;
         }
         if (spec->is_strict) {
@@ -85,12 +88,12 @@ static void describe_state(const struct own_instance *row, enum entry_scope scop
 
 /* ---- The difference. These functions return an error of the node ---- */
 
-static int ignore_unknown(int failed) {
+static int ignore_unknown_service(int failed) {
     return failed == SELKIE_NODE_E_UNKNOWN_SERVICE ? 0 : failed;
 }
 
-/* Returns true if this existing row has an unpublished change, and wants the drain state `should_drain`, so that a call
- * for its whole service may set that state. */
+/* Returns true if a call that sets the drain of the whole service to `should_drain` is right for this row: the row is
+ * not new, has an unpublished change, and is to have that drain state. */
 static bool can_drain_with_service(const struct own_instance *row, bool should_drain) {
     if (!own_instance_is_offered(row) || !row->is_stale || row->is_new) {
         return false;
@@ -98,13 +101,14 @@ static bool can_drain_with_service(const struct own_instance *row, bool should_d
     if (should_drain) {
         return row->drain != NULL;
     }
-    /* An instance with checks must be set to "starting" before its drain ends, so its entry needs a call of its own. */
+    /* When a drain ends, the agent runs the checks afresh. The entry must lose its previous health before its drain
+     * ends, or it could look passing for a moment. So an instance with checks needs a call of its own. */
     return row->drain == NULL && row->check_count == 0;
 }
 
-/* Returns true if one call to the node can begin (`should_drain`) or end the drain of the row's whole service, instead
- * of one call for each entry. All published instances of the service must have changed and want that state. With only
- * one instance, nothing would be saved. */
+/* Returns true if one call to the node can set the drain of the row's whole service to `should_drain`, instead of one
+ * call for each entry. That call must be right for each published instance of the service. If the service has only one
+ * instance, nothing would be saved, and the result is false. */
 static bool can_drain_whole_service(const struct own_instance *row, bool should_drain) {
     size_t count = 0;
     OWN_PEERS_EACH (each, row, OWN_BY_SERVICE) {
@@ -119,15 +123,15 @@ static bool can_drain_whole_service(const struct own_instance *row, bool should_
     return count > 1;
 }
 
-/* Each change of member data takes time that grows with the cluster, so one call drains a whole service. */
-static int drain_entry(const struct own_table *table, const struct own_instance *row, bool should_drain) {
+/* Each change of member data takes time that grows with the cluster, so this sets the drain of the whole service in one
+ * call if it can. A NULL address means the whole service. */
+static int set_entry_drain(const struct own_table *table, const struct own_instance *row, bool should_drain) {
     const struct instance_id *id = own_id(row);
     const struct selkie_inet *address = can_drain_whole_service(row, should_drain) ? NULL : &id->address;
-    return ignore_unknown(selkie_node_drain_instance(table->node, id->service, address, should_drain));
+    return ignore_unknown_service(selkie_node_drain_instance(table->node, id->service, address, should_drain));
 }
 
-/* Ignores the drain, which the node sets in a separate call. */
-static bool is_same_entry(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
+static bool is_same_except_drain(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
     if (strcmp(a->service, b->service) != 0 || strcmp(a->tags, b->tags) != 0) {
         return false;
     }
@@ -135,68 +139,70 @@ static bool is_same_entry(const struct selkie_node_instance *a, const struct sel
            a->has_record == b->has_record;
 }
 
-static void mark_published(const struct own_instance *row, enum entry_scope scope) {
+static void mark_rows_in_entry(const struct own_instance *row, enum entry_scope scope) {
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         each->is_in_member_data = own_entries_include(scope, each);
     }
 }
 
-/* Adds the entry `wanted` to member data. The node sets the drain of an entry in a separate call. */
+/* Adds the entry `wanted` to member data. The node needs one call for the entry, and another for its drain. */
 static int add_entry(const struct own_table *table, const struct own_instance *row, enum entry_scope scope,
                      const struct selkie_node_instance *wanted) {
-    /* The node gossips each step. So a drained instance is first added as unchecked: otherwise readers would see it
-     * passing until the drain follows. */
-    struct selkie_node_instance first = *wanted;
-    first.health = wanted->is_draining ? SELKIE_HEALTH_UNCHECKED : wanted->health;
-    int failed = selkie_node_set_instance(table->node, &first);
+    /* Other members can see the result of each call. So a drained instance is first added as unchecked: otherwise they
+     * would see it passing until the drain follows. */
+    struct selkie_node_instance initial = *wanted;
+    initial.health = wanted->is_draining ? SELKIE_HEALTH_UNCHECKED : wanted->health;
+    int failed = selkie_node_set_instance(table->node, &initial);
     if (failed != 0) {
         return failed;
     }
-    mark_published(row, scope); /* if a later step fails, the entry must still be withdrawn */
+    mark_rows_in_entry(row, scope); /* if a later step fails, the entry must still be withdrawn */
     if (wanted->is_draining) {
-        failed = drain_entry(table, row, true);
+        failed = set_entry_drain(table, row, true);
         if (failed != 0) {
             return failed;
         }
         return selkie_node_set_instance(table->node, wanted); /* now with its real health */
     }
 
-    /* The node may have applied a drain of the previous run from its snapshot, which has to end. For a service in the
-     * tags whose tag is not set yet, the node shows no entry, so the drain is ended in any case. */
+    /* The entry must not be drained, but the node may have applied a drain of the previous run from its snapshot. So
+     * the drain is ended, unless the entry is seen to have none. It cannot be seen for the service in the tags while
+     * the tag is not set yet. */
     struct selkie_node_instance actual;
     if (own_table_find_entry(table, own_id(row), &actual) && !actual.is_draining) {
         return 0;
     }
-    return drain_entry(table, row, false);
+    return set_entry_drain(table, row, false);
 }
 
-/* Changes the entry in member data from `actual` to `wanted`. The node sets the drain in a separate call, and gossips
- * each step. So a drain begins before the other changes and ends after them, and the instance gets no traffic in
- * between. */
+/* Changes the entry in member data from `actual` to `wanted`. The node needs separate calls for the drain and for the
+ * other fields, and other members can see the result of each call. So a drain begins before the other fields change,
+ * and ends after they have changed. The instance then gets no traffic in the state between the calls. */
 static int change_entry(const struct own_table *table, const struct own_instance *row,
                         const struct selkie_node_instance *actual, const struct selkie_node_instance *wanted) {
-    const bool is_current = is_same_entry(wanted, actual); /* the texts of `actual` do not outlast a change */
+    /* This is compared first, because the texts of `actual` point into member data, which the calls below change. */
+    const bool has_same_fields = is_same_except_drain(wanted, actual);
     if (wanted->is_draining && !actual->is_draining) {
-        const int failed = drain_entry(table, row, true);
+        const int failed = set_entry_drain(table, row, true);
         if (failed != 0) {
             return failed;
         }
     }
-    if (!is_current) {
+    if (!has_same_fields) {
         const int failed = selkie_node_set_instance(table->node, wanted);
         if (failed != 0) {
             return failed;
         }
     }
     if (!wanted->is_draining && actual->is_draining) {
-        return drain_entry(table, row, false);
+        return set_entry_drain(table, row, false);
     }
     return 0;
 }
 
 /* Returns true if the table has published an entry at the row's endpoint. The node cannot answer that: it also shows an
  * entry for the service in the tags. */
-static bool is_published(const struct own_instance *row) {
+static bool has_published_entry(const struct own_instance *row) {
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         if (each->is_in_member_data) {
             return true;
@@ -206,21 +212,22 @@ static bool is_published(const struct own_instance *row) {
 }
 
 static int remove_entry(const struct own_table *table, const struct own_instance *row) {
-    if (!is_published(row)) {
+    if (!has_published_entry(row)) {
         return 0;
     }
-    return ignore_unknown(selkie_node_remove_instance(table->node, own_id(row)->service, &own_id(row)->address));
+    return ignore_unknown_service(
+        selkie_node_remove_instance(table->node, own_id(row)->service, &own_id(row)->address));
 }
 
 /* Adds, changes or removes the entry at the row's endpoint, so that it stands for the instances in the scope. */
 static int apply_difference(const struct own_table *table, const struct own_instance *row, enum entry_scope scope) {
-    struct instance_spec merged = {.details = NULL};
+    struct instance_spec tag_buffer = {.details = NULL};
     struct selkie_node_instance wanted, actual;
-    if (!describe_instances(row, scope, &merged, &wanted)) {
+    if (!begin_entry(row, scope, &tag_buffer, &wanted)) {
         return remove_entry(table, row);
     }
-    describe_state(row, scope, &wanted);
-    if (is_published(row) && own_table_find_entry(table, own_id(row), &actual)) {
+    set_entry_health(row, scope, &wanted);
+    if (has_published_entry(row) && own_table_find_entry(table, own_id(row), &actual)) {
         return change_entry(table, row, &actual, &wanted);
     }
     return add_entry(table, row, scope, &wanted);
@@ -231,7 +238,7 @@ int own_entries_update(const struct own_table *table, const struct own_instance 
     if (failed != 0) {
         return failed;
     }
-    mark_published(row, scope);
+    mark_rows_in_entry(row, scope);
     return 0;
 }
 

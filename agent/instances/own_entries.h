@@ -4,17 +4,17 @@
 
 #include "agent/instances/own_table.h"
 
-/* Which of the instances at an endpoint its entry is to have. */
+/* Which of the instances at an endpoint the entry stands for. */
 enum entry_scope {
-    ENTRY_OF_ALL,       /* all offered instances */
-    ENTRY_OF_PUBLISHED, /* those that it already stands for */
-    ENTRY_OF_NONE       /* there is no entry */
+    SCOPE_ALL_OFFERED,      /* all offered instances */
+    SCOPE_ALREADY_IN_ENTRY, /* those that it already stands for */
+    SCOPE_NO_ENTRY          /* there is no entry */
 };
 
 bool own_entries_include(enum entry_scope scope, const struct own_instance *row);
 
 /* Adds, changes or removes the entry at the endpoint of this row, and sets `is_in_member_data` of all rows there.
- * Otherwise it returns an error of the node, and changes no row: SELKIE_NODE_E_TOO_LARGE if the entry does not fit. */
+ * Returns 0, or an error of the node: SELKIE_NODE_E_TOO_LARGE if the entry does not fit. */
 int own_entries_update(const struct own_table *table, const struct own_instance *row, enum entry_scope scope);
 
 /* Describes such an error. */

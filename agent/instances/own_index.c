@@ -1,5 +1,6 @@
-/* An index maps a text to a group of rows. All indexes share one hash table, and ignore case, so whoever needs an exact
- * match compares the rows of the group. The hash has no secret: at worst, a search visits all rows. */
+/* The indexes of the table of own instances. An index maps a key, which is a text, to the group of all rows with that
+ * key. All indexes share one hash table, and ignore case, so whoever needs an exact match compares the rows of the
+ * group. The hash has no secret, so keys can be made to collide, but at worst a search then visits all rows. */
 #include "agent/instances/own_index.h"
 
 #include "base/fnv.h"
@@ -66,9 +67,9 @@ static void leave_group(struct own_table *table, struct own_link *link) {
 
 /* ---- Finding ---- */
 
-/* Returns the key of this instance in the index, which may be written to `text`. Returns NULL if the index does not
- * list it by its identity: OWN_BY_LOCAL_SERVICE has only the instances at the member's own address that member data can
- * hold, and OWN_BY_CHECK has the IDs of checks as keys. */
+/* Returns the key of this instance in the index, or NULL if it has none there. `text` is a buffer for the key.
+ * OWN_BY_SERVICE_AT_MEMBER lists only the instances that are at the member's address (their IP address is unspecified)
+ * and that member data can hold. The keys of OWN_BY_CHECK are the IDs of checks, which `id` does not have. */
 static const char *key_of(enum own_index index, const struct instance_id *id, char text[INSTANCE_ID_SIZE]) {
     switch (index) {
     case OWN_BY_ID:
@@ -77,7 +78,7 @@ static const char *key_of(enum own_index index, const struct instance_id *id, ch
         return instance_id_format_endpoint(id, text);
     case OWN_BY_SERVICE:
         return id->service;
-    case OWN_BY_LOCAL_SERVICE:
+    case OWN_BY_SERVICE_AT_MEMBER:
         if (selkie_inet_is_unspecified(&id->address) && instance_id_suits_member_data(id)) {
             return id->service;
         }
@@ -126,9 +127,10 @@ static bool is_removed_setting(const struct own_instance *row) {
     return is_configured && row->lifecycle == OWN_REMOVED;
 }
 
-/* Sets the lifecycle, and updates how many settings of the row's service are being removed, and how many of those are
- * drained. A new setting uses these counts to inherit the drain. The drain of a removed row does not change, so nothing
- * else has to update them. */
+/* Sets the lifecycle, and updates two counts of the row's service: how many of its settings are being removed, and how
+ * many of those are drained. If all are drained, a new setting of the service begins drained too, because it is
+ * probably the same server on another port. The drain of a removed row never changes, so no other function has to
+ * update the counts. */
 static void assign_lifecycle(struct own_instance *row, enum own_lifecycle lifecycle) {
     struct own_group *service = row->links[OWN_BY_SERVICE].group;
     const size_t drained = row->drain != NULL ? 1 : 0;
@@ -143,7 +145,7 @@ static void assign_lifecycle(struct own_instance *row, enum own_lifecycle lifecy
     }
 }
 
-bool own_index_removes_only_drained(const struct own_instance *row) {
+bool own_index_are_removed_settings_drained(const struct own_instance *row) {
     const struct own_group *service = row->links[OWN_BY_SERVICE].group;
     return service->removed_count > 0 && service->removed_drained_count == service->removed_count;
 }
@@ -191,8 +193,9 @@ void own_index_remove_checks(struct own_table *table, struct own_instance *row) 
     row->check_links = NULL;
 }
 
-/* Adds the row to its group in one index, if that index lists it. It goes directly after the row that it replaces, or
- * else to the end. So registering an instance again does not reorder the tags of a shared entry. */
+/* Adds the row to its group in one index, if that index lists it. The row goes directly after the row that it replaces,
+ * or else to the end. The order matters because a shared entry lists the tags of its instances in this order, and
+ * registering an instance again should not change the entry. */
 static void join_group(struct own_table *table, struct own_instance *row, enum own_index index,
                        struct own_instance *replaced) {
     char text[INSTANCE_ID_SIZE];

@@ -1,15 +1,18 @@
 /* Makes the node follow the table (own_table.h). own_entries.c and own_records.c compute what the node should have for
- * an endpoint and for an instance, and apply the difference. own_table_publish calls them for the stale rows:
+ * an endpoint and for an instance, and apply the difference. A publication is one call of own_table_publish. It handles
+ * the stale rows in four phases:
  *
- *     1. Removed instances go, which makes room.
+ *     1. The entries and records of removed instances are withdrawn, which makes room.
  *     2. At each endpoint that has changed, the instances get their records, and then their entry.
- *     3. What replaced rows have left behind goes, so an instance that moves is never missing.
+ *     3. The entries and records of replaced rows are withdrawn. This comes late so that an instance that moves is
+ *        never missing. As an exception, phase 2 withdraws a replaced record once its successor is written.
  *     4. Member data gets the digest of the records.
  *
- * own_table_commit_step leaves some rows stale for the next call: see is_in_this_step.
+ * A publication can have a limit on the records that it rewrites. The rows beyond it stay stale for the next one.
  *
  * Only the node knows whether an entry fits. If it does not, the entry stands for fewer instances, and the others have
- * only their records: see fit_entry. Functions that return an int return an error of the node.
+ * only their records. A scope says which instances at the endpoint an entry stands for. Functions that return an int
+ * return 0 or an error of the node.
  *
  * OWN_PEERS_EACH visits all rows that have the same endpoint or service as a row, including that row. `has_record` says
  * that a row needs a record, even if that is not written yet. If the node refuses a new row, `table->refused` is set
@@ -22,23 +25,24 @@
 
 #include <strings.h>
 
-/* Asking the node takes as long as writing several records. So after this many entries of one operation have not
- * fitted, member data counts as full. */
+/* Trying whether an entry fits takes as long as writing several records. So after this many entries of one publication
+ * have not fitted, member data counts as full. */
 enum { OVERFLOWS_MAX = 32 };
 
 /* One call of own_table_publish. */
 struct publication {
     struct own_table *table;
     unsigned overflows;  /* the entries that did not fit */
-    size_t records_left; /* see is_in_this_step */
+    size_t records_left; /* how many more existing records it may rewrite or withdraw */
     int failed;          /* the latest error */
     struct error *error; /* its description */
 };
 
-/* Returns false if the row has to wait for a later step. Call it once for each row, because it counts the row.
- * Only changes of existing records can wait: member data must never be behind, and the caller needs to know now whether
- * the node refuses a new row. */
-static bool is_in_this_step(struct publication *publication, const struct own_instance *row) {
+/* Returns true if this publication handles the row, and false if the row must wait for the next one. Call it once for
+ * each row, because it counts the row against the limit. Only a row that exists just as a record, and has written that
+ * record before, can wait. Member data must never lag behind, and the caller needs to know now whether the node refuses
+ * a new row. */
+static bool admit_to_publication(struct publication *publication, const struct own_instance *row) {
     if (row->is_new || row->is_in_member_data || row->written == NULL) {
         return true;
     }
@@ -61,8 +65,8 @@ static void make_pending(struct own_table *table, struct own_instance *instance,
     instance->is_stale = false;
 }
 
-/* Writes the instance's record. If the store is full while the agent starts, or while the row is pending already, that
- * is no error: the row is pending, and is retried later. */
+/* Writes the instance's record. A full store is no error while the agent starts, or if the row is pending already. In
+ * these cases the row becomes or stays pending, and is retried later. */
 static int publish_record(struct own_table *table, struct own_instance *instance, struct error *error) {
     const int failed = own_records_write(table, instance, error);
     if (failed == SELKIE_NODE_E_KV_FULL && (instance->is_pending || table->is_starting)) {
@@ -77,12 +81,12 @@ static int publish_record(struct own_table *table, struct own_instance *instance
 
 /* ---- Entries that do not fit ---- */
 
-/* An election reads the health of its service from member data. */
+/* Readers find the service in the tags in member data, and an election reads the health of its service there. */
 static bool needs_member_data(const struct own_table *table, const struct own_instance *instance) {
     return instance_id_is_name(own_id(instance)) || own_rules_has_election(table, own_id(instance)->service);
 }
 
-/* An instance that needs member data, but has been only a record so far, loses nothing by staying so. */
+/* An instance that needs member data, but has had no entry so far, loses nothing if it still gets none. */
 static bool can_do_without_entry(const struct own_table *table, const struct own_instance *instance) {
     const bool is_out_already = !instance->is_new && !instance->is_in_member_data && instance->has_record;
     return is_out_already || !needs_member_data(table, instance);
@@ -114,30 +118,31 @@ static int restrict_entry(struct own_table *table, const struct own_instance *ro
     return own_entries_update(table, row, scope);
 }
 
-/* Publishes the largest entry that fits: one for all instances at the endpoint, one for those that it has stood for so
- * far, or none. After OVERFLOWS_MAX entries have not fitted, the first attempt is skipped to save time, unless the
- * instance cannot do without member data. */
-static int fit_entry(struct publication *publication, const struct own_instance *row, struct error *error) {
+/* Publishes the largest entry that fits at the row's endpoint. It tries an entry for all instances there, then an entry
+ * for only those that the entry already stands for, and finally no entry. Once OVERFLOWS_MAX entries of this
+ * publication have not fitted, member data is evidently full. The first attempt is then skipped to save time, unless
+ * the instance cannot do without member data. */
+static int publish_largest_entry(struct publication *publication, const struct own_instance *row, struct error *error) {
     struct own_table *table = publication->table;
     if (publication->overflows < OVERFLOWS_MAX || needs_member_data(table, row)) {
-        const int failed = own_entries_update(table, row, ENTRY_OF_ALL);
+        const int failed = own_entries_update(table, row, SCOPE_ALL_OFFERED);
         if (failed != SELKIE_NODE_E_TOO_LARGE) {
             return failed;
         }
         publication->overflows++;
     }
-    const int failed = restrict_entry(table, row, ENTRY_OF_PUBLISHED, error);
+    const int failed = restrict_entry(table, row, SCOPE_ALREADY_IN_ENTRY, error);
     if (failed != SELKIE_NODE_E_TOO_LARGE) {
         return failed;
     }
-    return restrict_entry(table, row, ENTRY_OF_NONE, error);
+    return restrict_entry(table, row, SCOPE_NO_ENTRY, error);
 }
 
 /* ---- Offered instances ---- */
 
-/* A new row is refused, which ends the publication. Any other row is published later. */
-static void fail_instance(struct publication *publication, struct own_instance *instance, int failed,
-                          const struct error *error) {
+/* Notes an error of the node. A new row is refused, which ends the publication. Any other row becomes pending. */
+static void refuse_or_postpone(struct publication *publication, struct own_instance *instance, int failed,
+                               const struct error *error) {
     publication->failed = failed;
     *publication->error = *error;
     if (instance->is_new) {
@@ -156,7 +161,9 @@ static bool shares_endpoint(const struct own_instance *instance) {
     return false;
 }
 
-/* Writes the records at the row's endpoint that have changed, or that are needed now because the entry is shared. */
+/* Writes the records of the offered instances at the row's endpoint. An instance that has a record is written if it has
+ * changed. An instance without a record gets one if it shares the endpoint, because one entry cannot describe several
+ * instances. */
 static void publish_records(struct publication *publication, const struct own_instance *row) {
     struct own_table *table = publication->table;
     const bool is_shared = shares_endpoint(row);
@@ -169,10 +176,11 @@ static void publish_records(struct publication *publication, const struct own_in
         const int failed = publish_record(table, each, &error);
         const struct own_instance *replaced = own_index_predecessor(each);
         if (failed != 0) {
-            fail_instance(publication, each, failed, &error);
+            refuse_or_postpone(publication, each, failed, &error);
         } else if (replaced != NULL) {
-            /* If the instance has moved to another service, the previous record has another key and still exists. It
-             * goes now, because the store has no room for two records each of thousands of instances. */
+            /* If the instance has moved to another service, its previous record has another key, and is still in the
+             * store. It is withdrawn now and not in phase 3: if thousands of instances move at once, the store cannot
+             * hold both their previous and their new records. */
             own_records_withdraw(table, replaced);
         }
         if (table->refused != NULL) {
@@ -184,7 +192,7 @@ static void publish_records(struct publication *publication, const struct own_in
 /* Publishes the entry at the row's endpoint. If that fails, all offered instances there fail with it. */
 static void publish_entry(struct publication *publication, const struct own_instance *row) {
     struct error error;
-    const int failed = fit_entry(publication, row, &error);
+    const int failed = publish_largest_entry(publication, row, &error);
     if (failed == 0) {
         return;
     }
@@ -194,7 +202,7 @@ static void publish_entry(struct publication *publication, const struct own_inst
     }
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         if (own_instance_is_offered(each)) {
-            fail_instance(publication, each, failed, &error);
+            refuse_or_postpone(publication, each, failed, &error);
         }
     }
 }
@@ -222,9 +230,10 @@ static void publish_endpoint(struct publication *publication, const struct own_i
 
 /* ---- Removed and replaced rows ---- */
 
-/* Without an entry, readers consider the service in the tags passing. So if it is drained, its entry must stay while
- * the tag still names it. The entry goes once the tag has changed, or after the commit. */
-static bool must_outlast_tag(const struct own_table *table, const struct own_instance *row) {
+/* Returns true if the row is the drained service in the tags, and the tag still names that service. Readers consider
+ * the service in the tags passing if it has no entry, so withdrawing the entry now would end the drain. It is withdrawn
+ * once the tag has changed, or after the commit. */
+static bool must_keep_entry_for_tag(const struct own_table *table, const struct own_instance *row) {
     if (row->drain == NULL || !instance_id_is_name(own_id(row))) {
         return false;
     }
@@ -233,9 +242,9 @@ static bool must_outlast_tag(const struct own_table *table, const struct own_ins
     return service != NULL && strcasecmp(service, own_id(row)->service) == 0;
 }
 
-/* Returns true if the row has ended, and its entry and record are to be withdrawn now. Replaced rows are withdrawn only
- * in the second pass (`includes_replaced`), after their successors are published. An evicted row has lost a conflict,
- * and a withdrawing row is left from a commit that could not withdraw it. */
+/* Returns true if the row has ended, and its entry and record are to be withdrawn now. Replaced rows wait for phase 3
+ * (`includes_replaced`), when their successors are published. An evicted row has lost a conflict. A withdrawing row has
+ * ended in an earlier commit, which could not withdraw it. */
 static bool must_withdraw(const struct own_table *table, const struct own_instance *row, bool includes_replaced) {
     if (!row->is_stale) {
         return false;
@@ -246,7 +255,9 @@ static bool must_withdraw(const struct own_table *table, const struct own_instan
     case OWN_REPLACED:
         return includes_replaced;
     case OWN_REMOVED:
-        return !must_outlast_tag(table, row); /* a drained service in the tags would pass without its entry */
+        /* The service in the tags would count as passing without its entry, so a drained one waits until the tag has
+         * changed. */
+        return !must_keep_entry_for_tag(table, row);
     case OWN_EVICTED:
     case OWN_WITHDRAWING:
         break;
@@ -255,13 +266,14 @@ static bool must_withdraw(const struct own_table *table, const struct own_instan
 }
 
 /* Updates the entry at the endpoint of a row that has ended, so that it stands only for the remaining instances. The
- * entry can get larger by that, because it takes the weight of another instance. If it then does not fit, records
- * replace it. If that is impossible too, the entry stays as it was, which is no error. */
-static int shrink_entry(struct own_table *table, const struct own_instance *row) {
+ * new entry can need more bytes than before, because it may get the option `weight=` of a remaining instance. If it
+ * does not fit, the entry is removed, and the remaining instances have only their records. If that is impossible too,
+ * the entry stays as it was, which is no error. */
+static int update_entry_after_removal(struct own_table *table, const struct own_instance *row) {
     struct error ignored;
-    int failed = own_entries_update(table, row, ENTRY_OF_PUBLISHED);
+    int failed = own_entries_update(table, row, SCOPE_ALREADY_IN_ENTRY);
     if (failed == SELKIE_NODE_E_TOO_LARGE) {
-        failed = restrict_entry(table, row, ENTRY_OF_NONE, &ignored);
+        failed = restrict_entry(table, row, SCOPE_NO_ENTRY, &ignored);
     }
     if (failed == SELKIE_NODE_E_TOO_LARGE || failed == SELKIE_NODE_E_KV_FULL) {
         return 0;
@@ -269,10 +281,10 @@ static int shrink_entry(struct own_table *table, const struct own_instance *row)
     return failed;
 }
 
-/* Takes the rows that have ended at this row's endpoint out of the entry, and withdraws their records. If the entry
- * cannot be changed, they stay marked as published, so the next commit tries again. */
+/* Takes the rows that have ended at this row's endpoint out of the entry, and withdraws their records. If the node
+ * refuses to change the entry, the rows keep `is_in_member_data` and their records, so the next commit tries again. */
 static void withdraw_endpoint(struct own_table *table, const struct own_instance *row, bool includes_replaced) {
-    const int failed = shrink_entry(table, row);
+    const int failed = update_entry_after_removal(table, row);
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         if (!must_withdraw(table, each, includes_replaced)) {
             continue;
@@ -288,7 +300,7 @@ static void withdraw_endpoint(struct own_table *table, const struct own_instance
 static void withdraw_rows(struct publication *publication, bool includes_replaced) {
     struct own_table *table = publication->table;
     OWN_CHANGED_EACH (row, table) {
-        if (must_withdraw(table, row, includes_replaced) && is_in_this_step(publication, row)) {
+        if (must_withdraw(table, row, includes_replaced) && admit_to_publication(publication, row)) {
             withdraw_endpoint(table, row, includes_replaced);
         }
     }
@@ -301,18 +313,19 @@ static bool has_overflowed(const struct own_instance *instance) {
     return !instance->is_in_member_data && instance_id_suits_member_data(own_id(instance));
 }
 
-/* Makes room in member data: removes the entry of the newest instance for which a record is enough. If the room is for
- * instances of clients, only the instance of a client is displaced. Returns false if it has not made room. */
-static bool displace_last_entry(struct own_table *table, bool is_for_client) {
-    const struct own_instance *last = NULL;
+/* Makes room in member data: removes the entry of the newest instance that can do with a record alone. `is_for_client`
+ * says that only instances of clients need the room, and then no instance of the operator loses its entry. Returns
+ * false if it has not made room. */
+static bool displace_newest_entry(struct own_table *table, bool is_for_client) {
+    const struct own_instance *newest = NULL;
     struct error ignored;
     OWN_INSTANCES_EACH (each, table) {
         const bool may_be_displaced = !is_for_client || each->origin == ORIGIN_CLIENT;
         if (each->is_in_member_data && may_be_displaced && !needs_member_data(table, each)) {
-            last = each;
+            newest = each;
         }
     }
-    return last != NULL && restrict_entry(table, last, ENTRY_OF_NONE, &ignored) == 0;
+    return newest != NULL && restrict_entry(table, newest, SCOPE_NO_ENTRY, &ignored) == 0;
 }
 
 static bool only_clients_have_records(const struct own_table *table) {
@@ -328,18 +341,19 @@ static bool only_clients_have_records(const struct own_table *table) {
  * again. */
 static void announce_records(struct own_table *table) {
     while (own_records_announce(table) == SELKIE_NODE_E_TOO_LARGE) {
-        if (!displace_last_entry(table, only_clients_have_records(table))) {
+        if (!displace_newest_entry(table, only_clients_have_records(table))) {
             return;
         }
     }
 }
 
 /* Removes one entry from member data, to make room for a tag or an election. It does so only if an instance of the
- * operator has overflowed already. Returns false if it has not made room. */
+ * operator has overflowed already. Otherwise all of the operator's instances still have their entries, and none is
+ * given up. Returns false if it has not made room. */
 bool own_table_make_room(struct own_table *table) {
     OWN_INSTANCES_EACH (each, table) {
         if (has_overflowed(each) && each->origin != ORIGIN_CLIENT) {
-            const bool has_made_room = displace_last_entry(table, false);
+            const bool has_made_room = displace_newest_entry(table, false);
             (void)own_records_announce(table);
             return has_made_room;
         }
@@ -349,7 +363,7 @@ bool own_table_make_room(struct own_table *table) {
 
 void own_table_fill_member_data(struct own_table *table) {
     OWN_INSTANCES_EACH (each, table) {
-        if (has_overflowed(each) && own_entries_update(table, each, ENTRY_OF_ALL) != 0) {
+        if (has_overflowed(each) && own_entries_update(table, each, SCOPE_ALL_OFFERED) != 0) {
             return;
         }
     }
@@ -361,15 +375,15 @@ enum service_result own_table_publish(struct own_table *table, struct error *err
     return own_table_publish_up_to(table, SIZE_MAX, error);
 }
 
-/* Publishes the stale rows, in the four steps that the top of this file lists. Of the existing instances that are only
- * records, it publishes at most `records_max`, and the others stay stale for the next call. */
+/* Publishes the stale rows, in the four phases that the top of this file lists. `records_max` limits how many existing
+ * instances that have a record but no entry are published now. The others stay stale for the next call. */
 enum service_result own_table_publish_up_to(struct own_table *table, size_t records_max, struct error *error) {
     struct publication publication = {.table = table, .records_left = records_max, .error = error};
     table->refused = NULL;
     table->has_backlog = false;
     withdraw_rows(&publication, false); /* the removed rows, to make room */
     OWN_CHANGED_EACH (row, table) {
-        if (row->is_stale && own_instance_is_offered(row) && is_in_this_step(&publication, row)) {
+        if (row->is_stale && own_instance_is_offered(row) && admit_to_publication(&publication, row)) {
             publish_endpoint(&publication, row);
         }
         if (table->refused != NULL) {

@@ -30,7 +30,7 @@ static uint16_t limit_count(size_t count) {
     return (uint16_t)min_size(count, RECORD_ITEMS_MAX + 1);
 }
 
-static void list_tags(struct instance_record *record, const json_t *tags) {
+static void set_record_tags(struct instance_record *record, const json_t *tags) {
     const char **list = memory_zeroed(json_array_size(tags) + 1, sizeof *list);
     record->tag_count = limit_count(json_array_size(tags));
     for (size_t i = 0; i < record->tag_count; i++) {
@@ -41,7 +41,7 @@ static void list_tags(struct instance_record *record, const json_t *tags) {
 
 /* Sets the metadata and the tagged addresses of the record from the JSON `details`. The caller frees both arrays. A
  * list that is too long ends after RECORD_ITEMS_MAX + 1 items, which is enough for record_encode to refuse it. */
-static void list_pairs(struct instance_record *record, const json_t *details) {
+static void set_meta_and_addresses(struct instance_record *record, const json_t *details) {
     json_t *meta = json_object_get(details, "meta");
     json_t *addresses = json_object_get(details, "tagged_addresses");
     struct record_meta *pairs = memory_zeroed(json_object_size(meta) + 1, sizeof *pairs);
@@ -63,7 +63,8 @@ static void list_pairs(struct instance_record *record, const json_t *details) {
     record->tagged_addresses = tagged;
 }
 
-/* The caller sets the drain and the checks of `record`. The other fields come from `spec`. */
+/* Encodes the record of an instance, and computes its key, cost and state digest. The caller has set the drain and the
+ * checks in `record`. All other fields come from `spec`. */
 static void encode_record(struct encoded_record *encoded, const struct instance_spec *spec,
                           struct instance_record record) {
     char id[INSTANCE_ID_SIZE], host[SELKIE_INET_TEXT_SIZE];
@@ -78,8 +79,8 @@ static void encode_record(struct encoded_record *encoded, const struct instance_
     record.is_strict = spec->is_strict;
     record.is_strict_implied = spec->is_strict_implied;
     record.has_tag_override = json_flag_of(spec->details, "tag_override");
-    list_tags(&record, tags);
-    list_pairs(&record, spec->details);
+    set_record_tags(&record, tags);
+    set_meta_and_addresses(&record, spec->details);
     record_key(record.service, record.id, encoded->key);
     encoded->size = record_encode(&record, encoded->bytes);
     encoded->cost = record_cost(&record, encoded->size);
@@ -90,8 +91,8 @@ static void encode_record(struct encoded_record *encoded, const struct instance_
     json_decref(tags);
 }
 
-/* Returns the type of a named check, as a record has it. */
-static const char *find_type(const json_t *check) {
+/* Returns the type that a record gives to a check from a JSON definition. The field that the check has decides. */
+static const char *type_of_json_check(const json_t *check) {
     static const char *const types[][2] = {{"args", "program"}, {"http", "http"}, {"grpc", "grpc"}, {"tcp", "tcp"}};
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         if (json_object_get(check, types[i][0]) != NULL) {
@@ -104,14 +105,14 @@ static const char *find_type(const json_t *check) {
 /* Returns false if the record of this instance would be too large. It encodes a trial record with the checks that the
  * definition lists; their status does not affect the size. */
 bool instance_spec_fits_record(const struct instance_spec *spec) {
-    const json_t *named = json_object_get(spec->details, "checks");
-    struct record_check *checks = memory_zeroed(json_array_size(named) + 1, sizeof *checks);
-    struct instance_record record = {.checks = checks, .check_count = limit_count(json_array_size(named))};
+    const json_t *json_checks = json_object_get(spec->details, "checks");
+    struct record_check *checks = memory_zeroed(json_array_size(json_checks) + 1, sizeof *checks);
+    struct instance_record record = {.checks = checks, .check_count = limit_count(json_array_size(json_checks))};
     struct encoded_record encoded;
     for (size_t i = 0; i < record.check_count; i++) {
-        const json_t *check = json_array_get(named, i);
-        checks[i] = (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"), find_type(check),
-                                          STATUS_PASSING};
+        const json_t *check = json_array_get(json_checks, i);
+        checks[i] = (struct record_check){json_text_of(check, "id"), json_text_of(check, "name"),
+                                          type_of_json_check(check), STATUS_PASSING};
     }
     encode_record(&encoded, spec, record);
     free(checks);
@@ -166,10 +167,11 @@ void own_records_free(struct own_records *own) {
 }
 
 /* Returns true if the store already has this value under this key, written by this generation of this member. */
-static bool is_stored(const selkie_node *node, const struct selkie_kv_entry *wanted) {
+static bool store_has_value(const selkie_node *node, const struct selkie_kv_entry *wanted) {
     const struct selkie_inet self = own_member(node).address;
 
-    /* Ephemeral entries of one key are sorted by member, so the search begins before all generations of this member. */
+    /* Each member can have its own entry under this key, and these are sorted by member. `entry` gets the address of
+     * this member with generation 0, so the next entry after it is that of this member, if there is one. */
     struct selkie_kv_entry entry = {.key = wanted->key, .is_ephemeral = true};
     memcpy(&entry.member, &self, SELKIE_INET_ADDR_SIZE);
     if (!selkie_node_kv_next(node, wanted->key, &entry, &entry)) {
@@ -193,8 +195,8 @@ int own_records_announce(const struct own_table *table) {
     }
     const int failed = selkie_node_announce_records(table->node, own->digest, own->state_digest);
     if (failed == SELKIE_NODE_E_TOO_LARGE && !has_same_digest) {
-        /* Both do not fit. Readers need at least the digest, even if the caller cannot make room. The error is still
-         * returned, so that the caller tries to make room for the state digest. */
+        /* There is no room for both digests, so this publishes only the digest of the keys, which readers need most. It
+         * still returns TOO_LARGE, so that the caller tries to make room for the state digest. */
         const int digest_failed = selkie_node_set_record_digest(table->node, own->digest);
         if (digest_failed != 0) {
             return digest_failed;
@@ -204,33 +206,35 @@ int own_records_announce(const struct own_table *table) {
 }
 
 /* Returns false if readers could not decode the record, or if its key collides with that of another instance: a key has
- * only a hash of the ID. `before` is the published record with this key, or NULL. */
-static bool is_readable(const struct encoded_record *encoded, const struct own_record *before) {
+ * only a hash of the ID. `published` is the published record with this key, or NULL. */
+static bool is_decodable_and_unique(const struct encoded_record *encoded, const struct own_record *published) {
     char id[INSTANCE_ID_SIZE];
     struct instance_record *decoded = record_decode(encoded->key, encoded->bytes, encoded->size);
     if (decoded == NULL) {
         return false;
     }
-    const bool collides = before != NULL && strcmp(instance_id_format(own_id(before->writer), id), decoded->id) != 0;
+    const bool collides =
+        published != NULL && strcmp(instance_id_format(own_id(published->writer), id), decoded->id) != 0;
     free(decoded);
     return !collides;
 }
 
-/* `before` is the published record with this key, or NULL. */
+/* Refuses a record that readers would ignore: it is too large or invalid, or it exceeds the limits for the records of
+ * one member. `published` is the record that it would replace, or NULL. */
 static int validate_record(const struct own_records *own, const struct encoded_record *encoded,
-                           const struct own_record *before, struct error *error) {
+                           const struct own_record *published, struct error *error) {
     if (encoded->size == 0) {
         error_set(error, "the instance is too large: its description has at most 16 KiB, and %d items in each list",
                   RECORD_ITEMS_MAX);
         return SELKIE_NODE_E_KV_TOO_LARGE;
     }
-    if (!is_readable(encoded, before)) {
+    if (!is_decodable_and_unique(encoded, published)) {
         error_set(error, "the instance has an invalid name, host or ID, or text that is not UTF-8");
         return SELKIE_NODE_E_INVALID;
     }
-    const size_t replaced_cost = before != NULL ? before->cost : 0;
+    const size_t replaced_cost = published != NULL ? published->cost : 0;
     const size_t cost = own->cost - replaced_cost + encoded->cost;
-    const bool is_one_too_many = before == NULL && own->count >= MEMBER_RECORDS_MAX;
+    const bool is_one_too_many = published == NULL && own->count >= MEMBER_RECORDS_MAX;
     if (cost > MEMBER_RECORD_BYTES_MAX || is_one_too_many) {
         error_set(error, "this member has too many instances: at most %d can have a record, with %d MiB in all",
                   MEMBER_RECORDS_MAX, MEMBER_RECORD_BYTES_MAX >> 20);
@@ -239,8 +243,9 @@ static int validate_record(const struct own_records *own, const struct encoded_r
     return 0;
 }
 
-/* Describes SELKIE_NODE_E_KV_FULL. The node has that one error for two limits, which need different advice. So
- * error->code tells them apart: the space that the store reserves for all records, or this member's share of it. */
+/* Sets the error for SELKIE_NODE_E_KV_FULL. The node returns that for two different limits, and the user needs
+ * different advice for each. So error->code says which limit was reached: the space that the store reserves for all
+ * records (OWN_SPACE_FULL), or this member's share of it (OWN_SHARE_FULL). */
 static void explain_full_store(const selkie_node *node, const struct selkie_kv_entry *entry, struct error *error) {
     char text[SELKIE_ERRMSG_SIZE];
     const char *why = selkie_node_kv_validate(node, entry, text);
@@ -252,10 +257,10 @@ static void explain_full_store(const selkie_node *node, const struct selkie_kv_e
     error->code = size > status.limit ? OWN_SPACE_FULL : OWN_SHARE_FULL;
 }
 
-/* Writes the encoded record to the store, unless the store has it already. `before` is the published record with this
- * key, or NULL. While the agent starts, the record may exceed the store's limit. */
-static int write_entry(const struct own_table *table, const struct encoded_record *encoded,
-                       const struct own_record *before, struct error *error) {
+/* Writes the encoded record to the store, unless the store has it already. `published` is the record that it replaces,
+ * or NULL. While the agent starts, the record may exceed the store's limit. */
+static int write_to_store(const struct own_table *table, const struct encoded_record *encoded,
+                          const struct own_record *published, struct error *error) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = encoded->key,
                                           .value = encoded->bytes,
@@ -264,8 +269,8 @@ static int write_entry(const struct own_table *table, const struct encoded_recor
                                           .may_be_reserved = true,
                                           .may_exceed_limit = table->is_starting};
     /* If the state digest differs, the record has certainly changed, which saves the lookup in the store. */
-    const bool has_new_state = before != NULL && before->state_digest != encoded->state_digest;
-    if (!has_new_state && is_stored(table->node, &entry)) {
+    const bool has_new_state = published != NULL && published->state_digest != encoded->state_digest;
+    if (!has_new_state && store_has_value(table->node, &entry)) {
         return 0;
     }
     const int failed = selkie_node_kv_set(table->node, &entry);
@@ -293,7 +298,7 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     if (failed != 0) {
         return failed;
     }
-    failed = write_entry(table, &encoded, record, error);
+    failed = write_to_store(table, &encoded, record, error);
     if (failed != 0) {
         return failed;
     }
@@ -309,8 +314,8 @@ static int write_record(struct own_table *table, struct own_instance *instance, 
     record->writer = instance;
     instance->written = record;
     if (own->count == 1) {
-        /* The first digest needs room in member data, so it goes in before an entry takes that room. If this fails, the
-         * publisher tries again. */
+        /* With the first record, member data needs room for the digests. They are announced at once, before an entry
+         * takes that room. If this fails, the publisher tries again. */
         (void)own_records_announce(table);
     }
     return 0;

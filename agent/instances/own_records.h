@@ -4,8 +4,8 @@
 
 #include "agent/instances/own_table.h"
 
-/* Adds or replaces the record with the instance's service and ID. An unchanged record is not written again, and a change
- * of status succeeds even if the reserved space is full. The reason for draining is left out if it does not fit.
+/* Adds or replaces the record with the instance's service and ID. An unchanged record is not written again, and a
+ * change of status succeeds even if the reserved space is full. The reason for draining is left out if it does not fit.
  *
  * Returns 0, or changes nothing and describes one of these errors of the node: INVALID, KV_TOO_LARGE, KV_FULL (also at
  * the limits of one member), NO_KV, NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */

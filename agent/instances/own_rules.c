@@ -11,6 +11,8 @@
 #include <string.h>
 #include <strings.h>
 
+enum { ANY_PORT = 0 };
+
 bool own_rules_has_election(const struct own_table *table, const char *service) {
     return table->host.has_election != NULL && table->host.has_election(table->host.context, service);
 }
@@ -23,14 +25,15 @@ static const char *service_tag(const struct own_table *table) {
     return service != NULL ? service : "";
 }
 
-bool own_rules_covers_tags(const struct instance_id *id, const char *service) {
+bool own_rules_is_service_at_member(const struct instance_id *id, const char *service) {
     return strcasecmp(id->service, service) == 0 && selkie_inet_is_unspecified(&id->address) &&
            instance_id_suits_member_data(id);
 }
 
-/* Returns an instance of the operator that hides this service of the tags, or NULL. Port 0 matches any port. */
-static const struct own_instance *find_hiding(const struct own_table *table, const char *service, uint16_t port) {
-    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_LOCAL_SERVICE, service) {
+/* Returns an instance of the operator at this port that would hide `service` if the tags named it, or NULL. */
+static const struct own_instance *find_hiding_instance(const struct own_table *table, const char *service,
+                                                       uint16_t port) {
+    OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_SERVICE_AT_MEMBER, service) {
         const struct instance_id *id = own_id(each);
         const bool has_port = port == 0 || selkie_inet_port(&id->address) == port;
         if (has_port && each->origin != ORIGIN_CLIENT && !instance_id_is_name(id)) {
@@ -42,18 +45,19 @@ static const struct own_instance *find_hiding(const struct own_table *table, con
 
 /* Returns true if this instance would be the first to hide the service in the tags. */
 static bool would_hide_tags(const struct own_table *table, const struct instance_id *id) {
-    return own_rules_covers_tags(id, service_tag(table)) && find_hiding(table, id->service, 0) == NULL;
+    return own_rules_is_service_at_member(id, service_tag(table)) &&
+           find_hiding_instance(table, id->service, ANY_PORT) == NULL;
 }
 
-/* Refuses the tags `service` and `port` if an instance hides them, unless that service has an instance at this very
- * port. */
+/* Refuses the tags `service` and `port` if they would have no effect, because an instance hides them. They are accepted
+ * if a hiding instance has the same port, because the server that they describe is then offered anyway. */
 bool own_rules_check_tags(const struct own_table *table, const char *service, uint16_t port, struct error *error) {
-    const struct own_instance *hiding = find_hiding(table, service, 0); /* at any port */
+    const struct own_instance *hiding = find_hiding_instance(table, service, ANY_PORT);
     char id[INSTANCE_ID_SIZE];
     if (hiding == NULL) {
         return true;
     }
-    if (find_hiding(table, service, port) != NULL) {
+    if (find_hiding_instance(table, service, port) != NULL) {
         return true; /* the tags describe an instance that exists */
     }
     return error_set(error,
@@ -86,8 +90,8 @@ static const char *conflict_reason(const struct own_table *table, const struct i
     return NULL;
 }
 
-/* Refuses the instance of a client if it conflicts with an instance that has the same key in this index. The instance
- * that it replaces does not count. */
+/* Refuses the instance of a client if it conflicts with an instance that has the same key in this index: the same ID,
+ * or the same service. `replaced` is the instance that it would replace, which is no conflict, or NULL. */
 static bool check_no_conflict_in(const struct own_table *table, enum own_index index, const struct instance_id *client,
                                  const struct own_instance *replaced, struct error *error) {
     char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
@@ -138,7 +142,7 @@ void own_rules_evict_for_elections(struct own_table *table) {
 void own_rules_evict_for_tags(struct own_table *table) {
     struct instance_id id = {.service = ""};
     snprintf(id.service, sizeof id.service, "%s", service_tag(table));
-    if (find_hiding(table, id.service, 0) == NULL) {
+    if (find_hiding_instance(table, id.service, ANY_PORT) == NULL) {
         evict_clients(table, &id);
     }
 }
@@ -153,9 +157,9 @@ static struct selkie_inet server_address(const struct own_table *table, const st
     return address;
 }
 
-/* Refuses `id` if an instance at `endpoint` is an alias: the same server, written once with and once without the
- * member's address. The other instance counts only if it is in member data, or new. Its public ID is compared, which
- * for the service in the tags includes the port. */
+/* Refuses `id` if an instance at `endpoint` is an alias of it: the same server, written once with and once without the
+ * member's address. An instance counts as an alias only if it is new or in member data. The comparison uses
+ * own_table_public_id, because the row of the service in the tags has no port, and that function adds it. */
 static bool check_no_alias_at(const struct own_table *table, const struct instance_id *endpoint,
                               const struct instance_id *id, struct error *error) {
     const struct selkie_inet address = server_address(table, id);
@@ -193,8 +197,9 @@ static bool check_no_alias(const struct own_table *table, const struct instance_
     return check_no_alias_at(table, &other_form, id, error) && check_no_alias_at(table, &name, id, error);
 }
 
-/* Decides whether the settings may have this instance. An `id` that is a name alone is the service in the tags, set
- * with --tag. */
+/* Decides whether the settings may have this instance. If `id` is a name alone, the instance is the service in the
+ * tags, which the settings define with --tag. If the setting takes the place of a service that the command `selkie
+ * tags` has added, this also removes the row of that service. */
 static bool admit_setting(struct own_table *table, const struct instance_id *id, const struct own_instance *old,
                           struct error *error) {
     char text[INSTANCE_ID_SIZE];
@@ -205,16 +210,15 @@ static bool admit_setting(struct own_table *table, const struct instance_id *id,
         return error_set(error, "this instance is registered: run `selkie deregister %s%s` first",
                          own_selector_prefix(id), instance_id_format(id, text));
     }
-    /* A setting takes the place of the service that `selkie tags` has added. */
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_TAGS) {
-        if (own_instance_is_offered(each) && own_rules_covers_tags(id, own_id(each)->service)) {
+        if (own_instance_is_offered(each) && own_rules_is_service_at_member(id, own_id(each)->service)) {
             own_index_set_lifecycle(table, each, OWN_REMOVED);
         }
     }
     if (!instance_id_is_name(id)) {
         return check_no_alias(table, id, error);
     }
-    const struct own_instance *hiding = find_hiding(table, id->service, 0); /* at any port */
+    const struct own_instance *hiding = find_hiding_instance(table, id->service, ANY_PORT);
     if (hiding != NULL) {
         return error_set(error,
                          "--tag service=%s would have no effect, because %s is registered: use --service instead",
@@ -248,12 +252,13 @@ static bool admit_registration(const struct own_table *table, const struct insta
     return true; /* the operator wins each conflict: own_rules_admit has evicted the clients */
 }
 
-/* Returns the instance that has a check with this ID and will keep it, or NULL. */
+/* Returns the instance that has a check with this ID and will keep it, or NULL. `is_setting` says that a setting asks
+ * for the ID. */
 static struct own_instance *find_check_holder(const struct own_table *table, const char *check_id,
                                               const struct own_instance *old, bool is_setting) {
     OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_CHECK, check_id) {
-        /* A reload replaces all settings, and may move a check from one to another. So a setting that it has not
-         * replaced yet holds no ID: its successor will claim the IDs that it still needs. */
+        /* A reload replaces the settings one by one, and may move a check from one setting to another. So a setting
+         * that the reload has not replaced yet does not count. Its successor will claim the IDs that it still needs. */
         const bool awaits_reload = is_setting && each->origin == ORIGIN_SETTINGS && !each->is_new;
         if (each == old || awaits_reload) {
             continue;
@@ -265,8 +270,9 @@ static struct own_instance *find_check_holder(const struct own_table *table, con
     return NULL;
 }
 
-/* A check is reported by its ID alone, so the IDs must be unique. If the operator wants an ID that the instance of a
- * client has, that instance is evicted. Any other duplicate is refused. */
+/* Makes sure that no other instance has a check with the same ID as a requested check, because an application names
+ * only that ID when it reports a status. If the operator wants an ID that the instance of a client has, that instance
+ * is evicted. Any other duplicate is refused. */
 static bool claim_check_ids(struct own_table *table, const struct own_request *request, const struct own_instance *old,
                             bool is_client, struct error *error) {
     char id[INSTANCE_ID_SIZE];
@@ -289,7 +295,7 @@ static bool may_replace(const struct own_instance *old, const struct definition 
     if (old->origin != origin) {
         return origin != ORIGIN_CLIENT; /* a client never takes over from the operator */
     }
-    /* An attached registration belongs to one connection, so it neither replaces another nor can be replaced. */
+    /* An attached registration lasts as long as one connection, so it neither replaces another nor can be replaced. */
     return !old->definition.is_attached && !definition->is_attached;
 }
 

@@ -19,8 +19,9 @@ void own_rules_evict_for_tags(struct own_table *table);
 /* Refuses the tags `service` and `port` if they would have no effect, because an instance hides them. */
 bool own_rules_check_tags(const struct own_table *table, const char *service, uint16_t port, struct error *error);
 
-/* Returns true if the instance is this service of the tags, or hides it: it has that name at the member's address. */
-bool own_rules_covers_tags(const struct instance_id *id, const char *service);
+/* Returns true if the instance belongs to this service, is at the member's address, and can be in member data. If the
+ * tags name this service, the instance either is the service in the tags or hides it. */
+bool own_rules_is_service_at_member(const struct instance_id *id, const char *service);
 
 bool own_rules_has_election(const struct own_table *table, const char *service);
 

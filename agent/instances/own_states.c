@@ -1,10 +1,13 @@
 /* Keeps drains and the status of TTL checks across a restart, in the agent's file of registrations. `held_states` is
  * the JSON object "states" of that file. The keys "operator ID", "client ID" and "tags NAME" have an object with
- * "drain" and "checks". A drained setting also has a key "setting ID", whose value is its endpoint.
+ * "drain" and "checks". A drained setting also has a key "setting ID", whose value is its endpoint. A definition
+ * `is_resumed` if it asks for its state of the previous run.
  *
- * The node's snapshot has a copy of the drains, by endpoint, and would apply it to any instance there. The file wins if
- * it has "owns_drains" (`file_has_all_drains`). Earlier versions did not write that field, and kept some drains only in
- * the snapshot. A definition `is_resumed` if it asks for its state of the previous run. */
+ * The node's snapshot has a copy of the drains, by endpoint, and the node would apply such a drain to any instance
+ * there. If the file has the field "owns_drains", it has all drains, and wins over the snapshot. Earlier versions did
+ * not write that field, and kept some drains only in the snapshot. Version 0.4 flags a drain in the file with
+ * "drain_in_snapshot". Such a drain counts only if the snapshot still has it, because version 0.3 may have run since
+ * then, and ended it there. */
 #include "agent/instances/own_states.h"
 
 #include "cli/memory.h"
@@ -72,9 +75,9 @@ static const struct own_instance *find_published(const struct own_table *table, 
     return NULL;
 }
 
-/* Returns true if an earlier instance at the same endpoint is drained. The snapshot has one drain for each endpoint,
- * and that instance has taken it out already, perhaps in the same change. */
-static bool has_drained_sharer(const struct own_table *table, const struct own_instance *instance) {
+/* Returns true if the first other instance at the same endpoint that is new or in member data is drained. The snapshot
+ * has only one drain for each endpoint, and it was removed from the snapshot when that instance returned. */
+static bool shares_endpoint_with_drained(const struct own_table *table, const struct own_instance *instance) {
     OWN_ROWS_LIKE (each, table, OWN_BY_ENDPOINT, own_id(instance)) {
         if (each != instance && (each->is_in_member_data || each->is_new)) {
             return each->drain != NULL;
@@ -83,8 +86,9 @@ static bool has_drained_sharer(const struct own_table *table, const struct own_i
     return false;
 }
 
-/* Makes the node forget a drain of the previous run at this endpoint, and returns true if it had one. The node does
- * that when it is asked to remove an instance that this run has not published. */
+/* Makes the node forget a drain of the previous run at this endpoint, and returns true if it had one. The node has no
+ * call for just that. But if it is asked to remove an instance that this run has not published, it forgets the drain,
+ * and returns 0 if there was one. */
 static bool remove_from_snapshot(const struct own_table *table, const struct instance_id *id) {
     if (!instance_id_suits_member_data(id)) {
         return false;
@@ -111,11 +115,11 @@ static void hold_drain(struct own_table *table, const char *key) {
     }
 }
 
-/* Resolves the flag "drain_in_snapshot" of version 0.4. If the snapshot no longer has such a drain, version 0.3 has
- * ended it in between: then this drops the held drain, and returns false. */
-static bool keep_drain_unless_ended(const struct own_table *table, const char *key, bool is_in_snapshot) {
+/* Removes the flag "drain_in_snapshot" from the held state with this key. If the state had that flag, and the snapshot
+ * did not have the drain, the drain has ended: then this also removes the held drain, and returns false. */
+static bool resolve_snapshot_flag(const struct own_table *table, const char *key, bool was_in_snapshot) {
     json_t *state = json_object_get(table->held_states, key);
-    const bool has_ended = json_flag_of(state, "drain_in_snapshot") && !is_in_snapshot;
+    const bool has_ended = json_flag_of(state, "drain_in_snapshot") && !was_in_snapshot;
     (void)json_object_del(state, "drain_in_snapshot");
     if (has_ended) {
         (void)json_object_del(state, "drain");
@@ -123,8 +127,8 @@ static bool keep_drain_unless_ended(const struct own_table *table, const char *k
     return !has_ended;
 }
 
-/* Returns true if a setting of this service was drained in the previous run, and the table has no instance with its ID
- * now. It may have come back with another port or ID. */
+/* Returns true if a setting of this service was drained in the previous run, and the table now has no instance with the
+ * ID of that setting. The caller concludes that the setting may have returned with another port or ID. */
 static bool lacks_drained_setting(const struct own_table *table, const char *service) {
     struct instance_id setting;
     struct error ignored;
@@ -146,8 +150,8 @@ static bool lacks_drained_setting(const struct own_table *table, const char *ser
 }
 
 /* Returns true if a drain that only the snapshot has at the instance's endpoint applies to the instance. */
-static bool trusts_snapshot(const struct own_table *table, const struct own_instance *instance) {
-    if (!table->file_has_all_drains) {
+static bool snapshot_drain_applies(const struct own_table *table, const struct own_instance *instance) {
+    if (!table->file_owns_drains) {
         return true; /* an earlier version has run, which kept some drains only in the snapshot */
     }
     if (instance->definition.is_attached && instance->origin != ORIGIN_CLIENT) {
@@ -158,11 +162,11 @@ static bool trusts_snapshot(const struct own_table *table, const struct own_inst
     return instance->origin == ORIGIN_SETTINGS && lacks_drained_setting(table, own_id(instance)->service);
 }
 
-/* Resolves a drain that the node's snapshot may have at the endpoint of a returning instance. Unless the file has that
- * drain too, it is removed from the snapshot, and becomes a held state if it still applies. The node cannot list its
- * drains, so this cannot happen before an instance returns. Version 0.4 set "drain_in_snapshot" on a drain that is
- * valid only if the snapshot still has it. */
-static void take_over_drain(struct own_table *table, const struct own_instance *instance) {
+/* Decides what becomes of a drain that the node's snapshot may have at the endpoint of a returning instance. If the
+ * instance gets a drain from the file anyway, nothing changes. Otherwise the drain is removed from the snapshot, and
+ * becomes a held state if it still applies. This cannot be done at the start, because the node cannot list its
+ * drains. */
+static void resolve_snapshot_drain(struct own_table *table, const struct own_instance *instance) {
     char key[KEY_SIZE];
     key_of(key, instance);
     const bool depends_on_snapshot = json_flag_of(json_object_get(table->held_states, key), "drain_in_snapshot");
@@ -171,18 +175,19 @@ static void take_over_drain(struct own_table *table, const struct own_instance *
     }
     struct instance_id endpoint = instance_id_endpoint(own_id(instance));
     const bool is_client = instance->origin == ORIGIN_CLIENT;
-    const bool is_in_snapshot = remove_from_snapshot(table, &endpoint);
+    const bool has_removed_drain = remove_from_snapshot(table, &endpoint);
 
-    /* The drain may have been removed from the snapshot before: at the start if it is a client's, or for another
-     * instance at this endpoint. */
-    const bool was_in_snapshot = is_in_snapshot || is_client || has_drained_sharer(table, instance);
-    (void)keep_drain_unless_ended(table, key, was_in_snapshot);
-    if (!is_in_snapshot || !trusts_snapshot(table, instance)) {
+    /* The snapshot may also have had a drain that was removed earlier in this run: those of clients are removed at the
+     * start, and that of a shared endpoint when its first instance returns. */
+    const bool was_in_snapshot = has_removed_drain || is_client || shares_endpoint_with_drained(table, instance);
+    (void)resolve_snapshot_flag(table, key, was_in_snapshot);
+    if (!has_removed_drain || !snapshot_drain_applies(table, instance)) {
         return;
     }
     if (is_client && !table->is_starting) {
-        /* The stored instances of clients return during the start. What the snapshot has after that is the operator's,
-         * so it is held for the operator, and does not drain this instance. */
+        /* The stored instances of clients have all returned during the start. So a drain that the snapshot still has
+         * later belongs to an instance of the operator. It is held under the operator's key for this endpoint, and does
+         * not drain the client's instance. */
         service_name_lower(own_id(instance)->service, endpoint.service);
         format_key(key, OPERATOR, &endpoint);
     }
@@ -194,21 +199,23 @@ static void take_over_drain(struct own_table *table, const struct own_instance *
 /* Loads the held states from the contents of the file, which may be NULL. Call it before any instance is added. */
 void own_states_restore(struct own_table *table, const json_t *contents) {
     const json_t *states = json_object_get(contents, "states");
-    const json_t *drains = json_object_get(contents, "client_drains");
+    const json_t *client_drains = json_object_get(contents, "client_drains");
     struct instance_id endpoint;
     char key[KEY_SIZE];
     table->held_states = json_is_object(states) ? json_deep_copy(states) : json_object();
-    table->file_has_all_drains = json_flag_of(contents, "owns_drains");
-    /* "client_drains" lists the endpoints at which instances of clients were drained. The snapshot does not know whose
-     * a drain is, so these are removed from it now: otherwise an instance of the operator would inherit one. */
-    for (size_t i = 0; i < json_array_size(drains); i++) {
-        if (!read_endpoint(&endpoint, json_string_value(json_array_get(drains, i)))) {
+    table->file_owns_drains = json_flag_of(contents, "owns_drains");
+    /* "client_drains" lists the endpoints at which instances of clients were drained. The snapshot does not say whose a
+     * drain is, so an instance of the operator at such an endpoint would inherit it. These drains are therefore removed
+     * from the snapshot now, and live on only as held states of clients. */
+    for (size_t i = 0; i < json_array_size(client_drains); i++) {
+        if (!read_endpoint(&endpoint, json_string_value(json_array_get(client_drains, i)))) {
             continue;
         }
         format_key(key, CLIENT, &endpoint);
-        const bool is_in_snapshot = remove_from_snapshot(table, &endpoint);
-        const bool is_still_drained = keep_drain_unless_ended(table, key, is_in_snapshot);
-        if (is_still_drained && !table->file_has_all_drains) { /* otherwise "states" has the drain already */
+        const bool was_in_snapshot = remove_from_snapshot(table, &endpoint);
+        const bool is_still_drained = resolve_snapshot_flag(table, key, was_in_snapshot);
+        /* A file with "owns_drains" has the drain in "states" already. That of an earlier version may not. */
+        if (is_still_drained && !table->file_owns_drains) {
             hold_drain(table, key);
         }
     }
@@ -238,7 +245,7 @@ void own_states_resume(struct own_table *table, struct own_instance *instance) {
     if (table->held_states == NULL) {
         return; /* the agent has no file */
     }
-    take_over_drain(table, instance);
+    resolve_snapshot_drain(table, instance);
     if (instance->definition.is_resumed) {
         const char *reason = held_drain(table, key_of(key, instance));
         instance->drain = reason != NULL ? memory_copy(reason) : NULL;
@@ -259,7 +266,8 @@ void own_states_release(struct own_table *table, const struct own_instance *inst
 /* Ends the held drains of settings that were removed while the agent was stopped. It runs once, after the settings are
  * committed. */
 void own_states_drop_removed_settings(struct own_table *table) {
-    /* own_states_release has dropped the keys of the settings that have returned, so the others were removed. */
+    /* When a setting returns, own_states_release deletes its key. So each remaining "setting" key is that of a removed
+     * setting. */
     json_t *held_copy = json_copy(table->held_states); /* the loop deletes keys */
     json_t *value;
     struct instance_id endpoint;
@@ -275,7 +283,8 @@ void own_states_drop_removed_settings(struct own_table *table) {
         if (!read_endpoint(&endpoint, json_string_value(value))) {
             continue;
         }
-        /* The copy in the snapshot goes too, unless another held drain has this endpoint as its ID. */
+        /* The snapshot's copy of the drain is removed too. But it stays if the operator has another held drain whose ID
+         * is this endpoint, because the copy may then be that of the other instance. */
         if (held_drain(table, format_key(key, OPERATOR, &endpoint)) == NULL) {
             (void)remove_from_snapshot(table, &endpoint);
         }
@@ -283,8 +292,9 @@ void own_states_drop_removed_settings(struct own_table *table) {
     json_decref(held_copy);
 }
 
-/* Drops the held states whose instances have not returned in time, because another server may get their endpoint. Only
- * those of inactive rows stay, which a reload may still restore. */
+/* Drops the held states whose instances have not returned in time, because a different server may later get the same
+ * endpoint, and must not inherit a drain. The states of inactive rows stay, because a reload may still restore these
+ * rows. */
 void own_states_expire(struct own_table *table) {
     json_t *kept = json_object();
     char key[KEY_SIZE];
@@ -384,7 +394,9 @@ static char *format_client_drains(const struct own_table *table) {
     struct instance_id endpoint;
     char text[INSTANCE_ID_SIZE];
     const char *key;
-    json_append(list, json_null()); /* makes version 0.4 rewrite the file after a downgrade, without "owns_drains" */
+    /* Version 0.4 keeps some drains only in the snapshot, so "owns_drains" must go after a downgrade. This null makes
+     * 0.4 rewrite the file, without the field. */
+    json_append(list, json_null());
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_CLIENT) {
         if (own_instance_is_offered(each) && each->drain != NULL) {
             json_append(list, json_text(instance_id_format_endpoint(own_id(each), text)));
@@ -404,18 +416,18 @@ static char *format_client_drains(const struct own_table *table) {
     return json_line(list);
 }
 
-/* Returns the text of the file's three fields for states, which the caller frees. "states" has the held states, and
- * then the prepared `state_text` of each offered instance. */
+/* Returns the fields "owns_drains", "client_drains" and "states" of the file, as a text that the caller frees. "states"
+ * has the held states, and then the prepared `state_text` of each offered instance. */
 char *own_states_format(const struct own_table *table) {
-    static const char frame[] = " \"owns_drains\": true,\n \"client_drains\": %s,\n \"states\": {%s";
-    char *drains = format_client_drains(table);
+    static const char format[] = " \"owns_drains\": true,\n \"client_drains\": %s,\n \"states\": {%s";
+    char *client_drains = format_client_drains(table);
     char *held = format_fields(table->held_states != NULL ? json_incref(table->held_states) : json_object());
-    size_t size = sizeof frame + strlen(drains) + strlen(held);
+    size_t size = sizeof format + strlen(client_drains) + strlen(held);
     OWN_INSTANCES_EACH (each, table) {
         size += strlen(each->state_text) + 1;
     }
     char *text = memory_resize(NULL, size, 1);
-    char *end = text + snprintf(text, size, frame, drains, held);
+    char *end = text + snprintf(text, size, format, client_drains, held);
     OWN_INSTANCES_EACH (each, table) {
         if (each->state_text[0] == '\0') {
             continue;
@@ -427,7 +439,7 @@ char *own_states_format(const struct own_table *table) {
         end = stpcpy(end, each->state_text);
     }
     memcpy(end, "}", sizeof "}");
-    free(drains);
+    free(client_drains);
     free(held);
     return text;
 }

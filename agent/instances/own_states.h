@@ -5,14 +5,19 @@
  *     "states": {"operator web-1": {"drain": "REASON", "checks": {"service:web-1": "passing"}},
  *                "setting web-1": "web:80", "client api:81": {"drain": ""}}
  *
- * A key is "operator" or "client", for the kind of socket, and the ID: a drain never passes from one kind to the other.
- * "tags" is for the service that `selkie tags` has added. "setting" marks a drained instance of the settings, so that
- * the next start can tell a removed setting from a wrapper that has not returned yet.
+ * A key in "states" is a kind and an ID. The kinds "operator" and "client" say whose instance it is, and a drain never
+ * passes from one to the other. "tags" is for the service that `selkie tags` has added. "setting" marks a drained
+ * instance of the settings. Without that mark, a removed setting would look like a registration that has not returned
+ * yet.
  *
- * The node's snapshot has a copy of the drains in member data, and version 0.4 has some drains only there. They are
- * taken over unless the file has `owns_drains`. `client_drains` says which of them are those of clients. Its null makes
- * 0.4 rewrite the file when it starts, and so drop `owns_drains`. Only 0.4 writes "drain_in_snapshot": true. Such a
- * drain lasts only if the snapshot still has it, because 0.3 may have ended it. */
+ * The node's snapshot has a copy of the drains in member data. "client_drains" says which of them belong to clients.
+ *
+ * Compatibility with earlier versions:
+ *
+ *     - Version 0.4 has some drains only in the snapshot. These are taken over unless the file has "owns_drains".
+ *     - After a downgrade, "owns_drains" must go. The null in "client_drains" makes 0.4 rewrite the file without it.
+ *     - Only 0.4 writes "drain_in_snapshot": true. Such a drain counts only if the snapshot still has it, because
+ *       version 0.3 may have run since then, and ended the drain there. */
 #ifndef SELKIE_AGENT_INSTANCES_OWN_STATES_H
 #define SELKIE_AGENT_INSTANCES_OWN_STATES_H
 

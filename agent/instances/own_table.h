@@ -6,12 +6,13 @@
  *                                                          +->  the file (own_states.h, registry/contents.h)
  *
  * Operations change only the table. Only the node knows what fits, so added and removed rows are tentative until
- * own_table_commit. If the node refuses a row, the table drops the tentative changes, and is published as always.
- * An operation visits only the rows that it changes, and those at their endpoints.
+ * own_table_commit. If the node refuses a row, the table undoes the tentative changes, and publishes the rows that
+ * remain. An operation visits only the rows that it changes, and those at their endpoints.
  *
  * Member data has one entry per endpoint, which instances with different IDs share. An instance has a record if its
- * description needs one, if it shares its entry, or if it does not fit into member data. It keeps the record until it
- * is removed, because other members could see the record go before the entry has changed. */
+ * description needs one, if it shares its entry, or if it does not fit into member data. An instance keeps its record
+ * even when that reason has gone, because other members could otherwise see the record disappear while the entry still
+ * announces it. */
 #ifndef SELKIE_AGENT_INSTANCES_OWN_TABLE_H
 #define SELKIE_AGENT_INSTANCES_OWN_TABLE_H
 
@@ -50,8 +51,8 @@ enum own_index {
     OWN_BY_ID,
     OWN_BY_ENDPOINT,
     OWN_BY_SERVICE,
-    OWN_BY_LOCAL_SERVICE, /* only the rows that would hide that service in the tags: see own_rules_covers_tags */
-    OWN_BY_CHECK          /* last, because a row has any number of checks */
+    OWN_BY_SERVICE_AT_MEMBER, /* by service, but only the rows at the member's address that member data can hold */
+    OWN_BY_CHECK              /* last, because a row has any number of checks */
 };
 
 /* Links a row into the group of all rows with the same key. */
@@ -120,8 +121,8 @@ struct own_table {
         size_t count, cost;
         uint32_t digest, state_digest; /* sums of record_key_digest and of record_state_digest */
     } records;
-    json_t *held_states;      /* of instances that have not returned since the restart: see own_states.h */
-    bool file_has_all_drains; /* the file had `owns_drains`: see own_states.h */
+    json_t *held_states;   /* of instances that have not returned since the restart: see own_states.h */
+    bool file_owns_drains; /* the file had `owns_drains`: see own_states.h */
 };
 
 /* Returns true if the row is an instance that this member publishes. */

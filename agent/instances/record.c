@@ -75,7 +75,8 @@ uint32_t record_key_digest(const char *key) {
     return (uint32_t)(fnv64_add(FNV64_INIT, key, strlen(key) + 1) >> 24);
 }
 
-/* Covers what decides whether and where the instance gets traffic. Rule P31.57 of the protocol has the format. */
+/* Hashes what decides whether and where the instance gets traffic: its ID, host, port and drain, and whether it fails.
+ * Other members must compute the same value, so protocol rule P31.57 fixes the format. */
 uint32_t record_state_digest(const struct instance_record *record) {
     const bool is_failing = record_worst_status(record) > STATUS_WARNING;
     const unsigned char numbers[] = {(uint8_t)(record->port >> 8), (uint8_t)record->port, record->is_draining,

@@ -315,8 +315,8 @@ static bool check_options_have_checks(const struct agent_options *options, const
     for (const char *check = NULL; (check = check_list_next(&options->checks, &spec->id, check)) != NULL;) {
         (void)target_read(&target, check_target(check), error); /* the text was validated */
         further.has_any = true;
-        further.has_request |= check_kind_sends_request(target.kind);
-        further.take_options |= check_options_suit(&spec->check_options, target.kind);
+        further.any_sends_request |= check_kind_sends_request(target.kind);
+        further.any_suits_options |= check_options_suit(&spec->check_options, target.kind);
     }
     if (!instance_spec_validate_with(spec, further, error) || !check_store(options, spec, error)) {
         service_settings_locate(options, &spec->id, error);
